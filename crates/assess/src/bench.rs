@@ -2,12 +2,12 @@
 
 use crate::events::describe;
 use crate::plan::file_name;
-use crate::reading::{Reading, Unusable};
-use crate::schedule::{AROUND_THE_FAULT, Room, START_EVERY, time_for};
+use crate::reading::{Reading, Remedy, Unusable};
+use crate::schedule::{AROUND_THE_FAULT, BusyShare, Places, Step, WINDOW, time_for};
 use crate::variant::Variant;
 use crate::words::duration;
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
 use vaultquake_driver::frontend;
@@ -15,11 +15,13 @@ use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::laboratory::Laboratory;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_intake::Event;
+use vaultquake_model::counted;
 use vaultquake_run::runner::{ParallelRuns, Stop, StopReason};
 
 /// How often a drill is started if the machine or Vaultquake spoils its run.
 const ATTEMPTS: u8 = 3;
 const OUT_OF_TIME: &str = "the time limit was reached; raise --within";
+const GAVE_WAY: &str = "the machine was full, and it gave way to the others";
 const INTERRUPTED: &str = "the assessment was interrupted";
 
 pub struct Bench {
@@ -27,7 +29,7 @@ pub struct Bench {
     pub console: Arc<Console>,
     pub interrupts: Arc<Interrupts>,
     pub deadline: Instant,
-    pub at_once: u16,
+    pub places: Mutex<Places>,
 }
 
 #[derive(Clone, Copy)]
@@ -55,6 +57,12 @@ struct Running<'s, 'v> {
     thread: ScopedJoinHandle<'s, Result<Reading, Unusable>>,
 }
 
+impl Running<'_, '_> {
+    fn abort(&self, why: &str) {
+        self.stop.ask(StopReason::Aborted(why.to_owned()));
+    }
+}
+
 impl Bench {
     /// Why nothing that takes this long may start.
     pub fn obstacle(&self, length: Duration) -> Option<&'static str> {
@@ -69,71 +77,82 @@ impl Bench {
         let planned = drills.into_iter().filter(|(variant, event)| variant.plan.drill(*event).is_some());
         let mut waiting =
             VecDeque::from_iter(planned.map(|(variant, event)| Job { variant, event, attempt: 1 }));
+        self.drop_what_cannot_start(&mut waiting);
         if waiting.is_empty() {
             return;
         }
+        let mut places = self.places.lock().unwrap();
         let (began, total, mut done) = (Instant::now(), waiting.len(), 0);
-        let estimate = time_for(waiting.iter().map(Job::length), self.at_once);
-        self.console.line(&format!(
-            "{purpose}: {}, about {}",
-            vaultquake_model::counted(total as u64, "run"),
-            duration(estimate.as_secs_f64())
-        ));
+        let estimate = duration(time_for(waiting.iter().map(Job::length), places.now).as_secs_f64());
+        self.console.line(&format!("{purpose}: {}, about {estimate}", counted(total as u64, "run")));
         let bar = frontend::installed().and_then(|frontend| frontend.progress_bar(String::new()));
-        let (siblings, mut room, mut at_once) =
-            (ParallelRuns::at_once(self.at_once), Room::watch(), self.at_once);
+        let (siblings, mut busy_share) = (&ParallelRuns::crowded(places.most), BusyShare::watch());
         std::thread::scope(|scope| {
             let mut running: Vec<Running> = Vec::new();
             while !(waiting.is_empty() && running.is_empty()) {
-                waiting.retain(|job| {
-                    let obstacle = self.obstacle(job.length());
-                    obstacle.inspect(|why| job.variant.record(job.event, Err((*why).to_owned()))).is_none()
-                });
-                let has_room = (room.is_free() || running.is_empty()) && running.len() < usize::from(at_once);
-                if let Some(job) = has_room.then(|| waiting.pop_front()).flatten() {
-                    let (stop, siblings) = (Stop::default(), &siblings);
-                    let own_stop = stop.clone();
-                    let thread = scope.spawn(move || self.run_one(job, siblings, &own_stop));
-                    running.push(Running { job, began: Instant::now(), stop, thread });
+                self.drop_what_cannot_start(&mut waiting);
+                match places.step(busy_share.take(), running.len() as u16) {
+                    Step::Start => running.extend(waiting.pop_front().map(|job| {
+                        let stop = Stop::default();
+                        let own_stop = stop.clone();
+                        let thread = scope.spawn(move || self.run_one(job, siblings, &own_stop));
+                        Running { job, began: Instant::now(), stop, thread }
+                    })),
+                    Step::StopYoungest => running.last().into_iter().for_each(|it| it.abort(GAVE_WAY)),
+                    Step::Wait => {}
                 }
-                std::thread::sleep(START_EVERY);
+                std::thread::sleep(WINDOW);
                 if Instant::now() > self.deadline {
-                    running.iter().for_each(|it| it.stop.ask(StopReason::Aborted(OUT_OF_TIME.to_owned())));
+                    running.iter().for_each(|it| it.abort(OUT_OF_TIME));
                 }
                 let ended = Vec::from_iter(running.extract_if(.., |it| it.thread.is_finished()));
                 let rest = running.iter().map(|it| it.job.length().saturating_sub(it.began.elapsed()));
-                let left = time_for(rest.chain(waiting.iter().map(Job::length)), at_once);
-                let status =
-                    |done| format!("{done} of {total}, about {} left", duration(left.as_secs_f64().round()));
+                let left = time_for(rest.chain(waiting.iter().map(Job::length)), places.now);
+                let status = |done| match left.as_secs() {
+                    0 => format!("{done} of {total}"),
+                    left_s => format!("{done} of {total}, about {} left", duration(left_s as f64)),
+                };
                 for Running { job, thread, .. } in ended {
-                    match thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)) {
-                        Err(Unusable { why, may_pass: true })
-                            if job.attempt < ATTEMPTS && self.obstacle(job.length()).is_none() =>
-                        {
+                    let result = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+                    match result
+                        .as_ref()
+                        .err()
+                        .and_then(|unusable| Some((self.again(job, unusable)?, unusable)))
+                    {
+                        Some((again, Unusable { why, remedy })) => {
                             self.console.line(&format!("{}: is repeated, because {why}", job.name()));
-                            at_once = (at_once - 1).max(self.at_once.div_ceil(2));
-                            waiting.push_front(Job { attempt: job.attempt + 1, ..job });
+                            if *remedy == Remedy::FewerRuns {
+                                places.give_up_one();
+                            }
+                            waiting.push_front(again);
                         }
-                        result => {
+                        None => {
                             done += 1;
-                            self.console.line(&format!(
-                                "{}: {} ({})",
-                                job.name(),
-                                in_short(&result),
-                                status(done)
-                            ));
+                            let line = format!("{}: {} ({})", job.name(), in_short(&result), status(done));
+                            self.console.line(&line);
                             job.variant.record(job.event, result.map_err(|unusable| unusable.why));
                         }
                     }
                 }
                 if let Some(bar) = &bar {
-                    bar.show_status(
-                        format!("{purpose}: {}", status(done)),
-                        began.elapsed(),
-                        began.elapsed() + left,
-                    );
+                    let spent = began.elapsed();
+                    bar.show_status(format!("{purpose}: {}", status(done)), spent, spent + left);
                 }
             }
+        });
+    }
+
+    /// The job that repeats one without a result, if that may help.
+    fn again<'v>(&self, job: Job<'v>, unusable: &Unusable) -> Option<Job<'v>> {
+        let attempt = job.attempt + u8::from(unusable.remedy != Remedy::Later);
+        let may_help = unusable.remedy != Remedy::None && attempt <= ATTEMPTS;
+        (may_help && self.obstacle(job.length()).is_none()).then_some(Job { attempt, ..job })
+    }
+
+    fn drop_what_cannot_start(&self, waiting: &mut VecDeque<Job>) {
+        waiting.retain(|job| {
+            let obstacle = self.obstacle(job.length());
+            obstacle.inspect(|why| job.variant.record(job.event, Err((*why).to_owned()))).is_none()
         });
     }
 
@@ -143,21 +162,24 @@ impl Bench {
         siblings: &ParallelRuns,
         stop: &Stop,
     ) -> Result<Reading, Unusable> {
-        let stopped = || Unusable {
-            why: self.obstacle(Duration::ZERO).unwrap_or(INTERRUPTED).to_owned(),
-            may_pass: false,
+        let stopped = || match self.obstacle(Duration::ZERO) {
+            Some(why) => Unusable { why: why.to_owned(), remedy: Remedy::None },
+            None => Unusable { why: GAVE_WAY.to_owned(), remedy: Remedy::Later },
         };
         let _registered = self.interrupts.register(stop).ok_or_else(stopped)?;
         let drill = variant.plan.drill(event).ok_or_else(stopped)?;
         let seed = rand::random_range(1..1_000_000);
         let run = self.laboratory.run(&variant.folder.join(file_name(event)), seed, siblings, stop);
-        if matches!(stop.reason(), Some(StopReason::Interrupted(_) | StopReason::Aborted(_))) {
+        let is_ours = |why: &str| [GAVE_WAY, OUT_OF_TIME].contains(&why);
+        if self.interrupts.caught()
+            || matches!(stop.reason(), Some(StopReason::Aborted(why)) if is_ours(&why))
+        {
             return Err(stopped());
         }
         // A setup can fail by chance, but one that the server refuses fails again.
         let unstarted = |error: vaultquake_model::error::Error| Unusable {
             why: in_one_line(&error.to_string()),
-            may_pass: attempt == 1,
+            remedy: if attempt == 1 { Remedy::AnotherRun } else { Remedy::None },
         };
         Reading::new(&run.map_err(unstarted)?, drill, &variant.deployment)
     }
@@ -184,9 +206,7 @@ fn in_short(result: &Result<Reading, Unusable>) -> String {
             .filter(|it| it.failure.is_some())
             .map(|it| format!("{} did not come back", it.id)),
     );
-    parts.extend(
-        (reading.lost_writes > 0)
-            .then(|| format!("{} lost", vaultquake_model::counted(reading.lost_writes, "write"))),
-    );
+    parts
+        .extend((reading.lost_writes > 0).then(|| format!("{} lost", counted(reading.lost_writes, "write"))));
     parts.join(", ")
 }

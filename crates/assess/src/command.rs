@@ -44,17 +44,10 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         traffic: read_traffic(&mut deployment, &console),
         is_vault: false,
     };
-    let (at_once, servers) = (
-        options.jobs.unwrap_or_else(schedule::at_once_by_default),
-        server_candidates(options, &deployment.server),
-    );
-    let outline = page::Outline {
-        deployment: &deployment,
-        plan: &Plan::new(&deployment, &setting),
-        ignored,
-        server: &servers[0],
-        at_once,
-    };
+    let (plan, servers) = (Plan::new(&deployment, &setting), server_candidates(options, &deployment.server));
+    let at_once = options.jobs.unwrap_or_else(|| schedule::at_once_by_default(plan.weight));
+    let outline =
+        page::Outline { deployment: &deployment, plan: &plan, ignored, server: &servers[0], at_once };
     if options.plan {
         outln!("{}", outline.terminal(true, wants_colour()).trim_end());
         return Ok(Exit::Pass);
@@ -77,7 +70,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         console,
         interrupts: interrupts.clone(),
         deadline: began + options.within.0,
-        at_once,
+        places: schedule::Places::new(at_once).into(),
     };
     // Between two runs too, a signal must leave time for the report.
     let _registered = interrupts.register(&Stop::default());
@@ -185,7 +178,8 @@ impl Session<'_> {
         Ok(variant)
     }
 
-    /// Runs each drill. An election can fail several times by chance, so a cluster that did not recover gets two more runs.
+    /// Runs each drill. An election can fail several times by chance, so a drill gets two more runs if it is the only one
+    /// from which the cluster did not recover.
     fn run_drills(&self, own: &Variant) {
         self.bench.run(
             "drills",
@@ -198,7 +192,9 @@ impl Session<'_> {
             _ => false,
         };
         let surprises = Vec::from_iter(own.events().filter(is_surprise));
-        self.bench.run("confirming", surprises.into_iter().flat_map(|event| [(own, event); PAIRS_MIN - 1]));
+        if let [event] = surprises[..] {
+            self.bench.run("confirming", [(own, event); PAIRS_MIN - 1]);
+        }
     }
 
     fn forecast(&self, variant: &Variant) -> Forecast {

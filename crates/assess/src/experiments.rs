@@ -37,7 +37,8 @@ fn settle(
         for (question, so_far) in questions.iter().zip(&comparisons) {
             let pairs = match so_far.pairs() {
                 pairs if so_far.outcome != Outcome::Unclear || pairs == 0 || !wants_more(so_far) => 0,
-                pairs if pairs < PAIRS_MIN => PAIRS_MIN,
+                // A run that does not show the metric is no pair.
+                pairs if pairs < PAIRS_MIN && asked.get(&question.event) < Some(&PAIRS_MIN) => PAIRS_MIN,
                 _ => PAIRS_MAX,
             };
             let pairs = pairs.max(question.pairs);

@@ -63,7 +63,8 @@ pub fn blockers(event: Event, readings: &[Reading], deployment: &Deployment) -> 
         if 2 * shares.len() > readings.len() && !blockers.iter().any(|(other, _)| is_alike(other)) {
             // A few requests only show roughly which share fails. It is that of one or more nodes.
             let nodes = f64::from(deployment.server.nodes);
-            let share = (Spread::from_samples(&shares).typical * nodes).round().max(1.0) / nodes;
+            let typical = Spread::from_samples(&shares).typical;
+            let share = if typical > 0.0 { (typical * nodes).round().max(1.0) / nodes } else { 0.0 };
             blockers.push((blocker.clone(), share));
         }
     }

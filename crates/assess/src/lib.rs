@@ -33,3 +33,4 @@ mod testing;
 pub use assessment::schema;
 pub use command::assess;
 pub use options::AssessOptions;
+pub use vaultquake_intake::promises_schema;

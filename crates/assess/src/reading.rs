@@ -64,8 +64,17 @@ pub enum ClientFailure {
 #[derive(Debug)]
 pub struct Unusable {
     pub why: String,
-    /// Whether a run on a quieter machine may do better.
-    pub may_pass: bool,
+    pub remedy: Remedy,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Remedy {
+    AnotherRun,
+    /// Another run, with fewer beside it.
+    FewerRuns,
+    /// It was stopped before it could show anything.
+    Later,
+    None,
 }
 
 impl Reading {
@@ -84,7 +93,8 @@ impl Reading {
         let unchecked = writes.filter(|row| row.verdict == Verdict::Inconclusive && breakdown.is_none());
         let unchecked = unchecked.map(|row| format!("the writes could not be read back: {}", row.note));
         if let Some(why) = overload.or(doubt).or(unchecked) {
-            return Err(Unusable { why, may_pass: true });
+            let remedy = if run.overload.is_some() { Remedy::FewerRuns } else { Remedy::AnotherRun };
+            return Err(Unusable { why, remedy });
         }
         let meter = Meter::new(run, drill);
         let direct = meter.route("leader").unwrap_or_default();
@@ -171,8 +181,15 @@ fn client_reading(id: &str, result: &RunResult, meter: &Meter) -> Option<ClientR
 fn paged(result: &RunResult, deployment: &Deployment) -> Option<Paged> {
     let incidents = &result.alert_coverage()?.incidents;
     let rules = &deployment.rules.as_ref()?.alerts;
-    let firings =
-        incidents.iter().filter(|row| row.verdict == Verdict::Pass).flat_map(|row| &row.reported_by);
+    // The judge also fails an alert that ends too early. It has paged somebody, unlike one that fires at the end.
+    let firings = incidents.iter().flat_map(|row| {
+        let middle_ms = row.incident.start_ms.midpoint(row.incident.end_ms);
+        row.reported_by.iter().filter(move |firing| match row.verdict {
+            Verdict::Pass => true,
+            Verdict::Fail => firing.firing_ms < middle_ms,
+            Verdict::Inconclusive => false,
+        })
+    });
     // The second rule of a name is called `NAME#2`.
     let fired = firings.filter_map(|firing| {
         let (name, number) = firing.alert.split_once('#').unwrap_or((&firing.alert, "1"));

@@ -1,41 +1,94 @@
 //! When the next drill may start, and how long the rest will take.
 //!
-//! A drill mostly waits for the server's timers, so many fit on a core. Starting servers does take processor time. So drills
-//! start one by one, and only while the machine has room.
+//! A drill mostly waits for the server's timers, so several fit on a core. But the judge does not trust a run on a full machine.
+//! So drills start one by one and only while there is room, and the youngest gives way if the machine stays full.
 
 use std::time::Duration;
 use vaultquake_cluster::machine::cpu::{self, MachineCpu};
 
-const DRILLS_PER_CORE: u32 = 6;
-/// Three servers, a client and a Prometheus.
-const MEMORY_PER_DRILL_MIB: u64 = 900;
+/// A server of a drill takes about a twentieth of a core, and a third of the machine has to stay free.
+const SERVERS_PER_CORE: u32 = 13;
+const MEMORY_PER_SERVER_MIB: u64 = 200;
 const AT_ONCE_MAX: u16 = 32;
-/// The judge takes a machine for overloaded from 85 % on.
-const BUSY_SHARE_MAX: f64 = 0.65;
+/// Shares of the machine's processor time.
+const HAS_ROOM_BELOW: f64 = 0.7;
+const IS_FULL_FROM: f64 = 0.93;
+const IS_CALM_BELOW: f64 = 0.45;
+/// Starting servers fills the machine for fewer windows than these.
+const WINDOWS_IN_A_ROW: u8 = 6;
 /// The time over which the use of the machine is measured, and the least between two starts.
-pub const START_EVERY: Duration = Duration::from_millis(1_500);
+pub const WINDOW: Duration = Duration::from_millis(1_500);
 /// Setup, steady load, recovery and collection of a drill.
 pub const AROUND_THE_FAULT: Duration = Duration::from_secs(45);
 
-pub fn at_once_by_default() -> u16 {
-    let by_cores = u64::from(vaultquake_cluster::machine::facts().cores * DRILLS_PER_CORE);
-    let by_memory =
-        vaultquake_cluster::machine::free_memory_mib().map_or(by_cores, |mib| mib / MEMORY_PER_DRILL_MIB);
+/// For drills that take as much of the machine as this many servers.
+pub fn at_once_by_default(weight: u32) -> u16 {
+    let by_cores = u64::from(vaultquake_cluster::machine::facts().cores * SERVERS_PER_CORE / weight);
+    let by_memory = vaultquake_cluster::machine::free_memory_mib()
+        .map_or(by_cores, |mib| mib / (MEMORY_PER_SERVER_MIB * u64::from(weight)));
     by_cores.min(by_memory).clamp(1, AT_ONCE_MAX.into()) as u16
 }
 
-/// Tells whether the machine had room since it was last asked.
-pub struct Room(Option<MachineCpu>);
+/// Tells which share of the machine was busy since it was last asked.
+pub struct BusyShare(Option<MachineCpu>);
 
-impl Room {
+impl BusyShare {
     pub fn watch() -> Self {
         Self(cpu::machine().ok())
     }
 
-    pub fn is_free(&mut self) -> bool {
+    pub fn take(&mut self) -> f64 {
         let now = cpu::machine().ok();
-        let Some((before, now)) = std::mem::replace(&mut self.0, now).zip(now) else { return true };
-        now.idle_s - before.idle_s >= (1.0 - BUSY_SHARE_MAX) * (now.total_s - before.total_s)
+        let window = std::mem::replace(&mut self.0, now).zip(now);
+        let window = window.filter(|(before, now)| now.total_s > before.total_s);
+        window
+            .map_or(0.0, |(before, now)| 1.0 - (now.idle_s - before.idle_s) / (now.total_s - before.total_s))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    Start,
+    Wait,
+    StopYoungest,
+}
+
+/// How many drills may run at once.
+#[derive(Clone, Copy)]
+pub struct Places {
+    pub most: u16,
+    pub now: u16,
+    full_windows: u8,
+    calm_windows: u8,
+}
+
+impl Places {
+    pub fn new(most: u16) -> Self {
+        Self { most, now: most, full_windows: 0, calm_windows: 0 }
+    }
+
+    /// After a window in which this share of the machine was busy.
+    pub fn step(&mut self, busy_share: f64, running: u16) -> Step {
+        let count = |windows: u8, holds: bool| if holds { windows + 1 } else { 0 };
+        self.full_windows = count(self.full_windows, busy_share >= IS_FULL_FROM && running > 1);
+        self.calm_windows = count(self.calm_windows, busy_share < IS_CALM_BELOW && running >= self.now);
+        if self.full_windows == WINDOWS_IN_A_ROW {
+            *self = Self { now: running - 1, ..Self::new(self.most) };
+            return Step::StopYoungest;
+        }
+        if self.calm_windows == WINDOWS_IN_A_ROW {
+            *self = Self { now: self.most.min(self.now + 1), ..Self::new(self.most) };
+        }
+        if running == 0 || running < self.now && busy_share < HAS_ROOM_BELOW {
+            Step::Start
+        } else {
+            Step::Wait
+        }
+    }
+
+    /// The judge has found the machine overloaded.
+    pub fn give_up_one(&mut self) {
+        self.now = (self.now - 1).max(1);
     }
 }
 
@@ -44,7 +97,7 @@ pub fn time_for(lengths: impl IntoIterator<Item = Duration>, at_once: u16) -> Du
     let mut places = vec![Duration::ZERO; usize::from(at_once.max(1))];
     for (length, earlier) in lengths.into_iter().zip(0..) {
         if let Some(free) = places.iter_mut().min() {
-            *free = (*free).max(START_EVERY * earlier) + length;
+            *free = (*free).max(WINDOW * earlier) + length;
         }
     }
     places.into_iter().max().unwrap_or_default()
@@ -58,5 +111,20 @@ mod tests {
     fn drills_side_by_side_take_little_longer_than_one() {
         let minutes = [Duration::from_secs(60); 5];
         assert_eq!([1, 3, 5].map(|at_once| time_for(minutes, at_once).as_secs()), [300, 121, 66]);
+    }
+
+    #[test]
+    fn a_machine_that_stays_full_loses_a_place_until_it_is_calm() {
+        let mut places = Places::new(4);
+        let mut after = |windows, busy_share, running| {
+            Vec::from_iter((0..windows).map(|_| places.step(busy_share, running))).pop().unwrap()
+        };
+        assert_eq!(
+            [after(1, 0.5, 3), after(1, 0.8, 3), after(1, 0.5, 4)],
+            [Step::Start, Step::Wait, Step::Wait]
+        );
+        assert_eq!([after(WINDOWS_IN_A_ROW - 1, 1.0, 4), after(1, 1.0, 4)], [Step::Wait, Step::StopYoungest]);
+        assert_eq!([after(20, 0.5, 3), after(WINDOWS_IN_A_ROW, 0.3, 3)], [Step::Wait, Step::Start]);
+        assert_eq!([after(20, 1.0, 1), after(1, 1.0, 0)], [Step::Wait, Step::Start], "one always runs");
     }
 }

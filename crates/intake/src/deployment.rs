@@ -130,8 +130,10 @@ pub struct Rules {
     pub for_drills: String,
     /// The labels that the rules expect on the servers' series, such as `job`.
     pub labels: BTreeMap<String, String>,
-    /// Each alert with its `for`.
+    /// Each alert of the drills with its `for`.
     pub alerts: Vec<Placed<(String, Span)>>,
+    /// The names of those that page nobody for an outage.
+    pub left_out: Vec<String>,
 }
 
 /// What scripts, units and Terraform files say of how the deployment is run.

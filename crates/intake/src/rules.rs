@@ -13,6 +13,11 @@ use vaultquake_model::{RuleExtras, Selector, Span, bail, prometheus_duration, sc
 const TARGET_LABELS: &str = "app app_kubernetes_io_instance app_kubernetes_io_name cluster container datacenter dc \
                              endpoint env environment job kubernetes_namespace namespace pod region service site stage team";
 
+const URGENT: &str = "page critical emergency high error";
+const NOT_URGENT: &str = "ticket warning warn info low none";
+/// What an alert is about that cannot tell of an outage.
+const UNRELATED: &str = "backup snapshot dump certificate";
+
 #[derive(Deserialize)]
 struct File {
     groups: Option<Vec<Group>>,
@@ -75,6 +80,8 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
     if rules.is_empty() {
         bail!("no rule reads a metric of Vault or OpenBao; add the file with those rules");
     }
+    let (kept, left_out) = those_that_page(rules);
+    let (rules, left_out) = (kept, left_out.into_iter().filter_map(|it| it.value.alert).collect());
     let for_drills = rules.iter().map(|it| written(&it.value)).collect::<String>();
     let alerts = alerts_of(&rules)
         .into_iter()
@@ -83,8 +90,27 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
         for_drills: format!("groups:\n  - name: deployment\n    rules:\n{for_drills}"),
         labels: target_labels(&rules),
         alerts: alerts.collect(),
+        left_out,
         sources,
     })
+}
+
+/// The rules that may page somebody for an outage, and the others. If none may, all are kept.
+fn those_that_page(rules: Vec<Placed<RawRule>>) -> (Vec<Placed<RawRule>>, Vec<Placed<RawRule>>) {
+    let has_severity = |rule: &RawRule, among: &str| {
+        let own = rule.labels.as_ref().and_then(|labels| labels.get("severity"));
+        own.is_some_and(|own| among.split(' ').any(|severity| own.eq_ignore_ascii_case(severity)))
+    };
+    let has_urgent = rules.iter().any(|it| has_severity(&it.value, URGENT));
+    let pages = |rule: &RawRule| {
+        let is_unrelated = |it: &Selector| {
+            let text = format!("{} {}", rule.alert.as_deref().unwrap_or_default(), it.metric).to_lowercase();
+            it.metric != "up" && UNRELATED.split(' ').any(|word| text.contains(word))
+        };
+        !(has_urgent && has_severity(rule, NOT_URGENT) || selectors(rule).iter().any(is_unrelated))
+    };
+    let is_any = rules.iter().any(|it| it.value.alert.is_some() && pages(&it.value));
+    rules.into_iter().partition(|it| !is_any || it.value.alert.is_none() || pages(&it.value))
 }
 
 pub(crate) fn alerts(rules: &Rules) -> Vec<Placed<Alert>> {
@@ -275,6 +301,18 @@ mod tests {
             let why = read(vec![source]).err().unwrap().to_string();
             assert!(why.contains(place) && !why.contains("hunter2"), "{why}");
         }
+    }
+
+    #[test]
+    fn a_ticket_or_an_old_backup_pages_nobody_for_an_outage() {
+        let more = "  - { alert: Slow, expr: vault_x > 1, labels: { severity: ticket } }\n  \
+                    - { alert: VaultBackupStale, expr: 'absent(kube_job_done)' }\n";
+        let rules = read(vec![source(&format!("{GROUPS}{more}"))]).unwrap();
+        assert_eq!(
+            (rules.left_out, rules.alerts.len()),
+            (vec!["Slow".to_owned(), "VaultBackupStale".to_owned()], 2)
+        );
+        assert!(read(vec![source(&GROUPS.replace("page", "warning"))]).unwrap().left_out.is_empty());
     }
 
     #[test]

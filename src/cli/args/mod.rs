@@ -160,11 +160,10 @@ pub enum Command {
     },
     /// Show what this machine can run, and how to install what is missing
     Doctor,
-    /// Print the JSON Schema of all file types
+    /// Print the JSON Schema of scenarios and of the files that they name
     Schema {
-        /// Print that of assessment.json instead
-        #[arg(long)]
-        assessment: bool,
+        /// Print that of another file instead
+        file: Option<SchemaFile>,
     },
     /// Print a script that completes commands and options in a shell
     Completions {
@@ -176,6 +175,14 @@ pub enum Command {
         #[arg(value_parser = path_parser())]
         folder: PathBuf,
     },
+}
+
+#[derive(Clone, Copy, clap::ValueEnum)]
+pub enum SchemaFile {
+    /// vaultquake.yaml, which `assess` reads
+    Deployment,
+    /// assessment.json, which it writes
+    Assessment,
 }
 
 #[derive(Args)]

@@ -16,7 +16,7 @@ mod trend;
 mod up;
 mod validate;
 
-use crate::cli::args::{AttachCommand, Command};
+use crate::cli::args::{AttachCommand, Command, SchemaFile};
 use std::process::ExitCode;
 use vaultquake_cluster::machine;
 use vaultquake_driver::error::CommandError;
@@ -76,8 +76,14 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
         Command::Completions { shell } => print(&completions::completions(shell)),
         Command::Manual { folder } => manual::manual(&folder).unwrap_or_else(CommandError::report),
-        Command::Schema { assessment: true } => print(&format!("{:#}", vaultquake_assess::schema())),
-        Command::Schema { assessment: false } => print(&format!("{:#}", scenario::schema())),
+        Command::Schema { file } => {
+            let schema = match file {
+                None => scenario::schema(),
+                Some(SchemaFile::Deployment) => vaultquake_assess::promises_schema(),
+                Some(SchemaFile::Assessment) => vaultquake_assess::schema(),
+            };
+            print(&format!("{schema:#}"))
+        }
     }
 }
 

@@ -5,7 +5,7 @@
 
 use super::{Setting, storage};
 use vaultquake_intake::{AuditDevice, Deployment, Event};
-use vaultquake_model::{ConfigValue, Span, Storage};
+use vaultquake_model::{ConfigValue, Span, Storage, Workload};
 
 /// A longer fault would take too much of the time limit.
 const HOLD_MAX_S: u64 = 150;
@@ -19,8 +19,8 @@ const FOR_SEALED_ALERTS_S: u64 = 45;
 pub struct Fault {
     pub steps: Vec<String>,
     pub hold: Span,
-    /// Lines of load without which the fault would show nothing.
-    pub load: Option<&'static str>,
+    /// The workload for the leader, and its rate, without which the fault would show nothing.
+    pub load: Option<(Workload, f64)>,
 }
 
 pub enum Choice {
@@ -124,9 +124,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         }
         Event::StorageAway if is_raft => return NotNeeded("the nodes keep the data themselves"),
         // A storage that acknowledges too early loses only the writes of its last moment.
-        Event::StorageAway => {
-            Fault { load: Some("kv2.write, route: leader, rate: 30/s"), ..held("kill: storage", 20) }
-        }
+        Event::StorageAway => Fault { load: Some((Workload::Kv2Write, 15.0)), ..held("kill: storage", 20) },
         Event::PowerLoss => match &setting.equipment.lacks_loop_disks {
             Some(why) => return Impossible(format!("it needs to mount disks: {why}")),
             None => held(if is_raft { "power-loss: all" } else { "power-loss: storage" }, 0),
@@ -148,10 +146,9 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
                 [] => return NotNeeded("there is no audit device"),
                 [AuditDevice::Socket] => held("kill: collector", 20),
                 // Logins fill the collector's buffer.
-                ref several if several.contains(&&AuditDevice::Socket) => Fault {
-                    load: Some("approle.login, route: leader, rate: 15/s"),
-                    ..held("pause: collector", 30)
-                },
+                ref several if several.contains(&&AuditDevice::Socket) => {
+                    Fault { load: Some((Workload::ApproleLogin, 15.0)), ..held("pause: collector", 30) }
+                }
                 ref all @ [AuditDevice::File(_), ..] if all.iter().all(|device| *device == all[0]) => {
                     if !setting.equipment.is_root {
                         return needs_root();

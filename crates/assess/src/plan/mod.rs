@@ -8,6 +8,7 @@ pub use faults::Timing;
 
 use crate::assessment::NotRun;
 use crate::equipment::Equipment;
+use crate::words::listed;
 use faults::Choice;
 use route::ClientRoute;
 use std::path::Path;
@@ -19,6 +20,11 @@ use vaultquake_model::{ConfigValue, Span, Storage};
 /// The id of the balancer in the scenarios.
 pub const BALANCER: &str = "balancer";
 
+/// PostgreSQL or Consul, with the proxies in front of it.
+const STORAGE_WEIGHT: u32 = 2;
+/// The load, the observers, the balancer and Prometheus.
+const WEIGHT_OF_THE_REST: u32 = 2;
+
 pub struct Plan {
     /// The most telling first.
     pub drills: Vec<Drill>,
@@ -29,6 +35,8 @@ pub struct Plan {
     pub gaps: Vec<String>,
     /// What stands in for something that no file shows.
     pub assumptions: Vec<String>,
+    /// A drill takes as much of the machine as this many servers.
+    pub weight: u32,
     /// The scenarios and all that they name, by their paths in the folder of the drills.
     files: Vec<(String, String)>,
 }
@@ -70,7 +78,15 @@ impl Plan {
                 Choice::Impossible(why) => not_run.push(NotRun { event, is_needed: true, why }),
             }
         }
-        Self { drills, not_run, route: route.words, gaps, assumptions: route.assumptions, files }
+        let listeners = route.clients.iter().filter(|(client, _)| client.has_listener).count() as u32;
+        let of_storage = if storage(deployment).is_raft() { 0 } else { STORAGE_WEIGHT };
+        let weight = u32::from(deployment.server.nodes) + listeners + of_storage + WEIGHT_OF_THE_REST;
+        let mut assumptions = route.assumptions;
+        assumptions.extend(rules.filter(|rules| !rules.left_out.is_empty()).map(|rules| {
+            let names = listed(&rules.left_out, "and");
+            format!("By their severity or their subject, these alerts page nobody for an outage: {names}.")
+        }));
+        Self { drills, not_run, route: route.words, gaps, assumptions, weight, files }
     }
 
     pub fn drill(&self, event: Event) -> Option<&Drill> {

@@ -6,13 +6,14 @@ use super::{BALANCER, Setting, storage};
 use crate::events::{FAILOVERS, describe};
 use crate::words::capitalised;
 use serde_json::json;
+use std::collections::BTreeMap;
 use vaultquake_intake::{AuditDevice, Deployment, Event, Rules};
-use vaultquake_model::Storage;
+use vaultquake_model::{Storage, Workload};
 
-/// The requests a second with which each route is probed. It resolves an outage to a quarter of a second.
+/// The reads a second, and the writes of all routes together. Writes take most of a drill's processor time.
 const PROBE_RATE: f64 = 4.0;
 /// The most requests a second that stand for the user's traffic, so that many drills fit on the machine.
-const TRAFFIC_RATE_MAX: f64 = 6.0;
+const TRAFFIC_RATE_MAX: f64 = 4.0;
 /// The rules are sped up until the slowest waits this long.
 const ALERT_WAIT_S: f64 = 8.0;
 const ALERT_SCALE_MIN: f64 = 0.05;
@@ -115,8 +116,7 @@ assumed_failures_per_month: 1
         text += &entries("objectives", objectives);
         text += &entries("balancers", self.route.balancer.clone());
         text += &entries("clients", self.route.clients.iter().map(|(_, entry)| entry.clone()));
-        let load = self.load().into_iter().chain(fault.load.map(str::to_owned));
-        text += &entries("load", load.map(|line| format!("{{ workload: {line} }}")));
+        text += &entries("load", self.load(fault));
         text += "warm_up: 2s\nsteady: 5s\n";
         text += &entries("timeline", fault.steps.clone());
         if let Some(rules) = self.rules.filter(|_| !matches!(event, Event::RollingRestart | Event::SlowLink))
@@ -128,28 +128,34 @@ assumed_failures_per_month: 1
     }
 
     /// Writes keep their connections, and each read opens a new one, because a balancer treats the two differently.
-    fn load(&self) -> Vec<String> {
+    fn load(&self, fault: &Fault) -> Vec<String> {
+        use Workload::{ApproleLogin, Kv2Read, Kv2Write};
         let [reads, writes, logins] = self.setting.traffic.as_ref().map_or([0.0; 3], |log| {
             let scale = (TRAFFIC_RATE_MAX / (log.reads + log.writes + log.logins)).min(1.0);
             [log.reads, log.writes, log.logins].map(|rate| (rate * scale * 10.0).round() / 10.0)
         });
-        let line = |workload: &str, route: &str, rate: f64| {
-            format!("{workload}, route: \"{route}\", rate: {rate:.1}/s")
-        };
-        let entrance =
-            if self.route.has_entrance { format!("service:{BALANCER}") } else { "leader".to_owned() };
-        let mut load = vec![
-            line("kv2.write", &entrance, PROBE_RATE + writes),
-            line("kv2.read", &entrance, PROBE_RATE + reads) + ", connections: fresh",
-        ];
-        load.extend((logins > 0.0).then(|| line("approle.login", &entrance, logins)));
-        load.extend(self.route.has_entrance.then(|| line("kv2.write", "leader", PROBE_RATE)));
+        let leader = || "leader".to_owned();
+        let entrance = if self.route.has_entrance { format!("service:{BALANCER}") } else { leader() };
         let listening = self.route.clients.iter().filter(|(client, _)| client.has_listener);
-        load.extend(
-            listening
-                .map(|(client, _)| line("kv2.write", &format!("service:{}", client.id), PROBE_RATE / 2.0)),
-        );
-        load
+        let parts = [
+            (Kv2Write, entrance.clone(), PROBE_RATE / 2.0 + writes),
+            (Kv2Read, entrance.clone(), PROBE_RATE + reads),
+            (ApproleLogin, entrance, logins),
+            (Kv2Write, leader(), PROBE_RATE / 2.0),
+        ];
+        let parts = (parts.into_iter().chain(fault.load.map(|(workload, rate)| (workload, leader(), rate))))
+            .chain(
+                listening.map(|(client, _)| (Kv2Write, format!("service:{}", client.id), PROBE_RATE / 2.0)),
+            );
+        let mut rates = BTreeMap::new();
+        for (workload, route, rate) in parts.filter(|(.., rate)| *rate > 0.0) {
+            *rates.entry((workload.name(), route)).or_insert(0.0) += rate;
+        }
+        let line = |((workload, route), rate): ((&str, String), f64)| {
+            let connections = if workload == Kv2Read.name() { ", connections: fresh" } else { "" };
+            format!("{{ workload: {workload}, route: \"{route}\", rate: {rate:.1}/s{connections} }}")
+        };
+        rates.into_iter().map(line).collect()
     }
 }
 

@@ -8,13 +8,20 @@ use std::sync::{Arc, Mutex, Weak};
 #[derive(Clone)]
 pub struct ParallelRuns {
     at_once: u16,
+    is_crowded: bool,
     clusters: Arc<Mutex<Vec<Weak<dyn Cluster>>>>,
 }
 
 impl ParallelRuns {
     /// For a command that has at most `at_once` runs at any time.
     pub fn at_once(at_once: u16) -> Self {
-        Self { at_once, clusters: Arc::default() }
+        Self { at_once, is_crowded: false, clusters: Arc::default() }
+    }
+
+    /// For many small runs on each core, which measure only outages. Their observers poll less often.
+    #[doc(hidden)]
+    pub fn crowded(at_once: u16) -> Self {
+        Self { is_crowded: true, ..Self::at_once(at_once) }
     }
 
     /// For a run that is alone.
@@ -27,10 +34,9 @@ impl ParallelRuns {
         self.at_once
     }
 
-    /// Whether there may be more runs than cores.
     #[doc(hidden)]
     pub fn is_crowded(&self) -> bool {
-        std::thread::available_parallelism().is_ok_and(|cores| usize::from(self.at_once) > cores.get())
+        self.is_crowded
     }
 
     /// Makes a cluster known to the other runs, for as long as it exists.

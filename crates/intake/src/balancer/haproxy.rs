@@ -145,7 +145,7 @@ impl<'s> Backend<'s> {
             drops_after,
             returns_after,
             switch_time: Span(
-                drops_after.0 + returns_after.0 + timeout.unwrap_or_default().0 * u32::from(attempts),
+                returns_after.0.max(drops_after.0 + timeout.unwrap_or_default().0 * u32::from(attempts)),
             ),
             line: unchecked.or(self.http_check().map(|it| it.line)).map_or(first_server_line, |it| it.number),
             first_server_line,

@@ -62,7 +62,7 @@ fn read(text: &str) -> Option<Result<Balancer>> {
 #[test]
 fn the_part_for_the_api_is_taken_without_secrets() {
     for (text, section, seconds, line, kept) in [
-        (HAPROXY, Some("api"), 3, 26, "http-check send meth GET uri /v1/sys/health\n"),
+        (HAPROXY, Some("api"), 2, 26, "http-check send meth GET uri /v1/sys/health\n"),
         (NGINX, None, 7, 3, "proxy_next_upstream error timeout http_503;"),
     ] {
         let it = read(text).unwrap().unwrap();

@@ -18,7 +18,9 @@ pub(super) fn alert_on_outage(rules: &Rules) -> Option<Fix> {
         if rules.sources.iter().any(|source| has_rule(&source.text, &expression)) {
             continue;
         }
-        let is_free = |name: &String| rules.alerts.iter().all(|alert| alert.value.0 != *name);
+        let is_free = |name: &String| {
+            !rules.left_out.contains(name) && rules.alerts.iter().all(|alert| alert.value.0 != *name)
+        };
         let name =
             std::iter::once(name.to_owned()).chain((2..).map(|n| format!("{name}{n}"))).find(is_free)?;
         inserted.extend([format!("{dash}alert: {name}"), format!("{key}expr: {expression}")]);

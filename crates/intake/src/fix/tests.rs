@@ -134,6 +134,7 @@ fn synchronous_commit_is_turned_on_in_place() {
 fn alerts(source: Source) -> Option<Fix> {
     let place = Place { file: source.file.clone(), line: 1 };
     alert_on_outage(&Rules {
+        left_out: Vec::new(),
         sources: vec![source],
         for_drills: String::new(),
         labels: BTreeMap::from([("job".to_owned(), "kms".to_owned())]),

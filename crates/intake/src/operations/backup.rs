@@ -57,7 +57,7 @@ impl Job {
         }
         // What follows the first command, such as the file of its log, does not say what the job is.
         let first = text.split(['>', ';', '|']).next().unwrap_or_default();
-        let is_about = |text: &str| text.contains("backup") || text.contains("snapshot");
+        let is_about = |text: &str| ["backup", "snapshot", "dump"].iter().any(|word| text.contains(word));
         let first = first.split("&&").find(|command| is_about(command))?;
         let words: Vec<_> = first.split(|c: char| !c.is_ascii_alphanumeric()).collect();
         // In `backup-to-s3.sh` the place is only where the backup goes.
@@ -68,7 +68,8 @@ impl Job {
             return None;
         }
         let names_store = words.iter().any(|word| STORES.iter().any(|store| word.contains(store)));
-        Some(if names_store { Self::OfStore } else { Self::Unnamed })
+        // Many things are dumped that are no backup.
+        if names_store { Some(Self::OfStore) } else { (!first.contains("dump")).then_some(Self::Unnamed) }
     }
 
     /// Of several backups the most frequent counts.

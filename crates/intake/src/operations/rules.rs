@@ -103,14 +103,14 @@ fn gives_up_after(limit: StartLimit, run: Span) -> Option<Span> {
 }
 
 fn units(operations: &Operations, setting: &Setting, found: &mut Vec<Weakness>) {
-    let restart = "Set `Restart=on-failure`, `RestartSec=5` and `StartLimitIntervalSec=0` in the unit.";
+    let restart = "Set `Restart=on-failure`, `RestartSec=5` and `StartLimitIntervalSec=0` in a unit, or `restart: always` for a container.";
     let unlimited =
         "Set `StartLimitIntervalSec=0` in the section `[Unit]`, and `RestartSec` to some seconds.";
     let is_external = !matches!(&*setting.storage, "raft" | "file" | "inmem" | "");
     match (&operations.restarts_server, &operations.notes.server_unit.start_limit) {
         (Some(Placed { value: false, place }), _) => {
             let what =
-                "A server that crashes stays down until a person starts it, because its unit does not.";
+                "A server that crashes stays down until a person starts it, because nothing restarts it.";
             found.push(weakness("server-not-restarted", Harm::NeedsPerson, place, what, restart));
         }
         (_, Some(limit)) if is_external || setting.has_seal => {
@@ -128,7 +128,7 @@ fn units(operations: &Operations, setting: &Setting, found: &mut Vec<Weakness>) 
         (Some(Placed { value: false, place }), _) => {
             let harm =
                 if setting.client_exits_after.is_some() { Harm::NeedsPerson } else { Harm::LessReserve };
-            let what = "An Agent or Proxy that exits stays down until a person starts it, because its unit does not.";
+            let what = "An Agent or Proxy that exits stays down until a person starts it, because nothing restarts it.";
             found.push(weakness("client-not-restarted", harm, place, what, restart));
         }
         (_, Some(limit)) => {

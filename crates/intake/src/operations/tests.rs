@@ -42,6 +42,8 @@ fn the_interval_of_a_backup_is_its_longest_gap() {
         ),
         ("crontab", "# 0 2 * * * vault-backup\n0 * * * * renew-certificates", ""),
         ("crontab", "0 0 31 2 * vault-backup", ""),
+        ("crontab", "*/20 * * * * postgres flock -n /run/lock/a /bin/openbao-dump.sh", "20m"),
+        ("crontab", "*/20 * * * * /bin/heap-dump.sh", ""),
         ("cron.daily/vault", "#!/bin/sh\nvault operator raft snapshot save a", "1d"),
         ("README.md", "0 2 * * * vault-backup", ""),
         ("vault-snapshot.timer", "[Timer]\nOnCalendar=*-*-* 00/6:00:00", "6h"),

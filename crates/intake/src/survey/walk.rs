@@ -31,7 +31,7 @@ pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
             }
             if path.is_file() {
                 if seen.insert(std::path::absolute(&path).unwrap_or_else(|_| path.clone())) {
-                    files.push(path);
+                    files.push(path.strip_prefix(".").map_or_else(|_| path.clone(), Path::to_owned));
                 }
             } else if path == *named {
                 let unreadable = |error| InputError::new(named, format!("it cannot be read: {error}"));

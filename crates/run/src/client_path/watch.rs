@@ -19,6 +19,7 @@ use vaultquake_model::{ClientSeen, Event};
 
 pub(super) const LOOK_EVERY: Duration = Duration::from_millis(100);
 const WRITE_EVERY: Duration = Duration::from_millis(500);
+const CROWDED_WRITE_EVERY: Duration = Duration::from_millis(1_500);
 const REQUEST_WITHIN: Duration = Duration::from_secs(2);
 /// Time to start, log in and deliver on a busy machine.
 const DELIVERS_WITHIN: Duration = Duration::from_secs(45);
@@ -167,7 +168,7 @@ impl Watch {
                 self.record(ClientSeen::Written { value, sent_ms });
                 self.seen.lock().unwrap().acknowledged.push((value, sent_ms));
             }
-            sleep(WRITE_EVERY).await;
+            sleep(if self.view.is_crowded() { CROWDED_WRITE_EVERY } else { WRITE_EVERY }).await;
         }
     }
 

@@ -15,6 +15,7 @@ use vaultquake_model::{Event, NodeId};
 const EVERY: Duration = Duration::from_millis(250);
 /// A long run has enough samples, so it asks less often while nothing happens.
 const LONG_RUN_EVERY: Duration = Duration::from_secs(1);
+const CROWDED_PAUSE: Duration = Duration::from_secs(2);
 const DEADLINE: Duration = Duration::from_secs(3);
 /// The usual settings of the Helm chart: one probe every 5 s; a node is removed after the second failure and
 /// added again after one success.
@@ -41,7 +42,9 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
             view.set_ready(index, failures < FAILURES_MAX);
         }
         let stirred = view.activity_notified();
-        if view.is_long_run() && view.is_idle() && status == 200 {
+        if view.is_crowded() {
+            tokio::time::sleep(CROWDED_PAUSE).await;
+        } else if view.is_long_run() && view.is_idle() && status == 200 {
             let _ = tokio::time::timeout(LONG_RUN_EVERY, stirred).await;
         }
     }

@@ -21,7 +21,7 @@ pub async fn watch(health: NodeHealth, needs_majority: bool, view: Arc<ClusterVi
     let (mut last, mut due) = (None, Instant::now());
     loop {
         ticks.tick().await;
-        if (view.is_idle() || view.has_quota()) && Instant::now() < due {
+        if (view.is_idle() || view.has_quota() || view.is_crowded()) && Instant::now() < due {
             continue;
         }
         let is_due = is_due(&mut due, WRITTEN_EVERY, Instant::now());

@@ -16,8 +16,10 @@ use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId, Role};
 
 const EVERY: Duration = Duration::from_millis(20);
-/// The interval while the cluster is calm, and on a machine with more runs than cores.
+/// The interval while the cluster is calm.
 const CALM_EVERY: Duration = Duration::from_millis(200);
+/// The pauses on a crowded machine, while some node leads and while none does.
+const CROWDED_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(200)];
 /// A node without a response for this long counts as unreachable. This limits how late a hang is noticed.
 const DEADLINE: Duration = Duration::from_millis(250);
 /// The same for a patient view. On a busy machine even healthy nodes respond late.
@@ -120,10 +122,10 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
         let stirred = view.activity_notified();
         if poller.is_health_limited {
             tokio::time::sleep(QUOTA_EVERY).await;
+        } else if view.is_crowded() {
+            tokio::time::sleep(CROWDED_PAUSES[usize::from(view.leader().is_none())]).await;
         } else if view.is_idle() {
             let _ = tokio::time::timeout(CALM_EVERY - EVERY, stirred).await;
-        } else if view.is_crowded() {
-            tokio::time::sleep(CALM_EVERY - EVERY).await;
         }
     }
 }

@@ -94,7 +94,7 @@ pub async fn watch(clients: Vec<LoadClient>, view: Arc<ClusterView>, token: Stri
     let mut term_due = Instant::now();
     loop {
         ticks.tick().await;
-        if (view.is_idle() || view.has_quota()) && Instant::now() < term_due {
+        if (view.is_idle() || view.has_quota() || view.is_crowded()) && Instant::now() < term_due {
             continue;
         }
         let Some(leader) = view.leader() else { continue };

@@ -15,13 +15,13 @@ use vaultquake_model::{ObjectiveId, SUCCESSES_MIN, Scenario};
 const RECOVERY_AFTER_STOP: Duration = Duration::from_secs(10);
 
 /// Waits for full redundancy. Also after the load: autopilot can report a healthy follower as behind for a moment, and the run
-/// must not end with that.
+/// must not end with that. Returns whether the cluster has it.
 pub(super) async fn record_redundancy(
     scenario: &Scenario,
     faults: &FaultContext,
     view: &ClusterView,
     stop: &Stop,
-) {
+) -> bool {
     let began = Instant::now();
     let nodes = faults.cluster.nodes();
     let dead = match scenario.expects(ObjectiveId::RecoveryRedundancy.name()) {
@@ -32,14 +32,14 @@ pub(super) async fn record_redundancy(
         // Checked each time, because the person may interrupt the run during the recovery.
         let within = if stop.is_asked() { RECOVERY_AFTER_STOP } else { scenario.recovery.within.0 };
         if began.elapsed() >= within {
-            break;
+            return false;
         }
         let left = within.saturating_sub(began.elapsed()).min(Duration::from_secs(5));
         if let Some(leader) = view.leader()
             && let Ok(client) = Client::new(&nodes[leader].endpoint)
             && wait_until_whole(faults, &client, dead, left).await.is_ok()
         {
-            break;
+            return true;
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }

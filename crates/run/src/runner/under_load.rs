@@ -137,6 +137,9 @@ impl Run<'_> {
         if testbed.is_rehearsal() {
             view.use_long_timeouts();
         }
+        if request.siblings.is_crowded() {
+            view.note_crowded();
+        }
         let (siblings, token) = (request.siblings.clone(), Some(access.root_token.as_str()));
         let observers =
             Observers::start(cluster.clone(), siblings, view.clone(), journal.clone(), token, database)
@@ -357,9 +360,6 @@ impl Run<'_> {
             if long_run.is_none() {
                 faults.view.expect_faults();
             }
-            if self.request.siblings.is_crowded() {
-                faults.view.note_crowded();
-            }
             self.phase(Phase::Fault, faults_for(scenario));
             let timeline = Arc::new(Timeline {
                 faults: faults.clone(),
@@ -395,7 +395,7 @@ impl Run<'_> {
         if scenario.timeline.iter().any(|step| step.fault == FaultKind::Storm) {
             join_watchers(faults, stop).await;
         }
-        record_redundancy(scenario, faults, view, stop).await;
+        let has_recovered = record_redundancy(scenario, faults, view, stop).await;
         actions::ask(acting, &scenario.own_expectations, false, stop).await;
         let mut snapshot = None;
         if scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
@@ -403,7 +403,10 @@ impl Run<'_> {
             snapshot = take_snapshot(testbed.cluster.nodes(), view, token, folder, journal).await;
         }
         hold(scenario, engine, stop).await;
-        record_redundancy(scenario, faults, view, stop).await;
+        // Others wait for the place of a run that has missed its limit anyway.
+        if has_recovered || !view.is_crowded() {
+            record_redundancy(scenario, faults, view, stop).await;
+        }
         join_watchers(faults, stop).await;
         actions::ask(acting, &scenario.own_expectations, true, stop).await;
         snapshot

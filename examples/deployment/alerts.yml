@@ -1,0 +1,8 @@
+groups:
+  - name: openbao
+    rules:
+      - alert: NodeDown
+        expr: up{job="openbao"} == 0
+        for: 1m
+        labels:
+          severity: page

@@ -1,0 +1,7 @@
+kind: deployment
+server: openbao@2.7.2
+slo: 99.95
+rpo: 6h
+time_to_respond: 20m
+events_per_month:
+  leader-lost: 2
