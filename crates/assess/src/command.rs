@@ -5,15 +5,16 @@ use crate::bench::Bench;
 use crate::change::{Side, judge_change};
 use crate::comparison::PAIRS_MIN;
 use crate::equipment::{Equipment, open_laboratory, other_product, server_candidates};
-use crate::experiments::{compare_all, try_fixes};
+use crate::experiments::{compare_all, doubtful, try_fixes};
 use crate::forecast::forecast;
 use crate::options::AssessOptions;
 use crate::plan::{Plan, Setting, Timing, storage};
 use crate::rehearsals::{Rehearsals, Rehearsed};
 use crate::risks::risks;
+use crate::schedule::Places;
 use crate::statements::Statements;
 use crate::variant::Variant;
-use crate::{conclusion, inputs, page, schedule};
+use crate::{conclusion, inputs, page};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use vaultquake_driver::error::{CommandError, usage};
@@ -23,7 +24,7 @@ use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::traffic::{self, Rates};
 use vaultquake_driver::writable_folders::check_out;
-use vaultquake_intake::{Deployment, Edit, Event, UnreadFile};
+use vaultquake_intake::{Deployment, Edit, UnreadFile};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Product, RestoreReport, Storage, Verdict};
@@ -45,7 +46,8 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         is_vault: false,
     };
     let (plan, servers) = (Plan::new(&deployment, &setting), server_candidates(options, &deployment.server));
-    let at_once = options.jobs.unwrap_or_else(|| schedule::at_once_by_default(plan.weight));
+    let places = options.jobs.map_or_else(|| Places::of_this_machine(plan.weight), Places::at_most);
+    let at_once = places.now;
     let outline =
         page::Outline { deployment: &deployment, plan: &plan, ignored, server: &servers[0], at_once };
     if options.plan {
@@ -70,7 +72,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         console,
         interrupts: interrupts.clone(),
         deadline: began + options.within.0,
-        places: schedule::Places::new(at_once).into(),
+        places: places.into(),
     };
     // Between two runs too, a signal must leave time for the report.
     let _registered = interrupts.register(&Stop::default());
@@ -178,23 +180,11 @@ impl Session<'_> {
         Ok(variant)
     }
 
-    /// Runs each drill. An election can fail several times by chance, so a drill gets two more runs if it is the only one
-    /// from which the cluster did not recover.
+    /// Runs each drill, and twice more if chance may have decided its result.
     fn run_drills(&self, own: &Variant) {
-        self.bench.run(
-            "drills",
-            own.events().filter(|event| own.readings(*event).is_empty()).map(|event| (own, event)),
-        );
-        let is_surprise = |event: &Event| match &own.readings(*event)[..] {
-            [only] if only.direct.lasting_share > 0.0 || only.breakdown.is_some() => {
-                own.deployment.server.nodes > 2 && *event != Event::AuditBlocked
-            }
-            _ => false,
-        };
-        let surprises = Vec::from_iter(own.events().filter(is_surprise));
-        if let [event] = surprises[..] {
-            self.bench.run("confirming", [(own, event); PAIRS_MIN - 1]);
-        }
+        let unread = own.events().filter(|event| own.readings(*event).is_empty());
+        self.bench.run("drills", unread.map(|event| (own, event)));
+        self.bench.run("confirming", doubtful(own).flat_map(|event| [(own, event); PAIRS_MIN - 1]));
     }
 
     fn forecast(&self, variant: &Variant) -> Forecast {

@@ -5,14 +5,31 @@ use crate::assessment::{Comparison, Metric, Outcome, Risk, Spread, TriedFix};
 use crate::bench::Bench;
 use crate::comparison::{PAIRS_MAX, PAIRS_MIN, compare};
 use crate::events::{FAILOVERS, describe};
+use crate::reading::Reading;
 use crate::risks::{BALANCER_KEEPS_NODE, LOST_WRITES, PAGES_NOBODY, SLOW_FAILOVER, client_risk};
 use crate::variant::Variant;
-use std::collections::BTreeMap;
-use vaultquake_intake::{Edit, Event, Fix, FixKind};
+use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_intake::{Edit, Event, Fix, FixKind, Harm};
 use vaultquake_model::error::Result;
 
 /// A fix is not tried for a time that is already shorter.
 const WORTH_TRYING_S: f64 = 2.5;
+
+/// The drills whose one run may show only chance. An election can fail several times in a row, unless other drills show the
+/// same. And a crash can come just after the last write was synced.
+pub fn doubtful(own: &Variant) -> impl Iterator<Item = Event> {
+    let only_run = |event: Event| <[Reading; 1]>::try_from(own.readings(event)).ok().map(|[only]| only);
+    let is_stuck = |event: &Event| {
+        let can_recover = own.deployment.server.nodes > 2 && *event != Event::AuditBlocked;
+        can_recover
+            && only_run(*event).is_some_and(|it| it.direct.lasting_share > 0.0 || it.breakdown.is_some())
+    };
+    let stuck = <[Event; 1]>::try_from(Vec::from_iter(own.events().filter(is_stuck))).ok();
+    let has_loss = own.events().any(|event| own.readings(event).iter().any(|it| it.lost_writes > 0));
+    let feared = own.deployment.weaknesses.iter().filter(|it| it.harm == Harm::LosesData && !has_loss);
+    let lucky = feared.filter_map(|it| it.shown_by).filter(|event| only_run(*event).is_some());
+    BTreeSet::from_iter(stuck.into_iter().flatten().chain(lucky)).into_iter()
+}
 
 /// One metric of one drill, and the least number of runs on each side.
 struct Question {
@@ -97,8 +114,10 @@ fn question<'r>(fix: &Fix, risks: &'r [Risk], own: &Variant) -> Option<(&'r Risk
         FixKind::AlertOnOutage => (named(PAGES_NOBODY)?, Metric::Unpaged),
         FixKind::SynchronousCommit => (named(LOST_WRITES)?, Metric::LostWrites),
     };
-    let least = if metric.is_a_time() { WORTH_TRYING_S } else { 0.5 };
-    let shows_it = |event: &&Event| Spread::from_samples(&own.values(**event, &metric).1).typical >= least;
+    let shows_it = |event: &&Event| {
+        let seen = Spread::from_samples(&own.values(**event, &metric).1);
+        if metric.is_a_time() { seen.typical >= WORTH_TRYING_S } else { seen.high > 0.0 }
+    };
     let event = *risk.events.iter().find(shows_it)?;
     Some((risk, Question { event, metric, pairs: PAIRS_MIN }))
 }

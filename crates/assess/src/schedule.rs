@@ -4,6 +4,7 @@
 //! So drills start one by one and only while there is room, and the youngest gives way if the machine stays full.
 
 use std::time::Duration;
+use vaultquake_cluster::machine;
 use vaultquake_cluster::machine::cpu::{self, MachineCpu};
 
 /// A server of a drill takes about a twentieth of a core, and a third of the machine has to stay free.
@@ -20,14 +21,6 @@ const WINDOWS_IN_A_ROW: u8 = 6;
 pub const WINDOW: Duration = Duration::from_millis(1_500);
 /// Setup, steady load, recovery and collection of a drill.
 pub const AROUND_THE_FAULT: Duration = Duration::from_secs(45);
-
-/// For drills that take as much of the machine as this many servers.
-pub fn at_once_by_default(weight: u32) -> u16 {
-    let by_cores = u64::from(vaultquake_cluster::machine::facts().cores * SERVERS_PER_CORE / weight);
-    let by_memory = vaultquake_cluster::machine::free_memory_mib()
-        .map_or(by_cores, |mib| mib / (MEMORY_PER_SERVER_MIB * u64::from(weight)));
-    by_cores.min(by_memory).clamp(1, AT_ONCE_MAX.into()) as u16
-}
 
 /// Tells which share of the machine was busy since it was last asked.
 pub struct BusyShare(Option<MachineCpu>);
@@ -63,8 +56,18 @@ pub struct Places {
 }
 
 impl Places {
-    pub fn new(most: u16) -> Self {
+    pub fn at_most(most: u16) -> Self {
         Self { most, now: most, full_windows: 0, calm_windows: 0 }
+    }
+
+    /// For drills that take as much of the machine as this many servers. A calm machine may get twice as many.
+    pub fn of_this_machine(weight: u32) -> Self {
+        let by_cores = u64::from(machine::facts().cores * SERVERS_PER_CORE / weight);
+        let by_memory = machine::free_memory_mib()
+            .map_or(by_cores, |mib| mib / (MEMORY_PER_SERVER_MIB * u64::from(weight)));
+        let [now, most] =
+            [by_cores, 2 * by_cores].map(|it| it.min(by_memory).clamp(1, AT_ONCE_MAX.into()) as u16);
+        Self { now, ..Self::at_most(most) }
     }
 
     /// After a window in which this share of the machine was busy.
@@ -73,11 +76,11 @@ impl Places {
         self.full_windows = count(self.full_windows, busy_share >= IS_FULL_FROM && running > 1);
         self.calm_windows = count(self.calm_windows, busy_share < IS_CALM_BELOW && running >= self.now);
         if self.full_windows == WINDOWS_IN_A_ROW {
-            *self = Self { now: running - 1, ..Self::new(self.most) };
+            *self = Self { now: running - 1, ..Self::at_most(self.most) };
             return Step::StopYoungest;
         }
         if self.calm_windows == WINDOWS_IN_A_ROW {
-            *self = Self { now: self.most.min(self.now + 1), ..Self::new(self.most) };
+            *self = Self { now: self.most.min(self.now + 1), ..Self::at_most(self.most) };
         }
         if running == 0 || running < self.now && busy_share < HAS_ROOM_BELOW {
             Step::Start
@@ -115,7 +118,7 @@ mod tests {
 
     #[test]
     fn a_machine_that_stays_full_loses_a_place_until_it_is_calm() {
-        let mut places = Places::new(4);
+        let mut places = Places::at_most(4);
         let mut after = |windows, busy_share, running| {
             Vec::from_iter((0..windows).map(|_| places.step(busy_share, running))).pop().unwrap()
         };

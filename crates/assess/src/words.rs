@@ -24,11 +24,11 @@ pub fn about(count: f64) -> String {
     if rounded < 10.0 { rounded.to_string() } else { vaultquake_model::thousands(rounded as u64) }
 }
 
-/// Availability with as many digits as tell it from 100 %. It is never rounded up.
+/// Availability with as many digits as tell it from 100 %, up to five nines. It is never rounded up.
 pub fn availability(percent: f64) -> String {
-    let digits = (2.0 - (100.0 - percent).max(1e-4).log10().ceil()).max(1.0) as usize;
+    let digits = (2.0 - (100.0 - percent).max(0.02).log10().ceil()).max(1.0) as usize;
     let scale = 10_f64.powi(digits as i32);
-    format!("{:.digits$} %", (percent.min(99.9999) * scale).floor() / scale)
+    format!("{:.digits$} %", (percent.min(99.9995) * scale).floor() / scale)
 }
 
 #[cfg(test)]
@@ -40,7 +40,7 @@ mod tests {
         assert_eq!([about(23_456.0), about(0.256), about(62.4)], ["23,000", "0.26", "62"]);
         assert_eq!(
             [availability(99.94999), availability(99.5), availability(100.0)],
-            ["99.949 %", "99.50 %", "99.999900 %"]
+            ["99.949 %", "99.50 %", "99.999 %"]
         );
         assert_eq!([duration(5.31), duration(1_296.0), duration(21_600.0)], ["5.3 s", "22 min", "6 h"]);
     }

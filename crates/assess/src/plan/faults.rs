@@ -124,7 +124,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         }
         Event::StorageAway if is_raft => return NotNeeded("the nodes keep the data themselves"),
         // A storage that acknowledges too early loses only the writes of its last moment.
-        Event::StorageAway => Fault { load: Some((Workload::Kv2Write, 15.0)), ..held("kill: storage", 20) },
+        Event::StorageAway => Fault { load: Some((Workload::Kv2Write, 20.0)), ..held("kill: storage", 20) },
         Event::PowerLoss => match &setting.equipment.lacks_loop_disks {
             Some(why) => return Impossible(format!("it needs to mount disks: {why}")),
             None => held(if is_raft { "power-loss: all" } else { "power-loss: storage" }, 0),
