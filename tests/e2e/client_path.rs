@@ -19,7 +19,7 @@ pub fn run_all(group: &mut Group) {
     group.run(trials);
 }
 
-fn installed() -> Result<(), Unmet> {
+pub fn installed() -> Result<(), Unmet> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let missing = ["haproxy", "nginx"]
         .into_iter()

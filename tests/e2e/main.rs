@@ -1,6 +1,7 @@
 //! The slow tier: the program on real servers, containers and network namespaces. `cargo e2e` runs it, and
 //! `cargo e2e docker::` one group. A test that lacks a requirement is skipped with its name and the reason.
 
+mod assess;
 mod attach;
 mod attached_vault;
 mod client_path;
@@ -41,6 +42,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("config_service", config_service::run_all),
     ("live", live::run_all),
     ("client_path", client_path::run_all),
+    ("assess", assess::run_all),
     ("docker", docker::run_all),
     ("compose", compose::run_all),
     ("scenarios", scenarios::run_all),

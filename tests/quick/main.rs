@@ -3,6 +3,7 @@
 
 mod a_leader_kill;
 mod architecture;
+mod assess_command;
 mod check_command;
 mod compose_files;
 mod conformance_catalogue;

@@ -108,7 +108,7 @@ fn the_list_can_be_filtered_and_shows_requirements() {
 fn the_program_alone_shows_the_first_steps() {
     let empty = tempfile::tempdir().unwrap();
     let ended = vaultquake(empty.path(), &[]);
-    assert_eq!((ended.code, ended.stderr.lines().count(), ended.stdout.as_str()), (64, 5, ""));
+    assert_eq!((ended.code, ended.stderr.lines().count(), ended.stdout.as_str()), (64, 6, ""));
     assert!(ended.stderr.contains("vaultquake run leader-kill"), "{}", ended.stderr);
 }
 

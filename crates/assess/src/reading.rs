@@ -98,6 +98,13 @@ impl Reading {
         }
         let meter = Meter::new(run, drill);
         let direct = meter.route("leader").unwrap_or_default();
+        if drill.event == Event::DiskFull
+            && direct.seconds < PAUSE_MIN_MS / 1e3
+            && result.failovers.is_empty()
+        {
+            let why = "the leader needed no more room while its disk was full".to_owned();
+            return Err(Unusable { why, remedy: Remedy::AnotherRun });
+        }
         let clients =
             deployment.clients.iter().filter_map(|client| client_reading(&client.id, result, &meter));
         let lost = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverRpo.name());

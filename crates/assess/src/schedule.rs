@@ -14,7 +14,7 @@ const AT_ONCE_MAX: u16 = 32;
 /// Shares of the machine's processor time.
 const HAS_ROOM_BELOW: f64 = 0.7;
 const IS_FULL_FROM: f64 = 0.93;
-const IS_CALM_BELOW: f64 = 0.45;
+const IS_CALM_BELOW: f64 = 0.55;
 /// Starting servers fills the machine for fewer windows than these.
 const WINDOWS_IN_A_ROW: u8 = 6;
 /// The time over which the use of the machine is measured, and the least between two starts.
@@ -127,7 +127,7 @@ mod tests {
             [Step::Start, Step::Wait, Step::Wait]
         );
         assert_eq!([after(WINDOWS_IN_A_ROW - 1, 1.0, 4), after(1, 1.0, 4)], [Step::Wait, Step::StopYoungest]);
-        assert_eq!([after(20, 0.5, 3), after(WINDOWS_IN_A_ROW, 0.3, 3)], [Step::Wait, Step::Start]);
+        assert_eq!([after(20, 0.6, 3), after(WINDOWS_IN_A_ROW, 0.3, 3)], [Step::Wait, Step::Start]);
         assert_eq!([after(20, 1.0, 1), after(1, 1.0, 0)], [Step::Wait, Step::Start], "one always runs");
     }
 }

@@ -6,11 +6,9 @@ use crate::rehearsals::Rehearsed;
 use crate::words::{about, capitalised, duration};
 use std::path::PathBuf;
 use vaultquake_driver::traffic::Rates;
-use vaultquake_intake::{Deployment, Harm};
+use vaultquake_intake::{Deployment, Harm, LEASES_MAX};
 use vaultquake_model::{Calendar, RestoreReport, Span, Verdict, counted};
 
-/// The number of leases at which the servers begin to warn.
-const LEASES_MAX: f64 = 256_000.0;
 /// What ends within the month of the forecast is a risk.
 const SOON: jiff::SignedDuration = jiff::SignedDuration::from_hours(30 * 24);
 
@@ -80,7 +78,7 @@ impl Statements {
                 let way = match storage(deployment) {
                     storage if storage.is_raft() => "Add a snapshot and its keys".to_owned(),
                     storage => format!(
-                        "Vaultquake restores only Raft snapshots, and no backup of {}",
+                        "Vaultquake restores only Raft snapshots, and no backup of the storage `{}`",
                         storage.name()
                     ),
                 };

@@ -20,7 +20,7 @@ use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_cluster::services::find_prometheus;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{RunResult, Scenario};
+use vaultquake_model::{FaultKind, RunResult, Scenario};
 use vaultquake_report as report;
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
 use vaultquake_scenario::{as_typed, describe_config, overrides, with_faults_drawn};
@@ -171,6 +171,8 @@ pub fn request(
     seed: u64,
     target: &ServerUnderTest,
 ) -> RunRequest {
+    // A copy of a store has no holes, so its server could write for long on a full disk.
+    let fills_disk = scenario.timeline.iter().any(|step| step.fault == FaultKind::FillData);
     RunRequest {
         overrides: [overrides(&scenario), planned.stretched.clone(), target.overrides.clone()].concat(),
         scenario,
@@ -181,7 +183,7 @@ pub fn request(
         out: options.out.clone(),
         command: repeat_command(options, &planned.path, seed),
         known_findings: planned.known_findings.clone(),
-        saved_states: saved_stores_folder().ok().filter(|_| options.reuse),
+        saved_states: saved_stores_folder().ok().filter(|_| options.reuse && !fills_disk),
         siblings: ParallelRuns::none(),
         postgres: target.postgres.clone(),
         prometheus: find_prometheus(&std::env::var_os("PATH").unwrap_or_default()).ok(),

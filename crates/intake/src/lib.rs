@@ -32,4 +32,4 @@ pub use operation_notes::OperationNotes;
 pub use promises::{PromisesFile, is_promises_file, promises_schema, read_promises};
 pub use source::{Place, Placed, Source};
 pub use survey::{IntakeError, Survey, survey};
-pub use weakness::{Harm, Weakness};
+pub use weakness::{Harm, LEASES_MAX, Weakness};

@@ -19,6 +19,8 @@ pub struct OperationNotes {
     pub(crate) overwritten_backup: Option<Place>,
     /// Whether a job copies backups to another machine.
     pub(crate) copies_backups: bool,
+    /// The longest TTL with which a role of any auth method issues tokens that are stored.
+    pub(crate) longest_token_ttl: Option<Placed<Span>>,
     pub(crate) server_unit: Unit,
     pub(crate) client_unit: Unit,
     /// Options of PostgreSQL that protect its files in a crash, and are off.

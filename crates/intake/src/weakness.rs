@@ -4,6 +4,9 @@ use crate::{Event, Place};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+/// The number of leases at which the servers begin to warn.
+pub const LEASES_MAX: f64 = 256_000.0;
+
 /// The worst come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]

@@ -137,8 +137,8 @@ pub fn at_a_glance(assessment: &Assessment) -> Block {
     let colours = if has_person { "Orange bars include a person's time to respond. " } else { "" };
     let caption =
         Caption.text(format!("{colours}The rates of the events are assumptions; see the forecast below."));
-    let chart =
-        (!shares.is_empty()).then(|| group![budget_shares(&shares, forecast.budget_s * 1e3), caption]);
+    let [wide, narrow] = budget_shares(&shares, forecast.budget_s * 1e3);
+    let chart = (!shares.is_empty()).then(|| group![Block::Chart { wide, narrow }, caption]);
     Main.titled("Where the budget goes", group![chart, statements(assessment)])
 }
 

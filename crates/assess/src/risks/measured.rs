@@ -84,7 +84,11 @@ fn needing_a_person(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
         let share = seen.iter().map(|(_, share)| *share).fold(0.0, f64::max);
         let (what, places, advice) = explain(&blocker, &costs, share, variant);
         let risk = Risk::new(id, Harm::NeedsPerson, what).at(places).seen_in(&costs);
-        Risk { month_s: seen.iter().map(waiting_s).sum(), advice: advice.map(str::to_owned), ..risk }
+        let causes = match &blocker {
+            Blocker::Breakdown(words) => vec![format!("{}.", capitalised(words))],
+            _ => Vec::new(),
+        };
+        Risk { month_s: seen.iter().map(waiting_s).sum(), causes, advice: advice.map(str::to_owned), ..risk }
     };
     causes.into_iter().map(risk).collect()
 }
@@ -99,6 +103,8 @@ fn explain(
     let (deployment, events) = (&variant.deployment, subjects(costs));
     let (server, first) = (&deployment.server, costs[0]);
     let watched = format!("Nothing took over in the {} of the drill.", duration(first.fault_s));
+    let part =
+        if share < 1.0 { format!("{:.0} % of the requests", share * 100.0) } else { "requests".to_owned() };
     match (blocker, first.event) {
         (Blocker::Cluster, Event::AuditBlocked) => (
             format!("A blocked audit device stops requests until a person repairs it. {watched}"),
@@ -115,8 +121,10 @@ fn explain(
             vec![server.nodes_place.as_ref().unwrap_or(&server.storage_place).clone()],
             (server.nodes < 3).then_some("Run three nodes on a storage that elects a leader."),
         ),
-        (Blocker::Breakdown(words), _) => {
-            (format!("After {events}, the cluster does not recover: {words}."), Vec::new(), None)
+        (Blocker::Breakdown(_), _) => {
+            let failing = (share > 0.0).then(|| format!(", and {part} {} keep failing", variant.plan.route));
+            let what = format!("After {events}, a server does not recover{}.", failing.unwrap_or_default());
+            (what, vec![server.storage_place.clone()], None)
         }
         (Blocker::Unseal, _) => (
             format!("After {events}, nothing works until people with key shares unseal the nodes."),
@@ -124,11 +132,6 @@ fn explain(
             Some("Add a `seal` stanza for auto-unseal, and migrate the seal."),
         ),
         (Blocker::Balancer, _) => {
-            let part = if share < 1.0 {
-                format!("{:.0} % of the requests", share * 100.0)
-            } else {
-                "requests".to_owned()
-            };
             let probe = deployment
                 .kubernetes
                 .as_ref()

@@ -32,6 +32,21 @@ pub(super) fn add_audit_device(
     Some("audit devices")
 }
 
+/// For a role of any auth method. Batch tokens leave no lease.
+pub(super) fn note_token_ttl<'t>(
+    option: impl Fn(&str) -> Option<&'t str>,
+    place: Place,
+    operations: &mut Operations,
+) -> Option<&'static str> {
+    let value = duration(option("token_ttl").or(option("ttl"))?)?;
+    let longest = &mut operations.notes.longest_token_ttl;
+    let is_stored = !option("token_type").is_some_and(|kind| kind.ends_with("batch"));
+    if is_stored && longest.as_ref().is_none_or(|known| known.value < value) {
+        *longest = Some(Placed { value, place });
+    }
+    Some("roles")
+}
+
 /// A later write to a role changes only the options that it has.
 pub(super) fn add_role<'t>(
     name: &str,
@@ -39,6 +54,7 @@ pub(super) fn add_role<'t>(
     place: Place,
     operations: &mut Operations,
 ) -> &'static str {
+    note_token_ttl(&option, place.clone(), operations);
     let known =
         operations.roles.iter().position(|role| role.name == name).map(|it| operations.roles.remove(it));
     // Zero stands for the server's default, or for no limit.
@@ -54,5 +70,5 @@ pub(super) fn add_role<'t>(
         secret_id_ttl: span("secret_id_ttl", known.and_then(|role| role.secret_id_ttl)),
         secret_id_num_uses: uses.unwrap_or(known.and_then(|role| role.secret_id_num_uses)),
     });
-    "AppRole roles"
+    "roles"
 }

@@ -1,16 +1,21 @@
 //! What in the units, jobs, audit devices and database of a deployment loses data or needs a person.
 
 use crate::operation_notes::StartLimit;
-use crate::{AuditDevice, Deployment, Event, Harm, Operations, Place, Placed, Source, Weakness};
+use crate::{AuditDevice, Deployment, Event, Harm, LEASES_MAX, Operations, Place, Placed, Source, Weakness};
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::Code;
-use vaultquake_model::Span;
 use vaultquake_model::input::Hcl;
+use vaultquake_model::{Span, thousands};
 
 /// About as long as a server runs before it exits because its seal or its storage is away.
 const FAILED_START: Span = Span::from_secs(1);
 /// The connections that a server opens to PostgreSQL at most, unless `max_parallel` is set.
 const MAX_PARALLEL: u32 = 128;
+
+/// With a shorter TTL, it takes more logins than most deployments have to pile leases up.
+const LONG_TOKEN_TTL: Span = Span::from_secs(7 * 86_400);
+/// Where distributions keep the data of PostgreSQL.
+const DATABASE_FOLDERS: [&str; 2] = ["/var/lib/postgresql", "/var/lib/pgsql"];
 
 /// What the rules need to know beside the operations.
 #[derive(Default)]
@@ -22,6 +27,7 @@ pub(super) struct Setting {
     pub store: Option<PathBuf>,
     pub max_parallel: Option<u32>,
     pub has_seal: bool,
+    pub max_lease_ttl_s: Option<f64>,
     /// The lines of the configuration that name single nodes.
     pub node_addresses: String,
     /// The shortest outage after which a client exits.
@@ -46,6 +52,7 @@ impl Setting {
         let of_node = |line: &&str| line.contains("cluster_addr") || line.contains("leader_api_addr");
         self.node_addresses.extend(source.text.lines().filter(of_node));
         let Ok(config) = Hcl::parse(&source.text) else { return };
+        self.max_lease_ttl_s = config.get("max_lease_ttl").and_then(Hcl::seconds).or(self.max_lease_ttl_s);
         for block in
             config.entries().into_iter().filter(|it| it.name() == "storage").flat_map(|it| it.blocks())
         {
@@ -79,6 +86,7 @@ pub(super) fn judge(operations: &Operations, setting: &Setting) -> Vec<Weakness>
     units(operations, setting, &mut found);
     audit(operations, setting, &mut found);
     backup(operations, setting, &mut found);
+    found.extend(long_token_ttl(operations, setting));
     if setting.storage == "postgresql" {
         database(operations, setting, &mut found);
     }
@@ -236,12 +244,29 @@ fn backup(operations: &Operations, setting: &Setting, found: &mut Vec<Weakness>)
         let advice = "Put the time into the file's name, and keep several.";
         found.push(weakness("backup-overwritten", Harm::LosesData, place, what, advice));
     }
-    if let Some(file) = notes.backup_files.iter().find(|file| setting.is_inside_store(&file.value).is_some())
-    {
+    let is_with_store = |file: &Path| match &*setting.storage {
+        "postgresql" => DATABASE_FOLDERS.iter().any(|folder| file.starts_with(folder)),
+        _ => setting.is_inside_store(file).is_some(),
+    };
+    if let Some(file) = notes.backup_files.iter().find(|file| is_with_store(&file.value)) {
         let what = "Backups are kept in the folder tree of the store, and no file copies them, so they are lost with its disk.";
         let advice = "Copy each backup to another machine or to an object store.";
         found.push(weakness("backup-on-store-disk", Harm::LosesData, &file.place, what, advice));
     }
+}
+
+fn long_token_ttl(operations: &Operations, setting: &Setting) -> Option<Weakness> {
+    let Placed { value, place } = operations.notes.longest_token_ttl.as_ref()?;
+    let ttl_s = value.0.as_secs_f64().min(setting.max_lease_ttl_s.unwrap_or(f64::INFINITY));
+    let days = ttl_s / 86_400.0;
+    let what = format!(
+        "Each login with this role leaves a lease for {days:.0} days. With {} logins a day there are so many that the server \
+         warns, and each new leader has to load them all.",
+        thousands(((LEASES_MAX / days / 100.0).round() * 100.0) as u64)
+    );
+    let advice = "Shorten `token_ttl`, or set `token_type` to `batch`.";
+    (ttl_s >= LONG_TOKEN_TTL.0.as_secs_f64())
+        .then(|| weakness("long-token-ttl", Harm::LessReserve, place, &what, advice))
 }
 
 fn database(operations: &Operations, setting: &Setting, found: &mut Vec<Weakness>) {

@@ -1,6 +1,6 @@
 //! The commands of a shell script that enable audit devices, write roles, unseal, or take a snapshot.
 
-use super::api_objects::{add_audit_device, add_role};
+use super::api_objects::{add_audit_device, add_role, note_token_ttl};
 use super::backup::Job;
 use super::calendar;
 use crate::{Operations, Place, Placed, Source};
@@ -79,6 +79,9 @@ fn written(command: &Command, operations: &mut Operations) -> Option<&'static st
             if mount.contains("approle") || option(arguments, "secret_id_ttl").is_some() =>
         {
             Some(add_role(name, |key| option(arguments, key), command.place.clone(), operations))
+        }
+        ["auth", _, "role", _] => {
+            note_token_ttl(|key| option(arguments, key), command.place.clone(), operations)
         }
         ["sys", "storage", "raft", "snapshot-auto", "config", _] => {
             let interval = calendar::duration(option(arguments, "interval")?)?;
@@ -160,7 +163,14 @@ impl Script {
         let saved =
             self.commands.iter().find_map(|command| Some((command, command.after("snapshot", "save")?)));
         let Some((command, arguments)) = saved else {
-            return self.has(|word| word.ends_with("pg_dump")).then_some("backup job");
+            let dump =
+                self.commands.iter().find(|it| it.words.iter().any(|word| word.ends_with("pg_dump")))?;
+            let after_flag = dump.words.windows(2).find(|pair| pair[0] == "-f" || pair[0] == ">");
+            let file = option(&dump.words, "--file").or(after_flag.map(|pair| pair[1].as_str()));
+            notes
+                .backup_files
+                .extend(file.map(|file| Placed { value: file.into(), place: dump.place.clone() }));
+            return Some("backup job");
         };
         let place = || command.place.clone();
         let finds_leader =

@@ -2,7 +2,7 @@
 //!
 //! It reads line by line, because the project's HCL parser reads what servers read, which has no expressions.
 
-use super::api_objects::{add_audit_device, add_role};
+use super::api_objects::{add_audit_device, add_role, note_token_ttl};
 use super::backup::Job;
 use super::calendar::{self, Calendar};
 use super::options::Options;
@@ -39,6 +39,9 @@ pub(super) fn read(source: &Source, operations: &mut Operations) -> Option<&'sta
                 let name =
                     options.text("role_name").filter(|name| !name.contains(['.', '$'])).unwrap_or(label);
                 Some(add_role(name, |key| options.text(key), place, operations))
+            }
+            _ if kind.starts_with("vault_") && kind.ends_with("_auth_backend_role") => {
+                note_token_ttl(|key| options.text(key), place, operations)
             }
             (_, "vault_raft_snapshot_agent_config") | ("snapshot_agent", _) => {
                 options.get("interval_seconds").or(options.get("interval")).and_then(|interval| {

@@ -143,6 +143,24 @@ fn options_of_postgresql_count_only_if_it_is_the_storage() {
 }
 
 #[test]
+fn a_dump_on_the_disk_of_its_database_is_lost_with_it() {
+    let dump = |script| codes("postgresql", &[("a.sh", script), ("crontab", "@daily vault-backup")]);
+    assert_eq!(dump("dir=/var/lib/postgresql/backups\npg_dump --file=$dir/a vault"), "backup-on-store-disk");
+    assert_eq!(dump("pg_dump vault > /mnt/backups/a"), "");
+    assert_eq!(dump("pg_dump -f /var/lib/pgsql/backup vault\nrclone copy /var/lib/pgsql/backup s3:a"), "");
+}
+
+#[test]
+fn only_stored_tokens_with_a_long_ttl_pile_up() {
+    let role =
+        |options| codes("raft", &[("a.sh", &format!("vault write auth/kubernetes/role/ci {options}"))]);
+    let found = ["token_ttl=768h", "token_ttl=768h token_type=batch", "token_ttl=24h"].map(role);
+    assert_eq!(found, ["long-token-ttl", "", ""]);
+    let capped = Setting { max_lease_ttl_s: Some(86_400.0), ..Setting::default() };
+    assert_eq!(judge(&operations(&[("a.sh", "bao write auth/jwt/role/a ttl=768h")]), &capped), []);
+}
+
+#[test]
 fn roles_and_devices_are_read_from_every_tool() {
     let terraform = "resource \"vault_approle_auth_backend_role\" \"a\" {\n  backend = vault_auth_backend.a.path\n  \
                      role_name = \"shop\"\n  token_ttl = 1200\n  secret_id_num_uses = 1\n}\n\

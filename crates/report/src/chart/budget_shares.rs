@@ -3,7 +3,6 @@
 use super::Size;
 use super::palette::ColourRole;
 use super::svg::{Anchor, Label, Style, Svg, fitting};
-use crate::document::Block;
 use crate::number_format::coarse_duration;
 
 const TOP: f64 = 22.0;
@@ -17,9 +16,9 @@ pub struct BudgetShare {
     pub needs_person: bool,
 }
 
-/// The first bar is the sum of the others.
-pub fn budget_shares(shares: &[BudgetShare], budget_ms: f64) -> Block {
-    Block::Chart { wide: draw(shares, budget_ms, Size::Wide), narrow: draw(shares, budget_ms, Size::Narrow) }
+/// The wide chart and the narrow one. The first bar is the sum of the others.
+pub fn budget_shares(shares: &[BudgetShare], budget_ms: f64) -> [String; 2] {
+    [Size::Wide, Size::Narrow].map(|size| draw(shares, budget_ms, size))
 }
 
 fn draw(shares: &[BudgetShare], budget_ms: f64, size: Size) -> String {

@@ -1,0 +1,86 @@
+//! `assess` on the example deployment, with real servers, a real HAProxy and a real Agent.
+
+use crate::client_path::installed;
+use crate::group::Group;
+use crate::harness::{RUN_WITHIN, Running, place, processes_with, vaultquake};
+use libtest_mimic::Failed;
+use serde_json::Value;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const SECRET: &str = "hvs.TOKENOFTHEKMSTOKENOFTHEKMS";
+const WITH_FIX: &str = "a_fix_that_helped_is_in_the_patch_and_undoing_it_is_worse";
+
+pub fn run_all(group: &mut Group) {
+    group.prefer_threads(1);
+    let trials = vec![
+        group.trial("an_agent_that_exits_ranks_first_and_no_secret_is_written", installed, |()| ranks()),
+        group.trial(WITH_FIX, installed, |()| fixes()),
+    ];
+    group.run(group.only_weekly(trials, &[WITH_FIX]));
+}
+
+/// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all nodes.
+fn write_deployment(folder: &Path) -> Result<(), Failed> {
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/deployment");
+    fs::create_dir_all(folder.join("shop"))?;
+    let raft = "storage \"raft\" {\n  performance_multiplier = 1\n  autopilot_reconcile_interval = \"1s\"";
+    let seal = format!("seal \"transit\" {{\n  token = \"{SECRET}\"");
+    for name in ["server.hcl", "haproxy.cfg", "shop/agent.hcl"] {
+        let text = fs::read_to_string(example.join(name))?;
+        let text = text.replace("storage \"raft\" {", raft).replace("seal \"transit\" {", &seal);
+        fs::write(folder.join(name), text.replace("inter 5s fall 3 rise 2", "inter 1s fall 2 rise 1"))?;
+    }
+    let never = "leader-lost leader-hung kms-away power-loss rolling-restart partition disk-full slow-link";
+    let rates: String = never.split(' ').map(|event| format!("  {event}: 0\n")).collect();
+    Ok(fs::write(folder.join("vaultquake.yaml"), format!("slo: 99.95\nevents_per_month:\n{rates}"))?)
+}
+
+/// The folder of the assessment, and its result.
+fn assess(place: &Path, out: &str, arguments: &[&str], code: i32) -> Result<(PathBuf, Value), Failed> {
+    let mut command = vaultquake();
+    command.current_dir(place).arg("assess").args(arguments).args(["--out", out]);
+    let ended = Running::start(place, &mut command).end(3 * RUN_WITHIN);
+    ended.expect_code(code);
+    assert!(!ended.all().contains(SECRET));
+    let folder = fs::read_dir(place.join(out))?.next().ok_or("no folder was written")??.path();
+    let result = serde_json::from_slice(&fs::read(folder.join("assessment.json"))?)?;
+    Ok((folder, result))
+}
+
+fn ranks() -> Result<(), Failed> {
+    let place = place("ranks");
+    write_deployment(&place.join("infra"))?;
+    let (folder, result) = assess(&place, "reports", &["infra", "--no-fixes"], 1)?;
+    let worst = &result["risks"][0];
+    assert_eq!(
+        (&worst["id"], &worst["events"][0]),
+        (&"client-shop".into(), &"all-restart".into()),
+        "{result:#}"
+    );
+    assert_eq!(worst["events"].as_array().map(Vec::len), Some(1), "a lost standby does not stop the Agent");
+    assert_eq!(result["undecided"], Value::Array(Vec::new()));
+    assert!(folder.join(worst["evidence"][0].as_str().ok_or("no evidence")?).is_file());
+
+    let found = Command::new("grep").args(["-rlF", SECRET]).arg(&folder).output()?;
+    assert_eq!(found.status.code(), Some(1), "{found:?}");
+    assert!(vaultquake().arg("validate").arg(folder.join("drills")).output()?.status.success());
+    assert_eq!(processes_with(&folder.display().to_string()), []);
+    Ok(())
+}
+
+fn fixes() -> Result<(), Failed> {
+    let place = place("fixes");
+    let git = |arguments: &[&str]| Command::new("git").current_dir(&place).args(arguments).status();
+    assert!(git(&["init", "--quiet"])?.success());
+    write_deployment(&place.join("infra"))?;
+    write_deployment(&place.join("before"))?;
+    let (folder, result) = assess(&place, "first", &["infra"], 1)?;
+    assert_eq!(result["fixes"][0]["is_in_patch"], true, "{result:#}");
+    assert!(git(&["apply", &folder.join("fixes.patch").to_string_lossy()])?.success());
+
+    let (_, undone) = assess(&place, "undone", &["before", "--against", "infra"], 1)?;
+    assert_eq!(undone["change"]["new_risks"][0], "client-shop", "{undone:#}");
+    assess(&place, "patched", &["infra"], 0).map(drop)
+}

@@ -1,0 +1,80 @@
+//! What `assess` says before it starts anything, and what it refuses.
+
+use crate::program::assert_exit;
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Output};
+
+const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/deployment");
+
+fn assess(folder: &Path, arguments: &[&str]) -> Output {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
+    command.current_dir(folder).arg("assess").args(arguments).output().unwrap()
+}
+
+/// In one line, whatever the width of the terminal.
+fn plan(folder: &Path, arguments: &[&str]) -> String {
+    let output = assess(folder, &[arguments, &["--plan"]].concat());
+    assert_exit(&output, 0, &[]);
+    Vec::from_iter(String::from_utf8(output.stdout).unwrap().split_whitespace()).join(" ")
+}
+
+fn server() -> String {
+    fs::read_to_string(Path::new(EXAMPLE).join("server.hcl")).unwrap()
+}
+
+#[test]
+fn the_plan_says_what_each_file_is_and_starts_nothing() {
+    let empty = tempfile::tempdir().unwrap();
+    let plan = plan(empty.path(), &[EXAMPLE]);
+    for (kind, file) in [
+        ("server configuration", "server.hcl"),
+        ("load balancer", "haproxy.cfg"),
+        ("Agent", "shop/agent.hcl"),
+        ("alert rules", "alerts.yml"),
+        ("backup schedule", "backup.cron"),
+        ("promises", "vaultquake.yaml"),
+    ] {
+        assert!(plan.contains(kind) && plan.contains(file), "{file}: {plan}");
+    }
+    assert!(plan.contains("3 nodes of openbao@2.7.2") && plan.contains("kms-away,"), "{plan}");
+    assert!(plan.contains("A snapshot with its keys would add"), "{plan}");
+    assert_eq!(fs::read_dir(empty.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn environments_are_never_mixed() {
+    let folder = tempfile::tempdir().unwrap();
+    for name in ["prod", "staging"] {
+        fs::create_dir(folder.path().join(name)).unwrap();
+        let text = server().replace("example.internal", &format!("{name}.internal"));
+        fs::write(folder.path().join(name).join("server.hcl"), text).unwrap();
+    }
+    assert_exit(&assess(folder.path(), &["."]), 64, &["--env prod", "--env staging"]);
+    assert_exit(&assess(folder.path(), &[".", "--env", "test"]), 64, &["no deployment `test`"]);
+    assert!(!plan(folder.path(), &[".", "--env", "prod"]).contains("staging"));
+}
+
+#[test]
+fn wrong_input_is_refused_with_its_place_and_a_way_out() {
+    let folder = tempfile::tempdir().unwrap();
+    let refused =
+        |arguments: &[&str], words: &[&str]| assert_exit(&assess(folder.path(), arguments), 64, words);
+    refused(&["."], &["no server configuration", "vault.hcl"]);
+    refused(&["infra"], &["infra", "no such file"]);
+    fs::write(folder.path().join("server.hcl"), server()).unwrap();
+    refused(&[".", "--slo", "100"], &["such as 99.95"]);
+    refused(&[".", "--within", "10s"], &["from 2m"]);
+    refused(&[".", "--against", "old"], &["--against", "no such file"]);
+    fs::write(folder.path().join("vaultquake.yaml"), "kind: deployment\nrpo: soon\n").unwrap();
+    refused(&["."], &["vaultquake.yaml:2"]);
+}
+
+#[test]
+fn both_files_have_a_schema() {
+    for (file, key) in [("assessment", "risks"), ("deployment", "events_per_month")] {
+        let output = Command::new(env!("CARGO_BIN_EXE_vaultquake")).args(["schema", file]).output().unwrap();
+        let schema: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert!(schema["properties"][key].is_object(), "{file}");
+    }
+}
