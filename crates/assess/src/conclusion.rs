@@ -3,7 +3,7 @@
 use crate::assessment::{Forecast, NotRun, Risk, Standing};
 use crate::events::describe;
 use crate::variant::Variant;
-use crate::words::{availability, duration, listed};
+use crate::words::{availability, capitalised, duration, listed};
 use vaultquake_intake::Harm;
 
 pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
@@ -66,7 +66,16 @@ pub fn conclude(forecast: &Forecast, risks: &[Risk], undecided: &[String]) -> (S
         }
         None => (Standing::OnTrack, "Everything came back by itself."),
     };
-    (standing, format!("{allows} {expected} {reason}"))
+    let worst = forecast.events.iter().max_by(|a, b| a.outage_s.total_cmp(&b.outage_s));
+    let at_once =
+        worst.filter(|cost| cost.outage_s > *budget_s && month_s.typical <= *budget_s).map(|cost| {
+            format!(
+                " {} alone would cost {}.",
+                capitalised(describe(cost.event).subject),
+                duration(cost.outage_s)
+            )
+        });
+    (standing, format!("{allows} {expected} {reason}{}", at_once.unwrap_or_default()))
 }
 
 #[cfg(test)]

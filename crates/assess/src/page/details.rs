@@ -11,7 +11,7 @@ use vaultquake_intake::Harm;
 use vaultquake_model::Verdict;
 use vaultquake_report::document::ParagraphKind::{Caption, Normal, Small};
 use vaultquake_report::document::SectionKind::{Folded, Main, Sub};
-use vaultquake_report::document::Shape::{Number, Prose, Short};
+use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::{Code, Muted, QuietBadge, Tag};
 use vaultquake_report::document::{Block, Format, Layout, Span, Table, Text, each, group, list, row};
 
@@ -134,14 +134,14 @@ pub fn fixes(assessment: &Assessment) -> Option<Block> {
 pub fn events(forecast: &Forecast) -> Table {
     let line = |cost: &EventCost| {
         let person =
-            cost.needs_person.as_ref().map(|why| Muted.text(format!("with a person, because {why}")));
+            cost.needs_person.as_ref().map(|why| Muted.text(format!(" with a person, because {why}")));
         let paged = match &cost.paged {
             Some(Paged::Alert { name, waits_s }) => {
-                Text::from(name) + Muted.text(format!("waits {}", duration(*waits_s)))
+                Text::from(name) + Muted.text(format!(" waits {}", duration(*waits_s)))
             }
             Some(Paged::Nobody) => QuietBadge(Verdict::Fail).text("nobody"),
             Some(Paged::Undecided) => "undecided".into(),
-            None => "not watched".into(),
+            None => "–".into(),
         };
         row![
             describe(cost.event).title,
@@ -149,7 +149,7 @@ pub fn events(forecast: &Forecast) -> Table {
             Text::from(duration(cost.outage_s)) + person.unwrap_or_default(),
             cost.budget_bears.map_or("any number".to_owned(), about),
             Text::from(cost.per_month.to_string())
-                + Muted.text(if cost.rate_is_yours { "yours" } else { "our guess" }),
+                + Muted.text(if cost.rate_is_yours { " yours" } else { " our guess" }),
             duration(cost.month_s.typical),
             paged,
         ]
@@ -158,9 +158,9 @@ pub fn events(forecast: &Forecast) -> Table {
         ("Event", Short),
         ("Outage in the drill", Short),
         ("Outage in production", Prose),
-        ("The budget bears", Number),
-        ("Events a month", Number),
-        ("Cost a month", Number),
+        ("The budget bears", Short),
+        ("Events a month", Short),
+        ("Cost a month", Short),
         ("Paged by", Short),
     ];
     Table::new(&columns, forecast.events.iter().map(line)).layout(Layout::Cards)

@@ -75,9 +75,15 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
         RISKS_SHOWN,
         if format == Format::Html { "below" } else { "on the page" },
     );
-    let with_patch = assessment.patch.as_ref().and_then(|patch| patch.forecast.as_ref());
-    let with_patch = with_patch
-        .map(|forecast| Normal.text(format!("With the patch: {} a month.", forecast.month_s.as_duration())));
+    let with_patch = assessment.patch.as_ref().map(|patch| {
+        let count = assessment.fixes.iter().filter(|fix| fix.is_in_patch).count();
+        let fixes = if count == 1 { "a fix".to_owned() } else { format!("{count} fixes") };
+        let month = patch
+            .forecast
+            .as_ref()
+            .map(|it| format!(" With it, expect {} a month.", it.month_s.as_duration()));
+        Normal.text(format!("The patch has {fixes} that helped.{}", month.unwrap_or_default()))
+    });
     let gap = || (!assessment.risks.is_empty()).then_some(Block::Gap);
     banner(
         assessment.standing.into(),

@@ -58,7 +58,9 @@ fn explains(weakness: &Weakness, risk: &Risk) -> bool {
     let shares_a_file =
         weakness.places.iter().any(|own| risk.places.iter().any(|other| own.file == other.file));
     let is_shown = weakness.shown_by.is_some_and(|event| risk.events.contains(&event));
-    is_shown && shares_a_file && (weakness.code == SLOW_FAILOVER) == (risk.id == SLOW_FAILOVER)
+    let fits =
+        if risk.id == SLOW_FAILOVER { weakness.harm == Harm::Outage } else { weakness.code != SLOW_FAILOVER };
+    is_shown && shares_a_file && fits
 }
 
 fn add_places(risk: &mut Risk, places: &[Place]) {
