@@ -43,6 +43,15 @@ fn the_plan_says_what_each_file_is_and_starts_nothing() {
 }
 
 #[test]
+fn a_named_file_of_no_known_kind_is_not_left_aside_in_silence() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("server.hcl"), server()).unwrap();
+    fs::write(folder.path().join("envoy.yaml"), "static_resources: {}\n").unwrap();
+    assert!(plan(folder.path(), &["server.hcl", "./envoy.yaml"]).contains("Not used - envoy.yaml"));
+    assert!(!plan(folder.path(), &["."]).contains("Not used"));
+}
+
+#[test]
 fn environments_are_never_mixed() {
     let folder = tempfile::tempdir().unwrap();
     for name in ["prod", "staging"] {

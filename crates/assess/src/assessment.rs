@@ -40,6 +40,8 @@ pub struct Assessment {
     /// Only with `--against`.
     pub change: Option<Change>,
     pub files: Vec<TakenFile>,
+    /// The files that are of no known kind.
+    pub left_aside: Vec<PathBuf>,
     /// What each missing kind of file would add.
     pub missing: Vec<String>,
     /// What a laboratory cannot know.

@@ -48,8 +48,13 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let (plan, servers) = (Plan::new(&deployment, &setting), server_candidates(options, &deployment.server));
     let places = options.jobs.map_or_else(|| Places::of_this_machine(plan.weight), Places::at_most);
     let at_once = places.now;
-    let outline =
-        page::Outline { deployment: &deployment, plan: &plan, ignored, server: &servers[0], at_once };
+    let outline = page::Outline {
+        deployment: &deployment,
+        plan: &plan,
+        ignored: ignored.len(),
+        server: &servers[0],
+        at_once,
+    };
     if options.plan {
         outln!("{}", outline.terminal(true, wants_colour()).trim_end());
         return Ok(Exit::Pass);
@@ -78,6 +83,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let _registered = interrupts.register(&Stop::default());
     let session = Session { options, bench, setting, folder, server };
     let mut assessment = session.assess(deployment, old).map_err(CommandError::setup)?;
+    assessment.left_aside = ignored;
     (assessment.started_at, assessment.took_s) = (started_at.to_string(), began.elapsed().as_secs_f64());
     session.publish(&assessment).map_err(CommandError::setup)?;
     let standing = assessment.change.as_ref().map_or(assessment.standing, |change| change.standing);
@@ -166,6 +172,7 @@ impl Session<'_> {
             patch,
             change,
             files: deployment.files.clone(),
+            left_aside: Vec::new(),
             missing: inputs::missing(deployment),
             limits: other_version.into_iter().chain(inputs::limits(deployment)).collect(),
         })

@@ -1,14 +1,14 @@
 //! Chooses one deployment of the user's files, and says what the files that it lacks would add.
 
 use std::path::PathBuf;
-use vaultquake_intake::{Deployment, Edit, Promises};
+use vaultquake_intake::{Deployment, Edit, Promises, UnreadFile};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
 const NAMES_SHOWN_MAX: usize = 20;
 
-/// The deployment with this name or the only one, and the number of files that are of no known kind.
-pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(Deployment, usize)> {
+/// The deployment with this name or the only one, and the files that are of no known kind.
+pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(Deployment, Vec<PathBuf>)> {
     let survey = vaultquake_intake::survey(paths, edits)?;
     let mut all = survey.deployments;
     let chosen = match name {
@@ -16,7 +16,20 @@ pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(De
         None => (all.len() == 1).then_some(0),
     };
     if let Some(chosen) = chosen {
-        return Ok((all.swap_remove(chosen), survey.ignored.len()));
+        let mut deployment = all.swap_remove(chosen);
+        // Who names a file expects it to count.
+        let is_named =
+            |file: &PathBuf| paths.iter().any(|path| path.strip_prefix(".").unwrap_or(path) == file);
+        let (named, ignored): (Vec<_>, Vec<_>) = survey.ignored.into_iter().partition(is_named);
+        let why = "it is of no kind that can be assessed; render it if it is a template, or leave it out";
+        deployment.unread.extend(named.into_iter().map(|path| UnreadFile { path, why: why.to_owned() }));
+        for UnreadFile { path, why } in &mut deployment.unread {
+            if let Some(rest) = why.strip_prefix(&format!("{}:", path.display())) {
+                *why =
+                    if rest.starts_with(' ') { rest.trim_start().to_owned() } else { format!("line {rest}") };
+            }
+        }
+        return Ok((deployment, ignored));
     }
     let line = |it: &Deployment| {
         format!(

@@ -210,7 +210,8 @@ impl File<'_> {
             let event = event.ok_or_else(unknown)?;
             let bad =
                 || self.error(name, format!("`{name}` needs a number from 0; 0.25 is once in four months"));
-            Ok((event, rate.as_f64().filter(|rate| *rate >= 0.0).ok_or_else(bad)?))
+            let rate = rate.as_f64().or_else(|| rate.as_str()?.trim().parse().ok());
+            Ok((event, rate.filter(|rate| rate.is_finite() && *rate >= 0.0).ok_or_else(bad)?))
         };
         rates.iter().map(read).collect()
     }

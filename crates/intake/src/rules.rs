@@ -43,7 +43,7 @@ struct RawRule {
     #[serde(rename = "for")]
     wait: Option<String>,
     keep_firing_for: Option<String>,
-    labels: Option<BTreeMap<String, String>>,
+    labels: Option<BTreeMap<String, Option<String>>>,
 }
 
 /// An alert about the cluster.
@@ -98,7 +98,7 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
 /// The rules that may page somebody for an outage, and the others. If none may, all are kept.
 fn those_that_page(rules: Vec<Placed<RawRule>>) -> (Vec<Placed<RawRule>>, Vec<Placed<RawRule>>) {
     let has_severity = |rule: &RawRule, among: &str| {
-        let own = rule.labels.as_ref().and_then(|labels| labels.get("severity"));
+        let own = rule.labels.as_ref().and_then(|labels| labels.get("severity")?.as_ref());
         own.is_some_and(|own| among.split(' ').any(|severity| own.eq_ignore_ascii_case(severity)))
     };
     let has_urgent = rules.iter().any(|it| has_severity(&it.value, URGENT));
@@ -188,7 +188,7 @@ fn written(rule: &RawRule) -> String {
         texts.filter_map(|(key, text)| Some(format!("{key}: {}", json!(text.as_ref()?)))).collect();
     let labels =
         rule.labels.iter().flatten().filter(|(name, _)| rule.record.is_some() || *name == "severity");
-    let labels: BTreeMap<_, _> = labels.collect();
+    let labels: BTreeMap<_, _> = labels.filter(|(_, value)| value.is_some()).collect();
     lines.extend((!labels.is_empty()).then(|| format!("labels: {}", json!(labels))));
     format!("      - {}\n", lines.join("\n        "))
 }
@@ -255,7 +255,7 @@ mod tests {
   rules:
   - record: job:unsealed
     expr: sum(vault_core_unsealed{job="secrets", env=~"prod|stage", type="a", dc!="b"})
-    labels: { tier: 1 }
+    labels: { tier: 1, team: }
   - alert: Sealed
     expr: |
       job:unsealed < 3

@@ -15,6 +15,8 @@ use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::{Code, Muted, QuietBadge, Tag};
 use vaultquake_report::document::{Block, Format, Layout, Span, Table, Text, each, group, list, row};
 
+const LEFT_ASIDE_SHOWN: usize = 200;
+
 fn runs(folders: &[PathBuf]) -> Text {
     let links = (1..)
         .zip(folders)
@@ -194,10 +196,13 @@ pub fn scope(assessment: &Assessment) -> Block {
     let needless = Vec::from_iter(needless.map(|it| format!("{}: {}.", describe(it.event).title, it.why)));
     let files =
         assessment.files.iter().map(|file| row![Code.text(file.path.to_string_lossy()), file.taken_for]);
+    let left_aside = assessment.left_aside.iter().map(|file| row![Code.text(file.to_string_lossy())]);
+    let left_aside = Table::new(&[("File", Prose)], left_aside).cut(LEFT_ASIDE_SHOWN, "files");
     Main.titled(
         "What this rests on",
         group![
             Table::new(&[("File", Prose), ("Taken for", Prose)], files).layout(Layout::Findings),
+            (!assessment.left_aside.is_empty()).then(|| Folded.titled("Files of no known kind", left_aside)),
             (!assessment.missing.is_empty())
                 .then(|| Sub.titled("What more files would add", sentences(&assessment.missing))),
             (!needless.is_empty())

@@ -16,6 +16,8 @@ const FOR_ALERTS_S: u64 = 25;
 /// Beyond the 30 s for which sample configurations keep metrics, after which a sealed node's alert can end.
 const FOR_SEALED_ALERTS_S: u64 = 45;
 
+const OR_LEAVE_OUT: &str = "a rate of 0 in vaultquake.yaml leaves it out";
+
 pub struct Fault {
     pub steps: Vec<String>,
     pub hold: Span,
@@ -90,7 +92,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         Fault { steps: vec![format!("{{ at: 0s, {step}, heal_after: {hold} }}")], hold, load: None }
     };
     let failover_s = election_s + balancer_s + 10;
-    let needs_root = || Impossible("it needs root, to mount a small disk".to_owned());
+    let needs_root = || Impossible(format!("it needs root, to mount a small disk; {OR_LEAVE_OUT}"));
 
     Choice::Run(match event {
         _ if deployment.promises.events_per_month.get(&event) == Some(&0.0) => {
@@ -126,7 +128,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         // A storage that acknowledges too early loses only the writes of its last moment.
         Event::StorageAway => Fault { load: Some((Workload::Kv2Write, 20.0)), ..held("kill: storage", 20) },
         Event::PowerLoss => match &setting.equipment.lacks_loop_disks {
-            Some(why) => return Impossible(format!("it needs to mount disks: {why}")),
+            Some(why) => return Impossible(format!("{why}; {OR_LEAVE_OUT}")),
             None => held(if is_raft { "power-loss: all" } else { "power-loss: storage" }, 0),
         },
         Event::DiskFull if !is_raft => return NotNeeded("the nodes keep no data"),
