@@ -30,7 +30,7 @@ impl Equipment {
             has_nginx: has("nginx"),
             has_prometheus: has("prometheus"),
             is_root: rustix::process::geteuid().is_root(),
-            lacks_loop_disks: machine::lacks_loop_disks().map(Into::into),
+            lacks_loop_disks: machine::lacks_loop_disks(),
         }
     }
 }

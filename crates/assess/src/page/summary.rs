@@ -156,11 +156,11 @@ pub fn statements(assessment: &Assessment) -> Block {
             Topic::Growth => "Growth",
             Topic::Next => "Next  ",
         };
-        let evidence =
+        let evidence: Option<Text> =
             statement.evidence.as_ref().map(|page| Span::Block(Small.text(link(page, "Evidence"))).into());
         row![
             QuietBadge(statement.standing.into()).text(topic),
-            Text::from(&statement.text) + evidence.unwrap_or_else(Text::default)
+            Text::from(&statement.text) + evidence.unwrap_or_default()
         ]
     };
     Table::new(&[("", Shape::Short), ("", Shape::Prose)], assessment.statements.iter().map(line))

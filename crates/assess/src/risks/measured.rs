@@ -57,9 +57,12 @@ fn lost_writes(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     Some(Risk { evidence, ..Risk::new(LOST_WRITES, Harm::LosesData, what).at([place]).seen_in(&costs) })
 }
 
+/// The events that have a blocker, each with the share of requests that it stops.
+type Seen<'c> = Vec<(&'c EventCost, f64)>;
+
 fn needing_a_person(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
     let deployment = &variant.deployment;
-    let mut causes: Vec<(String, Blocker, Vec<(&EventCost, f64)>)> = Vec::new();
+    let mut causes: Vec<(String, Blocker, Seen)> = Vec::new();
     for cost in &forecast.events {
         for (blocker, share) in blockers(cost.event, &variant.readings(cost.event), deployment) {
             let id = match (&blocker, cost.event) {
@@ -76,7 +79,7 @@ fn needing_a_person(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
             }
         }
     }
-    let risk = |(id, blocker, seen): (String, Blocker, Vec<(&EventCost, f64)>)| {
+    let risk = |(id, blocker, seen): (String, Blocker, Seen)| {
         let costs = Vec::from_iter(seen.iter().map(|(cost, _)| *cost));
         let waiting_s = |(cost, share): &(&EventCost, f64)| {
             cost.per_month * share * person_s(deployment, cost.paged.as_ref())
