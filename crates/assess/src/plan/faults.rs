@@ -9,6 +9,7 @@ use vaultquake_model::{ConfigValue, Span, Storage, Workload};
 
 /// A longer fault would take too much of the time limit.
 const HOLD_MAX_S: u64 = 150;
+const JITTER_MAX_S: u64 = 15;
 /// A client that gives up later than this is not waited for.
 const CLIENT_PATIENCE_MAX_S: u64 = 60;
 /// An alert rule needs this long to fire and to be judged.
@@ -92,6 +93,9 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         Fault { steps: vec![format!("{{ at: 0s, {step}, heal_after: {hold} }}")], hold, load: None }
     };
     let failover_s = election_s + balancer_s + 10;
+    // Otherwise every run would meet the balancer's checks at the same moment.
+    let jitter_s = (balancer_s / 4).clamp(1, JITTER_MAX_S);
+    let failover = |step: &str| held(&format!("{step}, jitter: {jitter_s}s"), failover_s);
     let needs_root = || Impossible(format!("it needs root, to mount a small disk; {OR_LEAVE_OUT}"));
 
     Choice::Run(match event {
@@ -101,10 +105,10 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         Event::NodeSealed | Event::Partition | Event::FollowerLost | Event::SlowLink if is_single => {
             return NotNeeded("there is only one node");
         }
-        Event::LeaderLost => held("kill: leader", failover_s),
-        Event::LeaderHung => held("pause: leader", failover_s),
-        Event::Partition if is_raft => held("isolate: leader", failover_s),
-        Event::Partition => held("isolate: leader, between: storage", failover_s),
+        Event::LeaderLost => failover("kill: leader"),
+        Event::LeaderHung => failover("pause: leader"),
+        Event::Partition if is_raft => failover("isolate: leader"),
+        Event::Partition => failover("isolate: leader, between: storage"),
         Event::FollowerLost => held("kill: follower", balancer_s + 10),
         Event::NodeSealed if seal.is_some() => return NotNeeded("the nodes unseal themselves"),
         Event::NodeSealed => {
