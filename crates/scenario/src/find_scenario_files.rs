@@ -114,7 +114,7 @@ fn is_scenario(path: &Path) -> bool {
     }
     let Ok(source) = Source::read(path) else { return true };
     let kind = yaml::declared_kind(&source);
-    !kind.is_some_and(|kind| matches!(kind.value.as_str(), "blueprint" | "suite"))
+    !kind.is_some_and(|kind| matches!(kind.value.as_str(), "blueprint" | "suite" | "deployment"))
         && !yaml::has_rules(&source)
 }
 

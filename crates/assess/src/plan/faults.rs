@@ -22,6 +22,7 @@ const OR_LEAVE_OUT: &str = "a rate of 0 in vaultquake.yaml leaves it out";
 pub struct Fault {
     pub steps: Vec<String>,
     pub hold: Span,
+    pub disturbs_nodes: bool,
     /// The workload for the leader, and its rate, without which the fault would show nothing.
     pub load: Option<(Workload, f64)>,
 }
@@ -90,7 +91,8 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
     let least_s = if has_rules { FOR_ALERTS_S } else { 15 };
     let held = |step: &str, seconds: u64| {
         let hold = Span::from_secs(seconds.clamp(least_s, HOLD_MAX_S));
-        Fault { steps: vec![format!("{{ at: 0s, {step}, heal_after: {hold} }}")], hold, load: None }
+        let steps = vec![format!("{{ at: 0s, {step}, heal_after: {hold} }}")];
+        Fault { steps, hold, disturbs_nodes: !step.ends_with("collector"), load: None }
     };
     let failover_s = election_s + balancer_s + 10;
     // Otherwise every run would meet the balancer's checks at the same moment.
@@ -120,7 +122,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
                 "{{ at: 0s, restart: {}, heal_after: 1s }}",
                 if is_single { "leader" } else { "each" }
             );
-            Fault { steps: vec![step], hold: Span::from_secs(1), load: None }
+            Fault { steps: vec![step], hold: Span::from_secs(1), disturbs_nodes: true, load: None }
         }
         Event::KmsAway if matches!(seal, None | Some("static")) => return NotNeeded("the seal needs no KMS"),
         Event::KmsAway => {

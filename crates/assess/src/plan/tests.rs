@@ -50,15 +50,21 @@ fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
         &[POSTGRES, ("postgresql.conf", "shared_buffers = 1GB\nsynchronous_commit = off\n")],
         &[FILE, AGENT, RULES],
     ];
+    let mut problems = Vec::new();
     for files in deployments {
         let (plan, folder) = (variant(files).plan, tempfile::tempdir().unwrap());
         plan.write(folder.path()).unwrap();
         assert!(plan.files.iter().all(|(_, text)| !text.contains("CANARY")));
-        let loaded =
-            load_scenarios(&[folder.path().to_owned()], None).unwrap_or_else(|errors| panic!("{errors}"));
-        assert_eq!(loaded.len(), plan.drills.len());
-        for drill in loaded {
-            assert_eq!((drill.refusal(1), drill.warnings(1)), (None, Vec::new()));
+        match load_scenarios(&[folder.path().to_owned()], None) {
+            Ok(loaded) => {
+                assert_eq!(loaded.len(), plan.drills.len());
+                let doubts = loaded.iter().map(|drill| (&drill.path, drill.refusal(1), drill.warnings(1)));
+                let doubts =
+                    doubts.filter(|(_, refusal, warnings)| refusal.is_some() || !warnings.is_empty());
+                problems.extend(doubts.map(|doubt| format!("{doubt:?}")));
+            }
+            Err(errors) => problems.push(errors.to_string()),
         }
     }
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
 }

@@ -99,7 +99,8 @@ assumed_failures_per_month: 1
         if storage(self.deployment) == Storage::Postgresql && synchronous.is_some_and(|it| !it.value) {
             text += "storage: postgresql\npostgresql: { synchronous_commit: off }\n";
         }
-        let (mut objectives, mut expected) = (Vec::new(), vec!["no-lost-writes", "recovery.redundancy"]);
+        let (mut objectives, mut expected) = (Vec::new(), vec!["no-lost-writes"]);
+        expected.extend(fault.disturbs_nodes.then_some("recovery.redundancy"));
         if let Some(limit) = self.deployment.promises.failover.filter(|_| FAILOVERS.contains(&event)) {
             objectives.push(format!(
                 "{{ id: failover.rto, target: \"<= {} s\", source: your files }}",

@@ -29,7 +29,7 @@ fn lost_data_ranks_before_what_needs_a_person_and_that_before_a_slow_failover() 
     let found = measured(&variant, |event, reading| match event {
         Event::PowerLoss => reading.lost_writes = 2,
         Event::LeaderLost => {
-            *reading = outage(25.0);
+            *reading = outage(150.0);
             let failure = Some(ClientFailure::Exited);
             reading.clients.push(ClientReading { id: id.clone(), failure, ..ClientReading::default() });
         }
