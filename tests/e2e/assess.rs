@@ -25,7 +25,7 @@ pub fn run_all(group: &mut Group) {
 fn write_deployment(folder: &Path) -> Result<(), Failed> {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/deployment");
     fs::create_dir_all(folder.join("shop"))?;
-    let raft = "storage \"raft\" {\n  performance_multiplier = 1\n  autopilot_reconcile_interval = \"1s\"";
+    let raft = "storage \"raft\" {\n  performance_multiplier = 1\n  autopilot_reconcile_interval = \"3s\"";
     let seal = format!("seal \"transit\" {{\n  token = \"{SECRET}\"");
     for name in ["server.hcl", "haproxy.cfg", "shop/agent.hcl"] {
         let text = fs::read_to_string(example.join(name))?;

@@ -185,11 +185,15 @@ impl Bench {
     }
 }
 
-/// Without the folder of the run, so that drills with the same error can be named together.
+/// Without the folder of the run and the node's log, so that drills with the same error can be named together.
 fn in_one_line(error: &str) -> String {
     let lines =
         error.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("files of the run"));
-    Vec::from_iter(lines).join(" ")
+    let line = Vec::from_iter(lines).join(" ");
+    match line.rsplit_once(" | ").filter(|(start, _)| start.contains("ended with exit code")) {
+        Some((_, last_words)) => format!("a node did not start: {last_words}"),
+        None => line,
+    }
 }
 
 fn in_short(result: &Result<Reading, Unusable>) -> String {

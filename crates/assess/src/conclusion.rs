@@ -2,6 +2,7 @@
 
 use crate::assessment::{Forecast, NotRun, Risk, Standing};
 use crate::events::describe;
+use crate::statements::ENDS_SOON;
 use crate::variant::Variant;
 use crate::words::{availability, capitalised, duration, listed};
 use vaultquake_intake::Harm;
@@ -52,6 +53,7 @@ pub fn conclude(forecast: &Forecast, risks: &[Risk], undecided: &[String]) -> (S
     let grave = risks.first().filter(|risk| risk.is_grave()).map(|risk| match risk.harm {
         Harm::LosesData => "Data can be lost.",
         Harm::DoesNotStart => "A server or the cluster does not start with these files.",
+        _ if risk.id == ENDS_SOON => "Something expires within a month.",
         Harm::NeedsPerson => "Something does not come back by itself.",
         _ => "A promise is not kept.",
     });

@@ -65,8 +65,11 @@ pub fn open_laboratory(
         let choice = ServerChoice { server: spec.clone(), allow_unpinned: options.allow_unpinned };
         match Laboratory::open(choice, needs_postgres, runs.to_owned(), console) {
             Err(error) if candidates.peek().is_some() => {
-                console
-                    .line(&format!("{spec} cannot be had: {}", error.why.lines().next().unwrap_or_default()));
+                // Without a version, only this machine was searched.
+                if spec.contains('@') {
+                    let cause = error.why.lines().next().unwrap_or_default();
+                    console.line(&format!("{spec} cannot be had: {cause}"));
+                }
             }
             opened => return Ok((opened?, spec)),
         }

@@ -9,6 +9,7 @@ use vaultquake_driver::traffic::Rates;
 use vaultquake_intake::{Deployment, Harm, LEASES_MAX};
 use vaultquake_model::{Calendar, RestoreReport, Span, Verdict, counted};
 
+pub const ENDS_SOON: &str = "ends-soon";
 /// What ends within the month of the forecast is a risk.
 const SOON: jiff::SignedDuration = jiff::SignedDuration::from_hours(30 * 24);
 
@@ -210,7 +211,7 @@ impl Statements {
         let next = calendar.entries.iter().find(|entry| entry.verdict == Verdict::Fail);
         let text = next.map_or(calendar.headline.clone(), |entry| format!("{}: {}", entry.date, entry.what));
         if let Some(entry) = next.filter(|entry| entry.ending.at <= calendar.scope.began_at + SOON) {
-            self.risks.push(Risk::new("ends-soon", Harm::NeedsPerson, text.clone()).advising(&entry.advice));
+            self.risks.push(Risk::new(ENDS_SOON, Harm::NeedsPerson, text.clone()).advising(&entry.advice));
         }
         let at_best = if calendar.verdict == Verdict::Pass { Standing::OnTrack } else { Standing::Undecided };
         self.state(Topic::Next, at_best, before, text, Some(page.clone()));
