@@ -2,10 +2,12 @@
 
 use crate::assessment::{Forecast, NotRun, Risk, Standing};
 use crate::events::describe;
+use crate::forecast::blockers;
+use crate::reading::Reading;
 use crate::statements::ENDS_SOON;
 use crate::variant::Variant;
 use crate::words::{availability, capitalised, duration, listed};
-use vaultquake_intake::Harm;
+use vaultquake_intake::{Event, Harm};
 
 pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
     let mut by_reason: Vec<(&str, Vec<&str>)> = Vec::new();
@@ -19,6 +21,7 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
         format!("No drill shows {}: {}.", listed(events, "or"), why.trim_end_matches('.'))
     };
     let mut undecided = Vec::from_iter(by_reason.into_iter().map(sentence));
+    undecided.extend(variant.events().filter_map(|event| seen_rarely(variant, event)));
     undecided.extend(variant.plan.gaps.iter().cloned());
     undecided.extend(
         variant
@@ -34,6 +37,21 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
             .push(format!("The drills ran on a stand-in for {storage}, so their times may not be yours."));
     }
     undecided
+}
+
+/// What only a minority of the runs shows is no risk yet, and must not pass in silence.
+fn seen_rarely(variant: &Variant, event: Event) -> Option<String> {
+    let (readings, deployment) = (variant.readings(event), &variant.deployment);
+    let count = |readings: &[Reading]| blockers(event, readings, deployment).len();
+    let agreed = count(&readings);
+    let rare = Vec::from_iter(readings.chunks(1).filter(|one| count(one) > agreed));
+    Some(format!(
+        "After {}, something did not come back in {} of {} runs. See {}.",
+        describe(event).subject,
+        rare.len(),
+        readings.len(),
+        rare.first()?[0].run.join("report.html").display()
+    ))
 }
 
 /// The standing, with a sentence or two that say why.
@@ -85,7 +103,6 @@ mod tests {
     use super::*;
     use crate::forecast::forecast;
     use crate::testing::{SOUND, outage, variant};
-    use vaultquake_intake::Event;
 
     fn standing(slo: f64, skipped: Option<Event>, risks: &[Risk]) -> Standing {
         let variant = variant(&SOUND);
@@ -105,6 +122,18 @@ mod tests {
         assert_eq!(
             standing(99.9, None, &[Risk::new("no-volume", Harm::LosesData, String::new())]),
             Standing::AtRisk
+        );
+    }
+
+    #[test]
+    fn a_cluster_that_hung_in_one_of_three_runs_is_not_on_track() {
+        let variant = variant(&SOUND);
+        variant.events().for_each(|event| variant.record(event, Ok(outage(5.0))));
+        variant.record(Event::DiskFull, Ok(outage(5.0)));
+        variant.record(Event::DiskFull, Ok(Reading { breakdown: Some("n1 hangs".into()), ..outage(240.0) }));
+        assert_eq!(
+            undecided(&variant, &variant.not_run()),
+            ["After a full data disk, something did not come back in 1 of 3 runs. See runs/a/report.html."]
         );
     }
 }
