@@ -30,6 +30,7 @@ fn write_deployment(folder: &Path) -> Result<(), Failed> {
     for name in ["server.hcl", "haproxy.cfg", "shop/agent.hcl"] {
         let text = fs::read_to_string(example.join(name))?;
         let text = text.replace("storage \"raft\" {", raft).replace("seal \"transit\" {", &seal);
+        let text = text.replace("num_retries = 5", "num_retries = 2");
         fs::write(folder.join(name), text.replace("inter 5s fall 3 rise 2", "inter 1s fall 2 rise 1"))?;
     }
     let never = "leader-lost leader-hung kms-away power-loss rolling-restart partition disk-full slow-link";

@@ -13,6 +13,8 @@ use vaultquake_model::{ClientKind, ClientRole, ConfigFile, Program, Route, Runni
 const RETRIES: u32 = 12;
 const FIRST_BACKOFF: Span = Span::from_ms(250);
 const LONGEST_BACKOFF: Span = Span::from_secs(60);
+/// The Agent's HTTP client repeats each failed read twice, with pauses of its own.
+const FAILED_READ: Span = Span::from_secs(4);
 /// With more, an Agent outlasts any outage.
 const RETRIES_MAX: f64 = 10_000.0;
 /// For a client whose role no file shows.
@@ -165,7 +167,7 @@ impl Options {
         self.0.get("template").or(self.0.get("env_template")).is_some()
     }
 
-    /// The sum of the pauses between its retries, and the line of `exit_on_retry_failure`. The outage counts from the
+    /// The sum of its failed reads and of the pauses between them, and the line of `exit_on_retry_failure`. The outage counts from the
     /// first read that fails.
     pub fn gives_up_after(&self) -> Option<(Span, usize)> {
         let option =
@@ -178,7 +180,8 @@ impl Options {
         let longest = self.backoff("max_backoff").map_or(LONGEST_BACKOFF, |it| it.0);
         let pauses =
             std::iter::successors(Some(first.min(longest).0), |pause| Some((*pause * 2).min(longest.0)));
-        Some((Span(pauses.take(retries as usize).sum()), option.line))
+        let reads = FAILED_READ.0 * (retries + 1);
+        Some((Span(pauses.take(retries as usize).fold(reads, |sum, pause| sum + pause)), option.line))
     }
 
     pub fn exit_on_err(&self) -> Option<usize> {
@@ -226,10 +229,10 @@ mod tests {
     #[test]
     fn the_time_until_it_exits_follows_its_options() {
         for (old, new, ms) in [
-            ("= 5", "= 5", Some(7_750)),
-            ("= 5", "= 0", Some(303_750)),
-            ("= 5", "= -1", Some(0)),
-            ("{ config", "{ min_backoff = \"1s\" max_backoff = 4 config", Some(15_000)),
+            ("= 5", "= 5", Some(31_750)),
+            ("= 5", "= 0", Some(355_750)),
+            ("= 5", "= -1", Some(4_000)),
+            ("{ config", "{ min_backoff = \"1s\" max_backoff = 4 config", Some(39_000)),
             ("= true", "= false", None),
             ("template {", "other {", None),
         ] {

@@ -120,7 +120,9 @@ pub fn outcome(fix: &TriedFix) -> String {
     match (&fix.withheld, fix.trial.outcome) {
         (Some(why), _) => format!("Not in the patch, because {why}."),
         (None, Outcome::Better) => format!("Tried: {measured}."),
-        (None, _) if fix.trial.after.is_empty() => "Not tried, because its drill did not run.".to_owned(),
+        (None, _) if fix.trial.after.is_empty() => {
+            "Not in the patch, because no run with it showed this metric.".to_owned()
+        }
         (None, Outcome::Unclear) => format!("Tried without a clear result: {measured}."),
         (None, Outcome::Same | Outcome::Worse) => format!("It did not help: {measured}."),
     }

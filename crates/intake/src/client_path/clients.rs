@@ -116,9 +116,6 @@ impl Findings<'_> {
     fn exits(&mut self, is_restarted: bool) {
         let Some(exit) = &self.client.exits_after else { return };
         let (when, option) = match self.options.gives_up_after().filter(|(after, _)| *after == exit.value) {
-            Some((after, _)) if after.0.is_zero() => {
-                ("when one read fails".to_owned(), "exit_on_retry_failure")
-            }
             Some((after, _)) => {
                 let after = Span::from_secs(after.0.as_secs_f64().ceil() as u64);
                 (format!("when its reads fail for about {after}"), "exit_on_retry_failure")
