@@ -113,6 +113,9 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         Event::Partition => failover("isolate: leader, between: storage"),
         Event::FollowerLost => held("kill: follower", balancer_s + 10),
         Event::NodeSealed if seal.is_some() => return NotNeeded("the nodes unseal themselves"),
+        Event::NodeSealed if deployment.operations.unseals_by_script.is_some() => {
+            return NotNeeded("a script unseals the nodes");
+        }
         Event::NodeSealed => {
             held("seal: follower", (balancer_s + 10).max(if has_rules { FOR_SEALED_ALERTS_S } else { 0 }))
         }

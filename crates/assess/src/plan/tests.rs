@@ -28,6 +28,8 @@ fn the_seal_and_the_storage_choose_the_drills() {
     assert!(has(&shamir, Event::NodeSealed) && !has(&shamir, Event::KmsAway));
     assert!(has(&sound, Event::KmsAway) && !has(&sound, Event::StorageAway));
     assert!(has(&postgres, Event::StorageAway) && !has(&postgres, Event::DiskFull));
+    let unsealer = ("unseal.sh", "vault operator unseal $(cat /etc/key)\n");
+    assert!(!has(&variant(&[RAFT, unsealer]), Event::NodeSealed));
     assert!(!has(&variant(&[FILE]), Event::Partition));
 }
 

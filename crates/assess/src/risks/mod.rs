@@ -14,6 +14,9 @@ pub const BALANCER_KEEPS_NODE: &str = "balancer-keeps-node";
 pub const LOST_WRITES: &str = "lost-writes";
 pub const PAGES_NOBODY: &str = "outage-pages-nobody";
 
+/// The weaknesses that only make a failover longer.
+const SLOW_BY_FILES: [&str; 2] = [SLOW_FAILOVER, "balancer-checks-slowly"];
+
 pub fn client_risk(id: &str) -> String {
     format!("client-{id}")
 }
@@ -58,8 +61,7 @@ fn explains(weakness: &Weakness, risk: &Risk) -> bool {
     let shares_a_file =
         weakness.places.iter().any(|own| risk.places.iter().any(|other| own.file == other.file));
     let is_shown = weakness.shown_by.is_some_and(|event| risk.events.contains(&event));
-    let fits =
-        if risk.id == SLOW_FAILOVER { weakness.harm == Harm::Outage } else { weakness.code != SLOW_FAILOVER };
+    let fits = SLOW_BY_FILES.contains(&weakness.code) == (risk.id == SLOW_FAILOVER);
     is_shown && shares_a_file && fits
 }
 
