@@ -67,7 +67,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let folder = new_folder(&options.out, started_at, &deployment.name);
     let needs_postgres = old.iter().chain([&deployment]).any(|it| storage(it) == Storage::Postgresql);
     let (laboratory, server) =
-        open_laboratory(options, &deployment.server, needs_postgres, &folder.join("runs"), &console)?;
+        open_laboratory(options, servers, needs_postgres, &folder.join("runs"), &console)?;
     setting.is_vault = laboratory.server().product == Product::Vault.to_string();
     // The time limit does not count the wait for another command.
     drop(console.lock_machine()?);

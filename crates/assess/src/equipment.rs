@@ -54,12 +54,12 @@ pub fn server_candidates(options: &AssessOptions, server: &Server) -> Vec<String
 /// Opens a laboratory with the first candidate that can be had, and returns that candidate too.
 pub fn open_laboratory(
     options: &AssessOptions,
-    server: &Server,
+    candidates: Vec<String>,
     needs_postgres: bool,
     runs: &Path,
     console: &Console,
 ) -> Result<(Laboratory, String), CommandError> {
-    let mut candidates = server_candidates(options, server).into_iter().peekable();
+    let mut candidates = candidates.into_iter().peekable();
     loop {
         let spec = candidates.next().unwrap_or_default();
         let choice = ServerChoice { server: spec.clone(), allow_unpinned: options.allow_unpinned };

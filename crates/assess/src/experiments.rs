@@ -4,7 +4,7 @@
 use crate::assessment::{Comparison, Metric, Outcome, Risk, Spread, TriedFix};
 use crate::bench::Bench;
 use crate::comparison::{PAIRS_MAX, PAIRS_MIN, compare};
-use crate::events::{FAILOVERS, describe};
+use crate::events::describe;
 use crate::reading::Reading;
 use crate::risks::{BALANCER_KEEPS_NODE, LOST_WRITES, PAGES_NOBODY, SLOW_FAILOVER, client_risk};
 use crate::variant::Variant;
@@ -199,7 +199,7 @@ fn objection(kind: &FixKind, side_effects: &[Comparison], patched: &Variant) -> 
     {
         return Some(format!("it makes {} worse: {}", describe(worse.event).subject, worse.in_words()));
     }
-    let feared = [Event::SlowLink, FAILOVERS[0]]
+    let feared = [Event::SlowLink, Event::LeaderLost]
         .into_iter()
         .filter(|event| changes_timing && patched.plan.drill(*event).is_some());
     let untried = feared.into_iter().find(|event| !side_effects.iter().any(|it| it.event == *event))?;

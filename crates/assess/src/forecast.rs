@@ -129,8 +129,8 @@ pub fn forecast(variant: &Variant, slo_percent: Option<f64>) -> Forecast {
     let deployment = &variant.deployment;
     let slo = slo_percent.unwrap_or(SLO_DEFAULT);
     let budget_s = (100.0 - slo) / 100.0 * MONTH_S;
-    let cost = |drill| event_cost(drill, &variant.readings(drill.event), deployment, budget_s);
-    let events: Vec<EventCost> = variant.plan.drills.iter().filter_map(|drill: &Drill| cost(drill)).collect();
+    let cost = |drill: &Drill| event_cost(drill, &variant.readings(drill.event), deployment, budget_s);
+    let events: Vec<EventCost> = variant.plan.drills.iter().filter_map(cost).collect();
     let sum = |part: fn(&Spread) -> f64| events.iter().map(|cost| part(&cost.month_s)).sum::<f64>() + 0.0;
     let month_s = Spread { low: sum(|it| it.low), typical: sum(|it| it.typical), high: sum(|it| it.high) };
     let percent = |outage_s: f64| (100.0 - outage_s / MONTH_S * 100.0).max(0.0);

@@ -84,12 +84,12 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
             .map(|it| format!(" With it, expect {} a month.", it.month_s.as_duration()));
         Normal.text(format!("The patch has {fixes} that helped.{}", month.unwrap_or_default()))
     });
-    let gap = || (!assessment.risks.is_empty()).then_some(Block::Gap);
+    let gap = (!assessment.risks.is_empty()).then_some(Block::Gap);
     banner(
         assessment.standing.into(),
         word(assessment),
         title,
-        group![Lead.text(&assessment.headline), gap(), risks, rest, with_patch],
+        group![Lead.text(&assessment.headline), gap, risks, rest, with_patch],
     )
 }
 
