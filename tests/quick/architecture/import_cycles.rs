@@ -78,8 +78,9 @@ impl Resolver<'_> {
     /// The module below `module` that defines the item that `module` offers as `name`.
     fn definition(&self, module: &str, name: &str) -> Option<String> {
         let keywords = ["struct", "enum", "trait", "type", "fn", "const", "static"];
-        let defines =
-            |line: &str| keywords.iter().any(|keyword| has_word(line, &format!("{keyword} {name}")));
+        let defines = |line: &str| {
+            line.contains(name) && keywords.iter().any(|keyword| has_word(line, &format!("{keyword} {name}")))
+        };
         let mut items = self.modules.get(module)?.lines().filter(|line| !line.starts_with([' ', '/']));
         if items.any(defines) {
             return Some(module.to_owned());
