@@ -181,7 +181,7 @@ impl Bench {
             why: in_one_line(&error.to_string()),
             remedy: if attempt == 1 { Remedy::AnotherRun } else { Remedy::None },
         };
-        Reading::new(&run.map_err(unstarted)?, drill, &variant.deployment)
+        Reading::new(&run.map_err(unstarted)?, drill, &variant.plan, &variant.deployment)
     }
 }
 

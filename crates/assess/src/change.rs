@@ -1,9 +1,11 @@
 //! The verdict on the user's own change.
 
-use crate::assessment::{Change, Comparison, Outcome, Risk, Standing};
+use crate::assessment::{Change, Comparison, NotRun, Outcome, Risk, Standing};
 use crate::events::describe;
 use crate::variant::Variant;
 use crate::words::capitalised;
+use std::collections::BTreeSet;
+use vaultquake_intake::{Server, Source};
 use vaultquake_model::counted;
 
 pub struct Side<'s> {
@@ -38,8 +40,9 @@ pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>
         Vec::from_iter(unclear.map(|it| sentence(it) + " That may be worse, but the runs do not agree."));
     if both_ran {
         for (side, which) in [(old, "old"), (new, "new")] {
-            let failed =
-                side.variant.not_run().into_iter().filter(|it| side.variant.plan.drill(it.event).is_some());
+            // What neither side can run is named once.
+            let is_news = |it: &NotRun| which == "new" || side.variant.plan.drill(it.event).is_some();
+            let failed = side.variant.not_run().into_iter().filter(|it| it.is_needed && is_news(it));
             undecided.extend(failed.map(|it| {
                 format!(
                     "{} was not compared, because it did not run with the {which} files: {}.",
@@ -48,9 +51,10 @@ pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>
                 )
             }));
         }
-        undecided.extend(new.variant.plan.gaps.iter().cloned());
     }
+    undecided.extend(new.variant.plan.gaps.iter().cloned());
     let (old_files, new_files) = (&old.variant.deployment, &new.variant.deployment);
+    undecided.extend(changes_of_other_nodes(&old_files.server, &new_files.server));
     undecided.extend(
         new_files.unread.iter().map(|file| format!("{} was not compared: {}", file.path.display(), file.why)),
     );
@@ -93,17 +97,37 @@ pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>
     }
 }
 
+/// Drills run the first node's configuration, so they do not show a change that only another node has.
+fn changes_of_other_nodes(old: &Server, new: &Server) -> Vec<String> {
+    fn lines(server: &Server, node: usize) -> BTreeSet<&str> {
+        let sources = server.configurations.get(node).or(server.configurations.first()).into_iter().flatten();
+        let lines = sources.flat_map(|source| source.text.lines()).map(str::trim);
+        lines.filter(|line| !line.is_empty() && !line.starts_with(['#', '/'])).collect()
+    }
+    let changed = |node| &lines(old, node) ^ &lines(new, node);
+    let others = new.configurations.iter().enumerate().skip(1);
+    let untried = others.filter(|(node, _)| !changed(*node).is_subset(&changed(0)));
+    let sentence = |source: &Source| {
+        format!(
+            "{} has a change that the first node lacks, and drills run only that node's configuration.",
+            source.file.display()
+        )
+    };
+    untried.filter_map(|(_, sources)| sources.first().map(sentence)).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::assessment::Metric;
     use crate::comparison::compare;
-    use crate::testing::{RAFT, outage, variant};
+    use crate::equipment::Equipment;
+    use crate::testing::{HAPROXY, RAFT, SOUND, equipped, outage, variant, variant_on};
     use vaultquake_intake::{Event, Harm};
 
     /// Every drill has run once, and a lost leader with these outages.
     fn measured(outages_s: &[f64]) -> Variant {
-        let variant = variant(&[RAFT]);
+        let variant = variant(&SOUND);
         variant
             .events()
             .filter(|event| *event != Event::LeaderLost)
@@ -134,5 +158,47 @@ mod tests {
             standing(&fast, &fast, &[Risk::new("no-volume", Harm::LosesData, String::new())]),
             Standing::AtRisk
         );
+    }
+
+    fn without_drills(old: &Variant, new: &Variant) -> Standing {
+        assert!(old.plan.has_same_files(&new.plan));
+        judge_change(&Side { variant: old, risks: &[] }, &Side { variant: new, risks: &[] }, None).standing
+    }
+
+    #[test]
+    fn a_change_that_reaches_no_drill_does_not_pass() {
+        let bare = |balancer: &str| {
+            variant_on(Equipment { has_haproxy: false, ..equipped() }, &[RAFT, (HAPROXY.0, balancer)])
+        };
+        assert_eq!(
+            without_drills(&bare(HAPROXY.1), &bare(&HAPROXY.1.replace("10s", "60s"))),
+            Standing::Undecided
+        );
+
+        let nodes = |more: &str| {
+            let second = RAFT.1.replace("_addr = \"http://vault-1", "_addr = \"http://vault-2") + more;
+            variant(&[("vault-1.hcl", RAFT.1), ("vault-2.hcl", &second)])
+        };
+        assert_eq!(without_drills(&nodes(""), &nodes("# a remark\n")), Standing::OnTrack);
+        assert_eq!(
+            without_drills(&nodes(""), &nodes("default_max_request_duration = \"1s\"\n")),
+            Standing::Undecided
+        );
+    }
+
+    #[test]
+    fn a_drill_that_this_machine_cannot_run_is_not_compared() {
+        let side = || {
+            let variant = variant_on(Equipment { is_root: false, ..equipped() }, &SOUND);
+            variant.events().for_each(|event| variant.record(event, Ok(outage(1.0))));
+            variant
+        };
+        let [old, new] = [side(), side()];
+        let change = judge_change(
+            &Side { variant: &old, risks: &[] },
+            &Side { variant: &new, risks: &[] },
+            Some(Vec::new()),
+        );
+        assert_eq!((change.standing, change.undecided.len()), (Standing::Undecided, 1));
     }
 }

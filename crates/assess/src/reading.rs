@@ -2,7 +2,7 @@
 
 use crate::assessment::{Metric, Paged};
 use crate::events::describe;
-use crate::plan::{BALANCER, Drill};
+use crate::plan::{BALANCER, Drill, Plan};
 use std::path::PathBuf;
 use vaultquake_driver::laboratory::LaboratoryRun;
 use vaultquake_intake::{Deployment, Event};
@@ -78,7 +78,12 @@ pub enum Remedy {
 }
 
 impl Reading {
-    pub fn new(run: &LaboratoryRun, drill: &Drill, deployment: &Deployment) -> Result<Self, Unusable> {
+    pub fn new(
+        run: &LaboratoryRun,
+        drill: &Drill,
+        plan: &Plan,
+        deployment: &Deployment,
+    ) -> Result<Self, Unusable> {
         let result = &run.result;
         let texts = |causes: &'static [Cause]| {
             run.doubts.iter().filter(|it| causes.contains(&it.cause)).map(|it| it.text.clone())
@@ -97,7 +102,13 @@ impl Reading {
             return Err(Unusable { why, remedy });
         }
         let meter = Meter::new(run, drill);
-        let direct = meter.route("leader").unwrap_or_default();
+        let unmeasured = |what: &str| Unusable {
+            why: format!("the run did not measure {what}"),
+            remedy: Remedy::AnotherRun,
+        };
+        let direct = meter.route("leader").ok_or_else(|| unmeasured("the leader"))?;
+        let entrance =
+            if plan.has_entrance { meter.route(&format!("service:{BALANCER}")) } else { Some(direct) };
         if drill.event == Event::DiskFull
             && direct.seconds < PAUSE_MIN_MS / 1e3
             && result.failovers.is_empty()
@@ -106,14 +117,14 @@ impl Reading {
             return Err(Unusable { why, remedy: Remedy::AnotherRun });
         }
         let clients =
-            deployment.clients.iter().filter_map(|client| client_reading(&client.id, result, &meter));
+            plan.clients.iter().map(|id| client_reading(id, result, &meter).ok_or_else(|| unmeasured(id)));
         let lost = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverRpo.name());
         let is_lossy = writes.is_some_and(|row| row.verdict == Verdict::Fail);
         Ok(Self {
             run: PathBuf::from_iter(["runs".as_ref(), run.folder.file_name().unwrap_or_default()]),
             direct,
-            entrance: meter.route(&format!("service:{BALANCER}")).unwrap_or(direct),
-            clients: clients.collect(),
+            entrance: entrance.ok_or_else(|| unmeasured("the balancer"))?,
+            clients: clients.collect::<Result<_, _>>()?,
             lost_writes: (lost.and_then(|row| row.measured).unwrap_or(0.0) as u64).max(u64::from(is_lossy)),
             breakdown,
             paged: paged(result, deployment),

@@ -198,13 +198,9 @@ impl Statements {
         let (calendar, page) = match looked_ahead {
             Some(Ok((calendar, page))) => (calendar, page),
             Some(Err(why)) => {
-                return self.state(
-                    Topic::Next,
-                    Standing::Undecided,
-                    before,
-                    format!("No calendar was made: {why}."),
-                    None,
-                );
+                let text = format!("No calendar was made: {why}.");
+                self.undecided.push(text.clone());
+                return self.state(Topic::Next, Standing::Undecided, before, text, None);
             }
             None => return,
         };
@@ -212,6 +208,9 @@ impl Statements {
         let text = next.map_or(calendar.headline.clone(), |entry| format!("{}: {}", entry.date, entry.what));
         if let Some(entry) = next.filter(|entry| entry.ending.at <= calendar.scope.began_at + SOON) {
             self.risks.push(Risk::new(ENDS_SOON, Harm::NeedsPerson, text.clone()).advising(&entry.advice));
+        }
+        if calendar.verdict == Verdict::Inconclusive {
+            self.undecided.push(format!("The calendar is incomplete: {}", calendar.headline));
         }
         let at_best = if calendar.verdict == Verdict::Pass { Standing::OnTrack } else { Standing::Undecided };
         self.state(Topic::Next, at_best, before, text, Some(page.clone()));
@@ -244,6 +243,13 @@ mod tests {
     fn a_promise_without_evidence_is_undecided() {
         assert_eq!(backup("rpo: 1h\nrto: 30m\n").undecided.len(), 2);
         assert_eq!(backup("backup_every: 1h\n").all[0].standing, Standing::Undecided, "nothing was restored");
+    }
+
+    #[test]
+    fn a_calendar_that_could_not_be_made_is_undecided() {
+        let mut statements = Statements::default();
+        statements.add_calendar(&Some(Err("the time limit was reached".into())));
+        assert_eq!(statements.undecided, ["No calendar was made: the time limit was reached."]);
     }
 
     #[test]

@@ -31,6 +31,10 @@ pub struct Plan {
     pub not_run: Vec<NotRun>,
     /// The way of the clients' requests, such as `through HAProxy`.
     pub route: &'static str,
+    /// Whether the load goes through a balancer.
+    pub has_entrance: bool,
+    /// The ids of the clients that run in the drills.
+    pub clients: Vec<String>,
     /// What the drills leave out of the deployment, each with a way out.
     pub gaps: Vec<String>,
     /// What stands in for something that no file shows.
@@ -81,12 +85,23 @@ impl Plan {
         let listeners = route.clients.iter().filter(|(client, _)| client.has_listener).count() as u32;
         let of_storage = if storage(deployment).is_raft() { 0 } else { STORAGE_WEIGHT };
         let weight = u32::from(deployment.server.nodes) + listeners + of_storage + WEIGHT_OF_THE_REST;
+        let clients = route.clients.iter().map(|(client, _)| client.id.clone()).collect();
         let mut assumptions = route.assumptions;
         assumptions.extend(rules.filter(|rules| !rules.left_out.is_empty()).map(|rules| {
             let names = listed(&rules.left_out, "and");
             format!("By their severity or their subject, these alerts page nobody for an outage: {names}.")
         }));
-        Self { drills, not_run, route: route.words, gaps, assumptions, weight, files }
+        Self {
+            drills,
+            not_run,
+            route: route.words,
+            has_entrance: route.has_entrance,
+            clients,
+            gaps,
+            assumptions,
+            weight,
+            files,
+        }
     }
 
     pub fn drill(&self, event: Event) -> Option<&Drill> {

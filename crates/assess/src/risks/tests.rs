@@ -51,3 +51,17 @@ fn a_route_is_not_blamed_for_a_cluster_that_does_not_serve() {
     });
     assert_eq!(found, ["no-failover"]);
 }
+
+#[test]
+fn a_failover_that_the_budget_bears_is_a_risk_only_if_the_files_make_it_slow() {
+    let found = |files: &[(&str, &str)]| {
+        measured(&variant(files), |event, reading| {
+            if event == Event::LeaderLost {
+                *reading = outage(25.0);
+            }
+        })
+    };
+    let fast = RAFT.1.replace("  path", "  performance_multiplier = 1\n  path");
+    assert_eq!(found(&[(RAFT.0, &fast), SOUND[1], SOUND[2], HAPROXY]), [SLOW_FAILOVER]);
+    assert_eq!(found(&[(RAFT.0, &fast), SOUND[1], SOUND[2]]), Vec::<String>::new());
+}
