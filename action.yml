@@ -69,7 +69,7 @@ runs:
 
     - name: Restore the servers
       id: restore
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v5
       with:
         path: ${{ steps.install.outputs.servers }}
         key: vaultquake-servers-${{ runner.arch }}
@@ -149,7 +149,7 @@ runs:
 
     - name: Publish the reports
       if: always() && steps.collect.outputs.reports != ''
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact }}
         path: ${{ steps.collect.outputs.reports }}
@@ -158,7 +158,7 @@ runs:
       if: >-
         always() && steps.collect.outputs.servers != '' &&
         !endsWith(steps.restore.outputs.cache-matched-key, steps.collect.outputs.servers)
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v5
       with:
         path: ${{ steps.install.outputs.servers }}
         key: vaultquake-servers-${{ runner.arch }}-${{ steps.collect.outputs.servers }}

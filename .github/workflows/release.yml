@@ -16,7 +16,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - name: Compare the tag with the version
@@ -24,12 +24,12 @@ jobs:
         run: |
           grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml ||
             { echo "::error::Cargo.toml does not have the version of the tag"; exit 1; }
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: packaging/release
       - name: Allow user namespaces, which Ubuntu restricts
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo env "PATH=$PATH" tests/release/trials
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: ${{ matrix.runner }}
           path: dist
@@ -41,13 +41,14 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           path: built
       - name: Join the files of both processors
         run: |
           mkdir dist
-          cp --force built/*/vaultquake* dist
+          # Both have the template for GitLab, and one `cp` refuses to overwrite a file that it has just made.
+          for folder in built/*; do cp --force "$folder"/vaultquake* dist; done
           sort --unique --key 2 built/*/SHA256SUMS > dist/SHA256SUMS
           cd dist
           sha256sum --check --strict SHA256SUMS

@@ -2,6 +2,8 @@
 ARG BASE
 FROM $BASE
 RUN mkdir --mode=1777 /cache /home/vaultquake && mkdir /work
+# On Docker Desktop the mounted folder belongs to root, and ssh looks in the home of the user, not in $HOME.
+RUN ln -s /home/vaultquake/.ssh /root/.ssh
 COPY helm entrypoint /usr/local/bin/
 COPY vaultquake /usr/local/
 LABEL org.opencontainers.image.title=vaultquake \

@@ -114,3 +114,17 @@ fn each_command_that_users_type_has_a_manual_page() {
     assert!(pages.join("vaultquake.1").exists() && pages.join("vaultquake-kube-check.1").exists());
     assert!(!pages.join("vaultquake-link-agent.1").exists());
 }
+
+#[test]
+fn the_release_workflow_joins_the_files_of_both_processors() {
+    let workflow: Value =
+        serde_saphyr::from_str(&fs::read_to_string(".github/workflows/release.yml").unwrap()).unwrap();
+    let mut steps = workflow["jobs"]["publish"]["steps"].as_array().unwrap().iter();
+    let join = steps.find(|step| step["name"] == "Join the files of both processors").unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let build = "for processor in x86_64 aarch64; do mkdir -p built/$processor; (cd built/$processor; \
+                 echo $processor >vaultquake-$processor; echo >vaultquake.gitlab-ci.yml; sha256sum vaultquake* >SHA256SUMS); done";
+    let bash = |script: &str| stdout_of(Command::new("bash").args(["-ec", script]).current_dir(&folder));
+    bash(build);
+    assert_eq!(bash(join["run"].as_str().unwrap()).matches(": OK").count(), 3);
+}

@@ -18,7 +18,7 @@ jobs:
     # The suite ends within an hour.
     timeout-minutes: 75
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - name: Run the suite
         id: vaultquake
         # Replace OWNER/REPOSITORY with the repository of Vaultquake.
