@@ -334,3 +334,20 @@ findings:
     command: vaultquake run scenarios/changes/mount-moved.yaml
     always: true
     scenarios: [mount-moved]
+  # By design, a lease ends with the token that requested it. But the response names the lease's full duration.
+  - id: lease-ends-with-token
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: lease-expiry
+    code: database-user-removed-with-token
+    command: vaultquake run scenarios/leases/token-ends-lease.yaml
+    always: true
+    scenarios: [token-ends-lease]
+  - id: vault-lease-ends-with-token
+    server: vault
+    versions: ["2.0.1"]
+    invariant: lease-expiry
+    code: database-user-removed-with-token
+    command: vaultquake run scenarios/leases/token-ends-lease.yaml --server vault@2.0.1
+    always: true
+    scenarios: [token-ends-lease]

@@ -3,6 +3,8 @@
 mod args;
 mod commands;
 mod logging;
+#[cfg(test)]
+mod reference;
 pub mod server;
 mod signals;
 mod terminal;
@@ -12,7 +14,7 @@ pub use vaultquake_driver::exit::Exit;
 pub use vaultquake_driver::options::DEFAULT_SERVER;
 
 use args::Cli;
-use clap::Parser;
+use clap::FromArgMatches;
 use std::process::ExitCode;
 use terminal::Terminal;
 use vaultquake_driver::frontend::{self, errln};
@@ -27,12 +29,15 @@ Vaultquake tests whether a HashiCorp Vault or OpenBao cluster survives failures.
   vaultquake --help           every command";
 
 pub fn main() -> ExitCode {
-    frontend::install(Box::new(Terminal::detect()));
+    let matches = args::help::command().try_get_matches();
+    frontend::install(Box::new(Terminal::detect(
+        matches.as_ref().map(args::help::output).unwrap_or_default(),
+    )));
     if std::env::args_os().len() <= 1 {
         errln!("{FIRST}");
         return Exit::Usage.into();
     }
-    let cli = match Cli::try_parse() {
+    let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();

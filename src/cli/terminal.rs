@@ -5,17 +5,18 @@ use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use std::io::{self, IsTerminal, Write};
 use std::sync::Mutex;
 use std::time::Duration;
-use vaultquake_driver::frontend::{Frontend, PhaseBar};
+use vaultquake_driver::frontend::{Frontend, Output, PhaseBar};
 
 pub struct Terminal {
     bars: Option<MultiProgress>,
     /// Without progress bars, this lock keeps the lines of a block together.
     block: Mutex<()>,
+    output: Output,
 }
 
 impl Terminal {
-    pub fn detect() -> Self {
-        Self { bars: io::stderr().is_terminal().then(MultiProgress::new), block: Mutex::new(()) }
+    pub fn detect(output: Output) -> Self {
+        Self { bars: io::stderr().is_terminal().then(MultiProgress::new), block: Mutex::new(()), output }
     }
 }
 
@@ -55,6 +56,10 @@ impl Frontend for Terminal {
         io::stdout().is_terminal()
             && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
             && std::env::var("TERM").map_or(true, |term| term != "dumb")
+    }
+
+    fn output(&self) -> Output {
+        self.output
     }
 
     fn on_signal(&self, handler: Box<dyn Fn(&str) + Send>) -> io::Result<()> {

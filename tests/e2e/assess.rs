@@ -11,14 +11,16 @@ use std::process::Command;
 
 const SECRET: &str = "hvs.TOKENOFTHEKMSTOKENOFTHEKMS";
 const WITH_FIX: &str = "a_fix_that_helped_is_in_the_patch_and_undoing_it_is_worse";
+const TUTORIAL: &str = "the_commands_of_the_tutorial_work";
 
 pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
     let trials = vec![
         group.trial("an_agent_that_exits_ranks_first_and_no_secret_is_written", installed, |()| ranks()),
         group.trial(WITH_FIX, installed, |()| fixes()),
+        group.trial(TUTORIAL, installed, |()| crate::tutorial::its_commands_work()),
     ];
-    group.run(group.only_weekly(trials, &[WITH_FIX]));
+    group.run(group.only_weekly(trials, &[WITH_FIX, TUTORIAL]));
 }
 
 /// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all nodes.

@@ -22,6 +22,7 @@ mod prometheus;
 mod scenarios;
 mod server_install;
 mod tools;
+mod tutorial;
 mod vault;
 
 use group::Group;

@@ -13,6 +13,7 @@ use vaultquake_cluster::backend::attach::nodes_of;
 use vaultquake_cluster::backend::capabilities::{Capability, of_attach};
 use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_cluster::services::Installation;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::{RunFolder, SavedRun, read_run};
 use vaultquake_model::{ActionKind, AttachFile, KnownFinding, Scenario, Server};
@@ -55,17 +56,18 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool> {
     let changes_settings =
         scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)));
     // The shared cluster must not be upgraded.
-    let is_alone =
-        ["snapshot-equal", "storm-over", "server-sound", "no-leak"].iter().any(|id| scenario.expects(id))
-            || scenario.replaces_versions()
-            || changes_settings;
+    let is_alone = ["snapshot-equal", "storm-over", "server-sound", "no-leak", "static-password"]
+        .iter()
+        .any(|id| scenario.expects(id))
+        || scenario.replaces_versions()
+        || changes_settings;
     Ok(is_alone || needs.into_iter().any(is_beyond))
 }
 
 /// Runs the mutant on the shared cluster and reads the run folder back.
 pub fn run(testbed: &Testbed, mutant: &Mutant) -> Result<(RunFolder, SavedRun)> {
     let server = Server { product: "openbao".into(), version: "unknown".into() };
-    run_with(mutant, &testbed.runs(), server, None, async |folder| {
+    run_with(mutant, &testbed.runs(), server, None, None, async |folder| {
         let exe = std::env::current_exe()?;
         let file = behind_proxies(&testbed.file, mutant, &folder.private()).await?;
         Ok(BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None })
@@ -76,6 +78,7 @@ pub fn run(testbed: &Testbed, mutant: &Mutant) -> Result<(RunFolder, SavedRun)> 
 pub fn run_alone(
     server: &ServerBinary,
     before: &ServerBinary,
+    postgres: &Installation,
     mutant: &'static Mutant,
     out: &Path,
 ) -> Result<(RunFolder, SavedRun)> {
@@ -87,7 +90,7 @@ pub fn run_alone(
     let backend = Box::new(BackendChoice::Process { binary, upgrade_to });
     // Known findings apply only if the run names the version.
     let first = about(if is_upgraded { before } else { server });
-    run_with(mutant, out, first, is_upgraded.then(|| about(server)), async |_| {
+    run_with(mutant, out, first, is_upgraded.then(|| about(server)), Some(postgres.clone()), async |_| {
         Ok(BackendChoice::Behind { backend, front: front(mutant) })
     })
 }
@@ -101,6 +104,7 @@ fn run_with(
     out: &Path,
     server: Server,
     upgraded_to: Option<Server>,
+    postgres: Option<Installation>,
     backend: impl AsyncFnOnce(&RunFolder) -> Result<BackendChoice>,
 ) -> Result<(RunFolder, SavedRun)> {
     let scenario = scenario(mutant.scenario)?;
@@ -120,7 +124,7 @@ fn run_with(
             saved_states: None,
             siblings: ParallelRuns::none(),
             prometheus: None,
-            postgres: None,
+            postgres,
         };
         let (now, zero) = (Timestamp::now(), Instant::now());
         let run = runner::run(request, folder.clone(), now, zero, Arc::new(Quiet), Stop::default());

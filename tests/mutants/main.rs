@@ -160,7 +160,7 @@ fn run_on(
     place: &TempDir,
 ) -> Result<(RunFolder, SavedRun)> {
     if live::takes_its_own(mutant)? {
-        return live::run_alone(server, before, mutant, place.path());
+        return live::run_alone(server, before, postgres, mutant, place.path());
     }
     if slot.is_none() {
         *slot = Some(Testbed::up(&server.path, postgres)?);

@@ -4,6 +4,7 @@
 mod a_leader_kill;
 mod architecture;
 mod assess_command;
+mod book;
 mod check_command;
 mod compose_files;
 mod conformance_catalogue;

@@ -44,11 +44,15 @@ fn lines_that_were_not_read_are_a_warning_with_their_cause() {
 
 #[test]
 fn a_log_without_times_is_refused_as_that() {
-    let numeric = |mut entry: Value| {
-        entry["time"] = json!(1_767_607_200.0);
+    let without_time = |mut entry: Value| {
+        entry.as_object_mut().unwrap().remove("time");
         entry
     };
-    assert_exit(&traffic(reads().map(numeric)).0, 64, &["6 requests, but no entry has the field `time`"]);
+    assert_exit(
+        &traffic(reads().map(without_time)).0,
+        64,
+        &["6 requests, but no entry has the field `time`"],
+    );
 }
 
 #[test]

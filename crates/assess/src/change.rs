@@ -171,7 +171,7 @@ mod tests {
             variant_on(Equipment { has_haproxy: false, ..equipped() }, &[RAFT, (HAPROXY.0, balancer)])
         };
         assert_eq!(
-            without_drills(&bare(HAPROXY.1), &bare(&HAPROXY.1.replace("10s", "60s"))),
+            without_drills(&bare(HAPROXY.1), &bare(&HAPROXY.1.replace("bind :8200", "bind :8300"))),
             Standing::Undecided
         );
 

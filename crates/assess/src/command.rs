@@ -56,6 +56,9 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         at_once,
     };
     if options.plan {
+        let drills = Vec::from_iter(plan.drills.iter().map(|drill| drill.event));
+        let planned = serde_json::json!({ "files": deployment.files, "drills": drills, "not_run": plan.not_run, "gaps": plan.gaps });
+        vaultquake_driver::frontend::print_json(&planned);
         outln!("{}", outline.terminal(true, wants_colour()).trim_end());
         return Ok(Exit::Pass);
     }
@@ -259,6 +262,7 @@ impl Session<'_> {
             folder.write_whole(name, text.as_bytes())?;
         }
         outln!("\n{}", page::terminal(assessment, wants_colour()));
+        vaultquake_driver::frontend::print_json(assessment);
         outln!("page:   {}", self.folder.join(page::HTML).display());
         if let Some(patch) = &assessment.patch {
             let [root, file] = [patch.apply_in.clone(), std::path::absolute(self.folder.join(&patch.file))?]

@@ -173,7 +173,12 @@ pub fn try_fixes(
     let patched = if trials.fixes.iter().all(|tried| tried.is_in_patch) {
         all
     } else {
-        edited("with the patch", &helpful)?
+        let patched = edited("with the patch", &helpful)?;
+        let mut left_out = candidates.iter().zip(&trials.fixes).filter(|(_, tried)| !tried.is_in_patch);
+        if left_out.all(|((fix, _), _)| fix.kind == FixKind::AlertOnOutage) {
+            patched.inherit_readings(&all);
+        }
+        patched
     };
     trials.side_effects = compare_all(bench, "trying what the patch could make worse", [own, &patched], 1);
     for ((fix, _), tried) in candidates.iter().zip(&mut trials.fixes).filter(|(_, tried)| tried.is_in_patch) {

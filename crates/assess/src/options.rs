@@ -37,6 +37,9 @@ pub struct AssessOptions {
     /// For the restore drill with auto-unseal: file with the `seal` stanza. Allows the copy to use that key of your KMS
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub seal: Option<PathBuf>,
+    /// For the restore drill with any auto-unseal seal: shell command that decrypts its input with the key of your KMS
+    #[arg(long, value_name = "COMMAND", conflicts_with = "seal")]
+    pub unwrap: Option<String>,
     /// Most drills at once [default: as many as the cores and the memory bear]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=64))]
     pub jobs: Option<u16>,

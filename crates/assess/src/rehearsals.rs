@@ -61,8 +61,13 @@ impl Rehearsals<'_> {
         let Some(keys) = &self.deployment.keys else {
             bail!("no file has the unseal or recovery keys; add it")
         };
-        if self.deployment.server.config.seal.is_some() && self.options.seal.is_none() {
-            bail!("it needs your KMS, which is only called if you allow it; add --seal FILE");
+        if self.deployment.server.config.seal.is_some()
+            && self.options.seal.is_none()
+            && self.options.unwrap.is_none()
+        {
+            bail!(
+                "it needs your KMS, which is only called if you allow it; add --unwrap COMMAND or --seal FILE"
+            );
         }
         if let Some(why) = self.bench.obstacle(LENGTH) {
             bail!("{why}");
@@ -84,6 +89,7 @@ impl Rehearsals<'_> {
                 .chain(seal)
                 .map(|(flag, path)| OsString::from_iter([flag.as_ref(), path.as_os_str()])),
         );
+        arguments.extend(self.options.unwrap.as_ref().map(|command| format!("--unwrap={command}").into()));
         arguments.extend(self.options.allow_unpinned.then(|| "--allow-unpinned".into()));
         let last_line = self.run(&arguments, &self.folder.join("runs").join(format!("{name}.log")))?;
         let mut runs = std::fs::read_dir(&out).into_iter().flatten().flatten().map(|entry| entry.path());

@@ -1,6 +1,6 @@
 //! One version of the user's files, with its drills and what they have shown so far.
 
-use crate::assessment::{Metric, NotRun};
+use crate::assessment::{Metric, NotRun, Paged};
 use crate::plan::{Plan, Setting};
 use crate::reading::Reading;
 use std::collections::BTreeMap;
@@ -49,6 +49,19 @@ impl Variant {
 
     pub fn readings(&self, event: Event) -> Vec<Reading> {
         self.results.lock().unwrap().get(&event).map(|results| results.readings.clone()).unwrap_or_default()
+    }
+
+    /// Takes over the readings of a variant that differs only in having more alerts. Where one of those fired, the run does
+    /// not show whether anybody is paged without it.
+    pub fn inherit_readings(&self, with_more_alerts: &Self) {
+        let has_alert =
+            |name: &str| self.deployment.rules.iter().flat_map(|it| &it.alerts).any(|it| it.value.0 == name);
+        for event in self.events() {
+            for mut reading in with_more_alerts.readings(event) {
+                reading.paged.take_if(|paged| matches!(paged, Paged::Alert { name, .. } if !has_alert(name)));
+                self.record(event, Ok(reading));
+            }
+        }
     }
 
     /// The runs that show a metric, and its value in each.

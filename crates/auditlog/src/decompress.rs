@@ -1,5 +1,6 @@
 //! Opens a file as UTF-8 text, whatever its compression and encoding. The first bytes decide, never the name.
 
+use crate::documents::{AsLines, is_document};
 use crate::error::{Cause, quoted};
 use std::cell::Cell;
 use std::fs::{self, File};
@@ -54,13 +55,18 @@ pub(crate) fn open<'a>(file: &Path, length: u64, gauge: &'a Gauge) -> Result<imp
             return Err(Cause::Packed { format, command, file: quoted(file) });
         }
     }
-    let unit = match head[..] {
-        [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..] => u16::from_be_bytes,
-        _ => return Ok(BufReader::with_capacity(BUFFER, bytes)),
+    let unit: Option<fn([u8; 2]) -> u16> = match head[..] {
+        [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => Some(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..] => Some(u16::from_be_bytes),
+        _ => None,
     };
-    let text: Bytes = Box::new(Utf16 { bytes, unit, left: Vec::new(), text: Cursor::default() });
-    Ok(BufReader::with_capacity(BUFFER, text))
+    if let Some(unit) = unit {
+        (head, bytes) = peek(Utf16 { bytes, unit, left: Vec::new(), text: Cursor::default() })?;
+    }
+    if is_document(&head) {
+        bytes = Box::new(AsLines::new(BufReader::with_capacity(BUFFER, bytes)));
+    }
+    Ok(BufReader::with_capacity(BUFFER, bytes))
 }
 
 /// The first bytes, and a reader that still begins with them.

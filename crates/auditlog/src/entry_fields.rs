@@ -1,6 +1,7 @@
 //! The fields of an audit entry that matter, and what they mean. All other fields are skipped without being copied.
 
 use crate::traffic_summary::{Identity, Operation, Outcome};
+use crate::wrappers::parse_time;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
@@ -28,6 +29,9 @@ pub(crate) struct Entry<'a> {
     pub kind: Kind,
     /// Collectors may replace it with a number.
     time: Option<&'a RawValue>,
+    /// For an entry whose own time a collector has taken.
+    #[serde(skip)]
+    pub time_of_record: Option<jiff::Timestamp>,
     auth: Option<Auth<'a>>,
     request: RequestEntry<'a>,
     response: Option<ResponseEntry<'a>>,
@@ -69,6 +73,7 @@ struct PolicyResults {
 #[derive(Deserialize)]
 #[serde(bound(deserialize = "'de: 'a"))]
 struct RequestEntry<'a> {
+    id: Option<Text<'a>>,
     operation: Text<'a>,
     namespace: Option<Namespace<'a>>,
     path: Option<Text<'a>>,
@@ -176,7 +181,15 @@ impl Entry<'_> {
     }
 
     pub fn time(&self) -> Option<jiff::Timestamp> {
-        self.time?.get().trim_matches('"').parse().ok()
+        self.time.and_then(|time| parse_time(time.get())).or(self.time_of_record)
+    }
+
+    pub fn lacks_time(&self) -> bool {
+        self.time.is_none()
+    }
+
+    pub fn request_id(&self) -> &str {
+        text(&self.request.id)
     }
 
     /// The name of the token that was sent or that a login made, and when it was issued.

@@ -25,11 +25,6 @@ pub enum Cause {
     EmptyFolder,
     #[error("is {format}. Unpack it with `{command} {file}` and name the result")]
     Packed { format: &'static str, command: &'static str, file: String },
-    #[error(
-        "is JSON that does not have one entry on each line. Convert it with \
-         `jq -c 'if type == \"array\" then .[] else . end' {file} > audit.jsonl` and name the result"
-    )]
-    NotLines { file: String },
     #[error("is in the format jsonx. Name the log of an audit device with `format=json`")]
     Xml,
     #[error(

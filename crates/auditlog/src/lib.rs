@@ -10,6 +10,7 @@ mod activity;
 mod arrivals;
 mod credential_history;
 mod decompress;
+mod documents;
 mod entry_fields;
 mod error;
 mod line_counts;
@@ -24,6 +25,7 @@ mod testing;
 #[cfg(test)]
 mod tests;
 mod traffic_summary;
+mod wrappers;
 
 pub use activity::ActiveTime;
 pub use arrivals::{ARRIVALS_MAX, Arrival};

@@ -1,8 +1,9 @@
-//! Finds the entries in a line: behind any prefix, after a cut entry, and in the records of container runtimes and collectors.
+//! Finds the entries in a line: behind any prefix, after a cut entry, and inside whatever record holds it as an object or a string.
 
 use crate::entry_fields::{DEVICE_TEST, Entry, Kind};
 use crate::line_counts::{LineCounts, LineKind};
 use crate::line_splitter::LINE_MAX;
+use crate::wrappers::{time_of_record, unquote};
 use memchr::memmem::Finder;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -90,19 +91,21 @@ pub(crate) struct Unwrapper<'f> {
     number: u64,
     /// For each depth and stream, because the pieces of stdout and stderr interleave.
     held: [[PartialLine; 2]; DEPTH_MAX],
+    /// The kind and the id of the last entry. A record may have it twice, parsed and as it came.
+    last_in_line: (Option<Kind>, String),
 }
 
 type Each<'a> = &'a mut dyn FnMut(&Entry);
 
 impl<'f> Unwrapper<'f> {
     pub fn new(file: &'f Path) -> Self {
-        let (lines, held) = Default::default();
-        Self { lines, has_request: false, has_response: false, file, number: 0, held }
+        let (lines, held, last_in_line) = Default::default();
+        Self { lines, has_request: false, has_response: false, file, number: 0, held, last_in_line }
     }
 
     /// Takes none for a line that was too long. Request entries may be left out once there was a response.
     pub fn line(&mut self, line: Option<&str>, number: u64, each: Each) {
-        self.number = number;
+        (self.number, self.last_in_line.0) = (number, None);
         let kind = match line {
             Some(line) if line.trim_start_matches('\u{feff}').trim_ascii().is_empty() => return,
             Some(line) => self.unwrap(line, 0, each),
@@ -157,10 +160,19 @@ impl<'f> Unwrapper<'f> {
         {
             let start = at + brace;
             at = start + 1;
-            if !line[at..].trim_ascii_start().starts_with('"') {
+            if !line[at..].trim_ascii_start().starts_with(['"', '\\']) {
                 continue;
             }
-            let (found, length) = if let Some((entry, length)) = parse::<Entry>(&line[start..], &mut budget) {
+            let (found, length) = if line[at..].starts_with('\\') || line[at..].starts_with("\"\"") {
+                let quoted = unquote(&line[start..]).filter(|_| may_wrap);
+                budget =
+                    budget.saturating_sub(quoted.as_ref().map_or(line.len() - start, |(_, length)| *length));
+                let Some((text, length)) = quoted else { continue };
+                (self.unwrap(&text, depth + 1, each), length)
+            } else if let Some((mut entry, length)) = parse::<Entry>(&line[start..], &mut budget) {
+                if entry.lacks_time() {
+                    entry.time_of_record = time_of_record(line, start, start + length);
+                }
                 (self.entry(&entry, each), length)
             } else if may_wrap && let Some((record, length)) = parse::<Record>(&line[start..], &mut budget) {
                 match record.piece() {
@@ -191,7 +203,12 @@ impl<'f> Unwrapper<'f> {
     fn entry(&mut self, entry: &Entry, each: Each) -> LineKind {
         self.has_request |= entry.kind == Kind::Request;
         self.has_response |= entry.kind == Kind::Response;
-        each(entry);
+        let (kind, id) = &mut self.last_in_line;
+        if *kind != Some(entry.kind) || id != entry.request_id() || id.is_empty() {
+            *kind = Some(entry.kind);
+            entry.request_id().clone_into(id);
+            each(entry);
+        }
         match entry.kind {
             Kind::Request if entry.is_device_test() => LineKind::DeviceTest,
             Kind::Request => LineKind::Request,

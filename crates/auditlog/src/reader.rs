@@ -4,7 +4,7 @@ use crate::arrivals::{ARRIVALS_MAX, Arrival, Arrivals};
 use crate::credential_history::CredentialHistory;
 use crate::decompress::{self, Gauge};
 use crate::entry_fields::{Entry, Kind};
-use crate::error::{Cause, LogError, quoted};
+use crate::error::{Cause, LogError};
 use crate::line_counts::LineKind;
 use crate::line_formats::Unwrapper;
 use crate::line_splitter::{self, LINE_MAX};
@@ -193,14 +193,9 @@ fn begins_with_entry(file: &Path) -> Result<bool, Cause> {
     })?;
     found.finish(&mut |_| ());
 
-    let head = head.trim_start_matches('\u{feff}').trim_start();
-    let is_array = head.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with('{'));
-    let is_indented = head.lines().next() == Some("{");
     let first_unread = |kind| found.lines.first(kind).map(|(_, line)| (kind, line));
     if found.has_request || found.has_response {
         Ok(true)
-    } else if found.lines.unread() > 0 && (is_array || is_indented) {
-        Err(Cause::NotLines { file: quoted(file) })
     } else if head.contains("<json:") {
         Err(Cause::Xml)
     } else if let Some((kind, first)) =

@@ -219,16 +219,60 @@ fn an_entry_inside_an_object_is_read_and_not_damaged() {
 }
 
 #[test]
+fn entries_are_found_in_the_exports_of_log_stores() {
+    let entry = |id: &str| {
+        let request = json!({ "id": id, "operation": "read", "mount_type": "kv", "path": "kv/a", "data": { "list": [{}, {}] } });
+        json!({ "time": "2026-01-05T10:00:00Z", "type": "response", "auth": { "client_token": "hmac-sha256:01" }, "request": request })
+    };
+    let untimed = |id: &str| {
+        let mut entry = entry(id);
+        entry.as_object_mut().unwrap().remove("time");
+        entry
+    };
+    let text = |id: &str| entry(id).to_string();
+    let both = |record: &dyn Fn(&str) -> Value| json!([record("1"), record("2")]);
+    let lines = |line: &dyn Fn(&str) -> String| format!("{}\n{}\n", line("1"), line("2"));
+    let elastic = |id: &str| json!({ "@timestamp": "2026-01-05T10:00:00Z", "event": { "original": text(id) }, "hashicorp_vault": { "audit": untimed(id) } });
+    let loki =
+        json!({ "data": { "result": [{ "values": both(&|id| json!(["1767607200000000000", text(id)])) }] } });
+    let google = both(&|id| json!({ "jsonPayload": untimed(id), "timestamp": "2026-01-05T10:00:00Z" }));
+    let exports = [
+        ("Splunk", lines(&|id| json!({ "preview": false, "result": { "_raw": text(id) } }).to_string())),
+        ("Elastic", lines(&|id| elastic(id).to_string())),
+        (
+            "a search of Elastic",
+            format!("{:#}", json!({ "hits": { "hits": both(&|id| json!({ "_source": elastic(id) })) } })),
+        ),
+        ("CSV", lines(&|id| format!("2026-01-05 10:00:00,\"{}\",stream", text(id).replace('"', "\"\"")))),
+        ("logfmt", lines(&|id| format!("level=info msg={} host=a", json!(text(id))))),
+        ("CloudWatch", format!("{:#}", json!({ "events": both(&|id| json!({ "message": text(id) })) }))),
+        ("Loki", loki.to_string()),
+        ("Loki, indented", format!("{loki:#}")),
+        ("Google Cloud", format!("{google:#}").replace('\n', "\r\n")),
+        ("one long array", google.to_string()),
+        ("Fluent Bit", lines(&|id| text(id).replace("\"2026-01-05T10:00:00Z\"", "1767607200.0"))),
+        ("jq", lines(&|id| format!("{:#}", entry(id)))),
+    ];
+    for (name, export) in exports {
+        let found = traffic(export.clone());
+        let period = found.first.clone();
+        assert_eq!(
+            (found.total, found.lines.unread(), period.as_deref()),
+            (2, 0, Some("2026-01-05T10:00:00Z")),
+            "{name}"
+        );
+        let cut = traffic(&export[..export.rfind("kv/a").unwrap()]);
+        assert!(cut.lines.unread() > 0, "{name}, cut off");
+    }
+}
+
+#[test]
 fn an_export_in_an_unknown_format_is_refused_as_that_and_a_cut_one_is_damaged() {
     let entry = at("a").trim_end().to_owned();
     for line in [
-        json!({"result": {"_raw": entry}}).to_string(),
-        json!({"textPayload": entry.replace("hmac-sha256:", "")}).to_string(),
         json!({"type": "response", "request.operation": "read", "auth.client_token": "hmac-sha256:01"})
             .to_string(),
         entry.replace("\"type\":\"response\"", "\"type\":\"vault\""),
-        format!("2026-01-05T10:00:00Z,\"{}\",stream", entry.replace('"', "\"\"")),
-        format!("level=info msg={} host=a", json!(entry)),
     ] {
         let message = refusal(format!("header\n{line}\n{line}\n"));
         assert!(message.contains("2 lines with an audit entry in an export format"), "{line}: {message}");
@@ -288,14 +332,11 @@ fn every_wrapping_joins_a_long_entry() {
 
 #[test]
 fn refusals_name_a_way_out_and_do_not_quote_the_log() {
-    let value: Value = serde_json::from_str(&at("a")).unwrap();
     let cases = [
         (b"\xfd7zXZ\0".to_vec(), "xz -dc"),
         (b"BZh9".to_vec(), "bzip2 -dc"),
         (b"PK\x03\x04".to_vec(), "unzip"),
         (gzip(&[&[b'a'; 257][..], b"ustar"].concat()), "tar -xf"),
-        (format!("{value:#}").into(), "jq -c"),
-        (format!("{:#}", json!([value])).into(), "jq -c"),
         (b"<json:object name=\"auth\">".to_vec(), "format=json"),
         (b"hunter2".to_vec(), "audit list"),
     ];

@@ -137,6 +137,12 @@ pub(super) struct Verifier {
     pub shown: Mutex<Option<CertificateDer<'static>>>,
 }
 
+/// For a TLS client outside this crate. Without certificates to trust, it accepts every server.
+pub fn server_verifier(trusted: Option<Vec<CertificateDer<'static>>>) -> Arc<dyn ServerCertVerifier> {
+    let trusted = trusted.map(|certificates| Arc::new(Trusted::new(certificates)));
+    Arc::new(Verifier { trusted, name: None, accepts_expired: false, shown: Mutex::default() })
+}
+
 impl ServerCertVerifier for Verifier {
     fn verify_server_cert(
         &self,

@@ -39,6 +39,7 @@ mod tls_handshake;
 mod tls_material;
 pub mod url_path;
 
+pub use certificate_verifier::server_verifier;
 pub use client::{Body, Client, ClientError, Exchange, Response, wait_until};
 pub use client_certificate::ClientCertificate;
 pub use connection_diagnosis::{

@@ -88,5 +88,10 @@ codes! {
         PodSecurity "pod-security",
         Quota "quota",
         LimitRange "limit-range",
+        InjectorNotRedundant "injector-not-redundant",
+        WebhookBlocksInjector "webhook-blocks-injector",
+        CertificateNotReloaded "certificate-not-reloaded",
+        AuditNotRotated "audit-not-rotated",
+        ImageNeedsCapability "image-needs-capability",
     }
 }

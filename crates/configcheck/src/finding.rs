@@ -100,7 +100,7 @@ impl Finding {
     pub fn details(&self) -> Vec<(&'static str, String)> {
         // The mend of an object can take many lines, so it gives way to the reason.
         let shows_mend = self.accepted.is_none() || self.object.is_none();
-        let mend = ("mend", if shows_mend { self.mend.to_string() } else { String::new() });
+        let mend = ("fix", if shows_mend { self.mend.to_string() } else { String::new() });
         let accepted = ("accepted", self.accepted.clone().unwrap_or_default());
         let details = [("why", self.why.clone()), ("seen", self.seen.clone()), mend, accepted];
         details.into_iter().filter(|(_, text)| !text.is_empty()).collect()

@@ -95,7 +95,7 @@ impl Mend {
         | Change::Remove { key }
         | Change::Configure { key, .. } in &mut self.changes
         {
-            if key.starts_with("server.") || key.starts_with("ui.") {
+            if ["server.", "ui.", "injector."].iter().any(|part| key.starts_with(part)) {
                 *key = format!("{parents}.{key}");
             }
         }

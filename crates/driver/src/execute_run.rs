@@ -3,7 +3,7 @@
 use crate::attach::load_the_balancer;
 use crate::cpu_throttling::Throttling;
 use crate::exit::Exit;
-use crate::frontend::{errln, outln, wants_colour};
+use crate::frontend::{errln, outln};
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, KubeOptions, RunOptions, command_line};
 use crate::parallel_jobs::Job;
@@ -21,7 +21,6 @@ use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_cluster::services::find_prometheus;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{FaultKind, RunResult, Scenario};
-use vaultquake_report as report;
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
 use vaultquake_scenario::{as_typed, describe_config, overrides, with_faults_drawn};
 
@@ -57,7 +56,9 @@ pub fn execute_run(
         (_, 1) => Some(scenario.clone()),
         (_, _) => Some(format!("{scenario}-{seed}")),
     };
-    let lines = Arc::new(terminal.part(name));
+    let lines = Arc::new(
+        terminal.part(name).hiding_routine(options.copy.snapshot.is_none() && options.cluster.is_none()),
+    );
     let harness_error = |text: String| {
         lines.last(|| errln!("vaultquake: {scenario}: {text}"));
         RunOutcome::HarnessError(text)
@@ -153,7 +154,7 @@ fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, sto
     };
     let exit = if error.is_some() { Exit::Trouble } else { judged.exit() };
     lines.last(|| {
-        outln!("{}", report::terminal(&judged.result, wants_colour()));
+        crate::frontend::print_run(&judged.result);
         outln!("report: {}", folder.root().join("report.html").display());
         if let Some(why) = &error {
             errln!("vaultquake: Vaultquake itself failed in this run: {why}");

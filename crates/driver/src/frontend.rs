@@ -20,8 +20,18 @@ pub trait Frontend: Send + Sync {
 
     fn wants_colour(&self) -> bool;
 
+    fn output(&self) -> Output;
+
     /// Calls `handler` with the name of each signal that asks the program to end.
     fn on_signal(&self, handler: Box<dyn Fn(&str) + Send>) -> io::Result<()>;
+}
+
+/// What the user has asked of the output.
+#[derive(Clone, Copy, Default)]
+pub struct Output {
+    /// Standard output has only results, each as one line of JSON. Text goes to standard error.
+    pub is_json: bool,
+    pub shows_all_rows: bool,
 }
 
 pub trait PhaseBar: Send {
@@ -46,13 +56,38 @@ pub fn wants_colour() -> bool {
     installed().is_some_and(Frontend::wants_colour)
 }
 
-/// Prints a line to standard output.
+pub fn output() -> Output {
+    installed().map(Frontend::output).unwrap_or_default()
+}
+
+/// Prints the result of a command if the user has asked for JSON.
+pub fn print_json(result: &impl serde::Serialize) {
+    if let Some(frontend) = installed().filter(|it| it.output().is_json) {
+        frontend.stdout(&(serde_json::to_string(result).expect("results serialise") + "\n"));
+    }
+}
+
+pub fn print_text(line: &str) {
+    match installed() {
+        Some(frontend) if frontend.output().is_json => frontend.stderr(line),
+        Some(frontend) => frontend.stdout(&format!("{line}\n")),
+        None => {}
+    }
+}
+
+/// Prints the verdict of a run.
+pub fn print_run(result: &vaultquake_model::RunResult) {
+    let render =
+        if output().shows_all_rows { vaultquake_report::terminal } else { vaultquake_report::terminal_brief };
+    print_text(&render(result, wants_colour()));
+    print_json(result);
+}
+
+/// Prints a line of text for people.
 #[macro_export]
 macro_rules! outln {
     ($($text:tt)*) => {
-        if let Some(frontend) = $crate::frontend::installed() {
-            frontend.stdout(&(format!($($text)*) + "\n"));
-        }
+        $crate::frontend::print_text(&format!($($text)*))
     };
 }
 

@@ -57,6 +57,7 @@ impl Console {
             bar,
             phase: Mutex::new(Phase::Setup),
             status_shown: Mutex::default(),
+            hides_routine: false,
         }
     }
 }
@@ -69,9 +70,18 @@ pub struct TaskConsole {
     phase: Mutex<Phase>,
     /// The time of the last permanent line about a long run.
     status_shown: Mutex<Duration>,
+    hides_routine: bool,
 }
 
+/// The first election takes up to ten seconds.
+const ROUTINE_STEP_MAX: Duration = Duration::from_secs(15);
+
 impl TaskConsole {
+    /// Leaves the quick steps of the setup to `-v`, and the phases to the progress bar if there is one.
+    pub fn hiding_routine(self, hides: bool) -> Self {
+        Self { hides_routine: hides && !tracing::enabled!(tracing::Level::INFO), ..self }
+    }
+
     pub fn line(&self, text: &str) {
         match &self.name {
             Some(name) => self.terminal.line(&format!("{name}: {text}")),
@@ -92,7 +102,11 @@ impl TaskConsole {
 
 impl vaultquake_cluster::bootstrap::Progress for TaskConsole {
     fn step(&self, step: &str, took: Duration) {
-        self.line(&format!("{}: {step} ({:.1} s)", self.phase.lock().unwrap().name(), took.as_secs_f64()));
+        let phase = *self.phase.lock().unwrap();
+        // A step that took no time is a remark.
+        if !(self.hides_routine && phase == Phase::Setup && !took.is_zero() && took < ROUTINE_STEP_MAX) {
+            self.line(&format!("{}: {step} ({:.1} s)", phase.name(), took.as_secs_f64()));
+        }
     }
 }
 
@@ -102,6 +116,9 @@ impl Progress for TaskConsole {
         *self.phase.lock().unwrap() = phase;
         if let Some(bar) = self.bar.lock().unwrap().as_ref() {
             bar.begin(phase.name(), about);
+            if self.hides_routine {
+                return;
+            }
         }
         match about {
             Some(about) if about.as_secs() >= 600 => {

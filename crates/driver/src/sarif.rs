@@ -11,11 +11,13 @@ pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
     let codes = Vec::from_iter(findings.iter().map(|finding| finding.code.name()).collect::<BTreeSet<_>>());
     let rule = |code: &&str| json!({ "id": code, "shortDescription": { "text": code.replace('-', " ") } });
     let result = |finding: &Finding| {
-        let mut location = json!({});
-        if let Some((path, line)) = &finding.place {
-            location["physicalLocation"] =
-                json!({ "artifactLocation": { "uri": uri(path) }, "region": { "startLine": line.max(&1) } });
-        }
+        // GitHub refuses the whole log if one result has no file, so an object of a live cluster stands for one.
+        let of_object =
+            || finding.object.as_ref().map_or("cluster".into(), |it| Path::new(it.kind).join(&it.name));
+        let (path, line) = finding.place.clone().unwrap_or_else(|| (of_object(), 1));
+        let mut location = json!({
+            "physicalLocation": { "artifactLocation": { "uri": uri(&path) }, "region": { "startLine": line.max(1) } },
+        });
         if let Some(object) = &finding.object {
             location["logicalLocations"] =
                 json!([{ "fullyQualifiedName": object.to_string(), "kind": "resource" }]);
@@ -70,7 +72,15 @@ fn uri(path: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_configcheck::Code;
+    use vaultquake_configcheck::{Code, Subject};
+
+    #[test]
+    fn a_finding_without_a_file_has_a_physical_location() {
+        let object = Some(Subject { kind: "StatefulSet", name: "vault".into() });
+        let finding = Finding { object, ..Finding::new(Severity::Error, Code::NoBudget, "it".to_owned()) };
+        let location = &log(&[finding], &[])["runs"][0]["results"][0]["locations"][0];
+        assert_eq!(location["physicalLocation"]["artifactLocation"]["uri"], "StatefulSet/vault");
+    }
 
     #[test]
     fn a_result_names_its_rule_and_its_place_and_an_accepted_one_blocks_nothing() {

@@ -50,7 +50,12 @@ pub fn validate(
         if read_text(path).is_ok_and(|text| is_promises_file(&text)) {
             return check_promises(path);
         }
-        let kind = FileKind::detect(path);
+        // Helm values and manifests have keys that Vaultquake's own files have too.
+        let is_of_kubernetes = |text: String| {
+            text.lines().any(|line| ["apiVersion:", "global:"].iter().any(|key| line.starts_with(key)))
+        };
+        let kind = FileKind::detect(path)
+            .filter(|kind| *kind == FileKind::Rules || !read_text(path).is_ok_and(is_of_kubernetes));
         let exit = match kind
             .map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date, shard))
         {
@@ -68,7 +73,10 @@ pub fn validate(
         }
         exit
     };
-    Exit::worst(files.iter().map(validate_one).collect::<Vec<_>>())
+    let exits = Vec::from_iter(files.iter().map(validate_one));
+    let as_json = |(path, exit): (&PathBuf, &Exit)| serde_json::json!({ "file": path.to_string_lossy(), "valid": *exit == Exit::Pass });
+    crate::frontend::print_json(&Vec::from_iter(files.iter().zip(&exits).map(as_json)));
+    Exit::worst(exits)
 }
 
 fn valid(path: &Path, what: impl std::fmt::Display) -> String {
@@ -96,7 +104,10 @@ fn check_promises(path: &Path) -> Exit {
 fn check_scenario(path: &Path, seed: Option<u64>) -> Checked {
     let planned = load_scenarios(&[path.to_owned()], None)?;
     check_runs(planned.iter().map(|planned| (planned, seed.or(planned.scenario.seed).unwrap_or(1))))?;
-    Ok(planned.iter().map(|planned| scenario::plan::describe(&planned.scenario)).collect())
+    let describe = |LoadedScenario { scenario, .. }: &LoadedScenario| {
+        format!("{}\n{}: valid, a scenario", scenario::plan::describe(scenario), scenario.name)
+    };
+    Ok(planned.iter().map(describe).collect())
 }
 
 /// Prints the warnings of these scenarios with their seeds, and returns what their runs would refuse.
@@ -206,7 +217,21 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
         Some(kinds.collect::<Vec<_>>()).filter(|kinds| !kinds.is_empty())
     });
     let is_yaml = path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml");
-    let what = if text.contains("-----BEGIN ") && !is_yaml {
+    let has_stanza = |name: &str| {
+        text.lines().any(|line| line.trim_start_matches([' ', '\t', '{', '"', '\u{feff}']).starts_with(name))
+    };
+    let described = vaultquake_intake::describe(path, &text);
+    let is_server_config = !is_yaml
+        && described.is_none()
+        && (has_stanza("storage") || has_stanza("backend \"") || text.contains("\"storage\""));
+    let what = if is_server_config && vaultquake_auditlog::check(&[path.to_owned()]).is_err() {
+        let errors = crate::check_config::errors_in_text(path).map_err(error)?;
+        if !errors.is_empty() {
+            return Err(errors.join("\n").into());
+        }
+        "a server configuration, by its text; `vaultquake check` also finds risks, and asks a real server"
+            .to_owned()
+    } else if text.contains("-----BEGIN ") && !is_yaml && described.is_none() {
         describe_pem(path).map_err(error)?.to_owned()
     } else if let Some(kinds) = seal.filter(|_| !is_yaml) {
         let read: Vec<_> = kinds.iter().map(|kind| OperatorSeal::read(path, kind)).collect();
@@ -220,6 +245,8 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
         "a token file".to_owned()
     } else if !is_yaml && vaultquake_auditlog::check(&[path.to_owned()]).is_ok() {
         "an audit log, by its beginning".to_owned()
+    } else if let Some(described) = described {
+        described.map_err(error)?.to_owned()
     } else if let Some(snapshot) = gzip_file(path) {
         look_into(snapshot).map_err(|why| error(format!("{}: {why}", path.display())))?;
         "a snapshot whose checksums are right".to_owned()

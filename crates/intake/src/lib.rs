@@ -31,5 +31,5 @@ pub use fix::{Edit, Fix, FixKind, Patch, fixes, patch, patch_root};
 pub use operation_notes::OperationNotes;
 pub use promises::{PromisesFile, is_promises_file, promises_schema, read_promises};
 pub use source::{Place, Placed, Source};
-pub use survey::{IntakeError, Survey, survey};
+pub use survey::{IntakeError, Survey, describe, survey};
 pub use weakness::{Harm, LEASES_MAX, Weakness};

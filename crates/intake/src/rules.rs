@@ -22,6 +22,7 @@ const UNRELATED: &str = "backup snapshot dump certificate";
 struct File {
     groups: Option<Vec<Group>>,
     spec: Option<Spec>,
+    items: Option<Vec<File>>,
 }
 
 #[derive(Deserialize)]
@@ -136,8 +137,8 @@ fn parse(source: &Source) -> Result<Vec<Placed<RawRule>>> {
         let place = source.place(error.location().map_or(1, |it| it.line() as usize));
         format!("{place}: these are no valid rules; check them with `promtool check rules`, and render a template first")
     })?;
-    let groups =
-        files.into_iter().filter_map(|file| file.groups.or(file.spec.and_then(|spec| spec.groups))).flatten();
+    let files = files.into_iter().flat_map(|mut file| file.items.take().unwrap_or_else(|| vec![file]));
+    let groups = files.filter_map(|file| file.groups.or(file.spec.and_then(|spec| spec.groups))).flatten();
     let rules = groups.filter_map(|group| group.rules).flatten();
     Ok(rules
         .map(|it| Placed { place: source.place(it.referenced.line() as usize), value: it.value })

@@ -8,6 +8,7 @@ use super::node_hooks::run_command;
 use super::pod_preparation::{Inputs, Preparation, bad_patch};
 use super::print_role::required_api_actions;
 use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_driver::exit::Exit;
@@ -95,7 +96,11 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
         match follow(&runner, args).await {
             Ok(exit) => {
                 let packed = runner.fetch().await.map_err(setup_failed)?;
+                let earlier = results_in(&args.out);
                 unpack(&packed, &args.out).map_err(setup_failed)?;
+                let new = results_in(&args.out).into_iter().filter(|file| !earlier.contains(file));
+                new.filter_map(|file| serde_json::from_slice(&std::fs::read(file).ok()?).ok())
+                    .for_each(|result: serde_json::Value| frontend::print_json(&result));
                 runner.remove().await.map_err(setup_failed)?;
                 Ok(exit)
             }
@@ -108,6 +113,11 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
             }
         }
     })
+}
+
+fn results_in(out: &Path) -> BTreeSet<PathBuf> {
+    let runs = std::fs::read_dir(out).into_iter().flatten().flatten();
+    runs.map(|run| run.path().join("result.json")).collect()
 }
 
 /// Faults need two consents that name the same cluster: one on the command line, one on the namespace.
@@ -165,7 +175,11 @@ async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit> {
                 heard = Instant::now();
                 known += news.text.len() as u64;
                 let text = String::from_utf8_lossy(&news.text).replace(&format!("{HOME}/reports"), &here);
-                frontend::installed().inspect(|frontend| frontend.stdout(&text));
+                match frontend::installed().filter(|_| !text.is_empty()) {
+                    Some(frontend) if frontend.output().is_json => frontend.stderr(text.trim_end()),
+                    Some(frontend) => frontend.stdout(&text),
+                    None => {}
+                }
                 for ask in &news.asks {
                     let command = args.kube.host_commands().find(|(hook, _)| *hook == ask.hook);
                     if ask.hook == "lose-host" {

@@ -41,7 +41,7 @@ impl Inputs {
         type Reader = fn(&Path) -> Result<Vec<u8>, InputError>;
         let named: [(&str, &str, &Option<PathBuf>, Reader); 5] = [
             (TOKEN, "--token-file", &options.token_file, |path| Ok(read_token(path)?.into())),
-            (UNSEAL_KEYS, "--unseal-keys-file", &options.unseal_keys_file, |path| {
+            (UNSEAL_KEYS, "--keys", &options.unseal_keys_file, |path| {
                 Ok(read_unseal_keys(path)?.join("\n").into())
             }),
             (CA, "--ca-cert", &options.ca_cert, read_bytes),
@@ -281,5 +281,6 @@ fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<
     }
     let mut words = command_line::words("run", &inside).map_err(setup_failed)?;
     words.extend(verbosity_flag().map(str::to_owned));
+    words.extend(vaultquake_driver::frontend::output().shows_all_rows.then(|| "--all-rows".to_owned()));
     Ok(words)
 }

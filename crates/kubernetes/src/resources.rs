@@ -2,6 +2,7 @@
 
 use crate::api::{KubeApi, KubeError};
 use crate::manifests::{self, Origin};
+use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::CronJob;
 use k8s_openapi::api::core::v1::{
@@ -67,6 +68,7 @@ resources! {
     volumes: PersistentVolume,
     nodes: Node,
     deployments: Deployment,
+    webhooks: MutatingWebhookConfiguration,
     cron_jobs: CronJob,
     network_policies: NetworkPolicy,
     service_accounts: ServiceAccount,
@@ -145,6 +147,7 @@ impl Resources {
     pub async fn read_all(api: &KubeApi) -> Result<Self, KubeError> {
         let mut all = Self::read(api).await?;
         all.deployments = all.if_allowed(api.namespaced().list("").await)?;
+        all.webhooks = all.if_allowed(api.cluster_wide().list("").await)?;
         all.cron_jobs = all.if_allowed(api.namespaced().list("").await)?;
         all.network_policies = all.if_allowed(api.namespaced().list("").await)?;
         all.service_accounts = all.if_allowed(api.namespaced().list("").await)?;

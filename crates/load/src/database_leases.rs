@@ -31,9 +31,19 @@ impl Lease {
 #[derive(Default)]
 pub struct Leases {
     held: Mutex<Vec<Lease>>,
+    token_ttl: Option<Duration>,
 }
 
 impl Leases {
+    /// With a TTL, each lease is requested with a new token that nobody renews.
+    pub fn with_token_ttl(token_ttl: Option<Duration>) -> Self {
+        Self { token_ttl, ..Self::default() }
+    }
+
+    pub(crate) fn token_ttl(&self) -> Option<Duration> {
+        self.token_ttl
+    }
+
     pub fn add(&self, lease: Lease) {
         let mut held = self.held.lock().unwrap();
         held.retain(|lease| !lease.left().is_zero());

@@ -37,6 +37,7 @@ pub fn assemble(
     facts.kept.extend(rehearsal.keeps_copy.then(|| kept(folder)));
     seen.config_changes =
         job.run.scenario.deployment.config.as_ref().map(|config| config.changes_by_reason());
+    seen.replaced_seal = job.rewrapped.as_ref().map(|keys| keys.seal.clone());
     seen.kms_opening = copied.kms_opening();
     let read = copied.stop_reading().unwrap_or_default();
     if let Some(UpgradeRun { result, zero }) = upgrade {

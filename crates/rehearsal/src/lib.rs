@@ -24,6 +24,8 @@ pub mod snapshot;
 
 pub mod preflight;
 
+pub mod wrapped_keys;
+
 pub mod backups;
 
 pub mod sandbox;

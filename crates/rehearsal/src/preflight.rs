@@ -1,5 +1,6 @@
 //! What is refused before anything starts, each with its reason and a way out.
 
+use crate::copy::NamespaceKeys;
 use crate::snapshot::{SealSeen, SnapshotSeen, look_into};
 use std::fs::File;
 use std::io;
@@ -15,13 +16,29 @@ pub const SAVE: &str = "`bao operator raft snapshot save prod.snap`, or the same
 
 /// Reads the keys. They open production, so nobody else may read their file.
 pub fn keys(path: &Path) -> Result<Vec<String>> {
-    let about = std::fs::metadata(path)
-        .explain(|error| format!("--keys: cannot read {}: {error}", path.display()))?;
+    private_keys(path).context("--keys")
+}
+
+/// Each argument is `NAMESPACE=FILE`.
+pub fn namespace_keys(arguments: &[String]) -> Result<NamespaceKeys> {
+    let read = |argument: &String| -> Result<_> {
+        let parts = argument.split_once('=').map(|(namespace, file)| (namespace.trim_matches('/'), file));
+        let (namespace, file) = parts
+            .filter(|(namespace, file)| !namespace.is_empty() && Path::new(file).is_file())
+            .ok_or("write NAMESPACE=FILE with a file that exists, such as team-a=team-a.keys")?;
+        Ok((namespace.to_owned(), private_keys(Path::new(file))?))
+    };
+    arguments.iter().map(read).collect::<Result<_>>().context("--namespace-keys")
+}
+
+fn private_keys(path: &Path) -> Result<Vec<String>> {
+    let about =
+        std::fs::metadata(path).explain(|error| format!("cannot read {}: {error}", path.display()))?;
     if about.permissions().mode() & 0o077 != 0 {
         let path = path.display();
-        bail!("--keys: other users can read {path}, which opens your cluster: run `chmod 600 {path}`");
+        bail!("other users can read {path}, which opens your cluster: run `chmod 600 {path}`");
     }
-    read_unseal_or_recovery_keys(path).context("--keys")
+    Ok(read_unseal_or_recovery_keys(path)?)
 }
 
 /// The files of the audit logs, each once.

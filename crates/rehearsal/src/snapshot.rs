@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read};
 use vaultquake_cluster::machine::Sha256;
 
-const SUMS: &str = "SHA256SUMS";
+pub(super) const SUMS: &str = "SHA256SUMS";
 pub(super) const STATE: &str = "state.bin";
 pub(super) const META: &str = "meta.json";
 const SEAL: &[u8] = b"core/seal-config";

@@ -9,10 +9,15 @@ pub const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
 /// Downloads a snapshot and saves it as `name`. If the server refuses, nothing is saved, and the response says why.
 pub async fn save(client: &Client, folder: &RunFolder, name: &str) -> Result<(Response, Vec<u8>)> {
-    let download = Exchange { method: Method::GET, path: SNAPSHOT, headers: &[], body: Body::None };
-    let (response, bytes) = client.exchange(download).await?;
+    let (response, bytes) = download(client).await?;
     if response.is_success() {
         folder.write_snapshot(name, &bytes)?;
     }
     Ok((response, bytes))
+}
+
+pub async fn download(client: &Client) -> Result<(Response, Vec<u8>)> {
+    Ok(client
+        .exchange(Exchange { method: Method::GET, path: SNAPSHOT, headers: &[], body: Body::None })
+        .await?)
 }

@@ -195,6 +195,12 @@ fn describe_step(step: &Step) -> String {
     if let Some(successor) = &step.to {
         let _ = write!(text, " to {successor}");
     }
+    if let Some(seal) = step.to_seal {
+        let _ = write!(text, " to the {} seal", seal.name());
+    }
+    if step.renewed_on_disk {
+        text += ", with a renewed one on disk";
+    }
     if let Some(corruption) = step.corruption {
         let _ = write!(text, ": {corruption}");
     }

@@ -213,6 +213,8 @@ fn check(
         own_expectations: own_expectations?,
         tags: tags?,
     };
+    seal::changes_fit(checker, raw_steps(raw), &raw.expect.value.named, &scenario);
+    crate::validate::token_ttl::of_database_load(&mut scenario);
     scenario.blueprint.approle =
         crate::validate::token_ttl::applied_to(scenario.blueprint.approle.clone(), &scenario);
     storage::put_in_place(checker, raw, &mut scenario)?;

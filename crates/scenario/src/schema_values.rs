@@ -44,7 +44,7 @@ word!(
 word!(
     WorkloadText,
     "workload",
-    json_schema!({ "enum": Workload::VARIANTS.map(Workload::name), "description": "What one request does." })
+    json_schema!({ "enum": Vec::from_iter(Workload::CATALOGUE.iter().map(|it| it.name())), "description": "What one request does." })
 );
 word!(
     RouteText,
@@ -246,7 +246,7 @@ const ROUTE: &str = "leader|any|standby|healthy|n[1-9][0-9]*|service:[A-Za-z0-9_
 
 /// The pattern of the ids of all service levels, and of objectives with a route, for editors.
 fn service_level_pattern() -> String {
-    let named = Workload::VARIANTS.into_iter().filter(|workload| workload.kv_version() != Some(1));
+    let named = Workload::CATALOGUE.iter().copied().filter(|workload| workload.kv_version() != Some(1));
     let operations: Vec<String> =
         named.map(|workload| ServiceLevel::name_of(workload).replace('.', r"\.")).collect();
     let phases = ServiceLevel::PHASES.map(|phase| phase.name());

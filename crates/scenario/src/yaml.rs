@@ -52,6 +52,16 @@ pub(super) fn parse<T: DeserializeOwned>(source: &Source) -> Result<T, Diagnosti
     })
 }
 
+/// Parses a file of another program, which may have several documents and merge keys, and may be long.
+pub(super) fn parse_foreign<T: DeserializeOwned>(source: &Source) -> Result<Vec<T>, Diagnostic> {
+    let options = serde_saphyr::options! {
+        budget: serde_saphyr::budget! { max_nodes: 1_000_000, max_events: 2_000_000, max_documents: 10_000 },
+        duplicate_keys: DuplicateKeyPolicy::Error,
+        with_snippet: false,
+    };
+    serde_saphyr::from_multiple_with_options(&source.text, options).map_err(|error| explain(source, &error))
+}
+
 fn is_of_syntax(error: &Error) -> bool {
     matches!(error, Error::ExternalMessage { .. } | Error::Message { .. } | Error::Eof { .. })
 }
@@ -72,10 +82,12 @@ pub(super) fn has_rules(source: &Source) -> bool {
     if !has("groups") || !has("rules") {
         return false;
     }
-    if let Ok(file) = parse::<serde_json::Value>(source) {
-        // A `PrometheusRule` of Kubernetes has them in `spec`.
-        let Some(groups) = file.get("groups").or(file.pointer("/spec/groups")) else { return false };
-        return groups.pointer("/0/scenarios").is_none();
+    if let Ok(documents) = parse_foreign::<serde_json::Value>(source) {
+        // A `PrometheusRule` of Kubernetes has them in `spec`, and may be an item of a list.
+        let mut objects =
+            documents.iter().chain(documents.iter().filter_map(|it| it["items"].as_array()).flatten());
+        let groups = objects.find_map(|it| it.get("groups").or(it.pointer("/spec/groups")));
+        return groups.is_some_and(|groups| groups.pointer("/0/scenarios").is_none());
     }
     let has_own = |key: &str| lines().any(|line| line.trim_start().starts_with(&format!("{key}:")));
     !["expect", "scenarios", "mounts", "api_addr"].into_iter().any(has_own)

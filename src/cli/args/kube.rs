@@ -7,7 +7,7 @@ use vaultquake_driver::options::{KubeCheckOptions, KubeFeatures, KubeLocation};
 
 #[derive(Subcommand)]
 pub enum KubeCommand {
-    /// Show what will go wrong with a cluster, why, and the line that mends it; only reads
+    /// Show what will go wrong with a cluster, why, and the line that fixes it; only reads
     Check(KubeCheckOptions),
     /// Remove the pods, account and network cuts that killed runs left in a namespace
     Clean {
@@ -25,7 +25,7 @@ pub enum KubeCommand {
         #[command(flatten)]
         place: KubeLocation,
         /// A node that may be drained; can be repeated
-        #[arg(long, value_name = "NAME")]
+        #[arg(long = "drain", alias = "node", value_name = "NODE")]
         node: Vec<String>,
         #[command(flatten)]
         features: KubeFeatures,

@@ -1,5 +1,6 @@
 //! The commands as users type them. The options of those that the driver carries out are in its module `options`.
 
+pub mod help;
 mod kube;
 mod scenarios;
 mod traffic;
@@ -19,10 +20,6 @@ use vaultquake_driver::options::{
 /// Tests whether a HashiCorp Vault or OpenBao cluster survives failures, and reports what held.
 #[derive(Parser)]
 #[command(name = "vaultquake", version, propagate_version = true, max_term_width = 100)]
-#[command(
-    after_help = "Exit codes: 0 pass · 1 an objective or invariant failed · 2 inconclusive, or nothing was \
-    judged · 3 the setup or Vaultquake itself failed · 64 invalid arguments or scenario · 130 interrupted"
-)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
@@ -33,13 +30,13 @@ pub struct Cli {
 
 #[derive(Subcommand)]
 pub enum Command {
-    /// Find the risks of your deployment from its files, forecast its SLO, and try fixes
+    /// Find the risks in the files of your deployment, forecast its SLO, and try fixes
     Assess(Box<vaultquake_assess::AssessOptions>),
-    /// Run scenarios and judge them
+    /// Run scenarios on a real cluster under load, and judge them
     Run(Box<RunOptions>),
-    /// Rehearse an upgrade, a change, a restore or the months ahead on a copy of your own cluster, in a sandbox without a network
+    /// Try an upgrade, a change, a restore or the months ahead on a copy of a snapshot
     Rehearse(Box<RehearseOptions>),
-    /// Say what will go wrong with a server configuration; a server at hand is tried with it in a sandbox
+    /// Say what will go wrong with a server configuration
     Check(CheckOptions),
     /// Check scenarios and other files, and show their plans without running them
     Validate(ValidateArgs),
@@ -47,7 +44,7 @@ pub enum Command {
     Scenarios(ScenariosArgs),
     /// Print the mix of requests in audit logs as a scenario to edit
     Traffic(traffic::MixArgs),
-    /// Test a server against its documented behaviour, case by case
+    /// Test whether a server behaves as five teams' deployment documents expect
     Conform(ConformOptions),
     /// Judge a saved run again, without a cluster (writes recheck.json)
     Recheck {
@@ -55,13 +52,13 @@ pub enum Command {
         #[arg(value_parser = path_parser())]
         run: PathBuf,
     },
-    /// Render the reports of a saved run again, or of one that is still going on or was killed
+    /// Show the result of a saved run, also an unfinished one, and write its reports again
     Report {
         /// A run folder
         #[arg(value_parser = path_parser())]
         run: PathBuf,
     },
-    /// Show how each metric changed across runs, and write an index page; merge the shards of a suite
+    /// Show how each metric changed across runs; merge the shards of a suite
     Trend {
         /// A folder of run folders
         #[arg(value_parser = path_parser(), default_value = "reports")]
@@ -83,7 +80,7 @@ pub enum Command {
     },
     /// Create a Compose file from a blueprint
     Compose(ComposeArgs),
-    /// Remove what killed runs left behind; without `--cluster`, active runs are not touched
+    /// Remove what killed runs left behind
     Clean {
         /// A run folder, or a folder of run folders
         #[arg(value_parser = path_parser(), default_value = "reports")]
@@ -96,7 +93,7 @@ pub enum Command {
         #[arg(long, conflicts_with_all = ["folder", "cluster"])]
         stores: bool,
     },
-    /// Write an attach file, which describes an existing cluster; changes nothing on the cluster
+    /// Write the attach file that describes an existing cluster
     Attach {
         #[command(subcommand)]
         command: AttachCommand,
@@ -212,8 +209,8 @@ pub struct CompareArgs {
     /// Also compare runs of different machines, backends or scenarios, and list the differences
     #[arg(long)]
     pub anyway: bool,
-    /// Print the result as JSON
-    #[arg(long)]
+    /// The older spelling of `--format json`
+    #[arg(long, hide = true)]
     pub json: bool,
 }
 

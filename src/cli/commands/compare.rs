@@ -32,9 +32,8 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
         );
         return Exit::Usage;
     }
-    if args.json {
-        outln!("{}", serde_json::to_string_pretty(&compared).expect("model types serialise"));
-    } else {
+    vaultquake_driver::frontend::print_json(&compared);
+    if !args.json {
         outln!("{}", report::comparison(&compared).trim());
     }
     if compared.any(Change::TooFewRuns) {

@@ -1,10 +1,9 @@
 //! `vaultquake completions`.
 
-use crate::cli::args::Cli;
-use clap::CommandFactory;
+use crate::cli::args::help;
 
 pub fn completions(shell: clap_complete::Shell) -> String {
-    let all = Cli::command();
+    let all = help::command();
     // Hidden commands are started by the program itself, but clap would complete them too.
     let shown = all.get_subcommands().filter(|command| !command.is_hide_set()).cloned();
     let mut command = clap::Command::new("vaultquake")

@@ -36,7 +36,7 @@ pub fn run(_: &vaultquake_driver::options::RunOptions) -> Exit {
 
 #[cfg(not(feature = "kubernetes"))]
 fn missing() -> Exit {
-    let why = "this program was built without Kubernetes; use the program or the image of a release (docs/install.md), \
-               or build it in a checkout with `cargo install --path . --features kubernetes`";
+    let why = "this program was built without Kubernetes; build it in a checkout with \
+               `cargo install --path . --features kubernetes`";
     vaultquake_driver::error::usage(why).report()
 }

@@ -1,7 +1,6 @@
 //! `vaultquake manual`.
 
-use crate::cli::args::Cli;
-use clap::CommandFactory;
+use crate::cli::args::help;
 use std::path::Path;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
@@ -11,7 +10,7 @@ use vaultquake_driver::frontend::outln;
 pub fn manual(folder: &Path) -> Result<Exit, CommandError> {
     let shown = folder.display();
     std::fs::create_dir_all(folder)
-        .and_then(|()| clap_mangen::generate_to(Cli::command(), folder))
+        .and_then(|()| clap_mangen::generate_to(help::command(), folder))
         .map_err(|error| CommandError::setup(format!("cannot write manual pages into {shown}: {error}")))?;
     outln!("manual pages: {shown}");
     Ok(Exit::Pass)

@@ -10,7 +10,7 @@ mod kube;
 mod manual;
 mod recheck;
 mod run;
-mod scenarios;
+pub(super) mod scenarios;
 mod server;
 mod trend;
 mod up;

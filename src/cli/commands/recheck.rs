@@ -3,10 +3,9 @@
 use std::path::Path;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln, wants_colour};
+use vaultquake_driver::frontend::{errln, print_run};
 use vaultquake_driver::write_reports::{JudgedRun, ReportError};
 use vaultquake_model::record::RunFolder;
-use vaultquake_report as report;
 
 type Judge = fn(&RunFolder) -> Result<JudgedRun, ReportError>;
 
@@ -14,7 +13,7 @@ pub fn print_verdict(run: &Path, judge: Judge) -> Exit {
     let folder = RunFolder::at(run);
     match judge(&folder) {
         Ok(judged) => {
-            outln!("{}", report::terminal(&judged.result, wants_colour()));
+            print_run(&judged.result);
             if let Some(why) = &judged.harness_failed {
                 errln!("vaultquake: Vaultquake itself failed in this run: {why}");
             }

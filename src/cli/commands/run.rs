@@ -7,13 +7,24 @@ use vaultquake_driver::options::{Backend, RunOptions};
 use vaultquake_scenario::find_named;
 
 pub fn run(args: RunOptions) -> Exit {
-    let options = match find_named(&args.paths) {
+    let mut options = match find_named(&args.paths) {
         Ok(paths) => RunOptions { paths, ..args },
         Err(errors) => {
             errln!("{errors}");
             return Exit::Usage;
         }
     };
+    if options.copy.snapshot.is_none()
+        && let Some(keys) = options.copy.keys.take()
+    {
+        if options.backend != Backend::Kubernetes {
+            errln!(
+                "vaultquake: --keys needs --snapshot or --backend kubernetes; an attach file names the keys as `unseal_keys_file`"
+            );
+            return Exit::Usage;
+        }
+        options.kube.unseal_keys_file = Some(keys);
+    }
     if let Err(error) = vaultquake_driver::rehearse::check_copy_options(&options) {
         return error.report();
     }

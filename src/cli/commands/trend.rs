@@ -3,7 +3,7 @@
 use super::compare::runs;
 use std::path::Path;
 use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln, wants_colour};
+use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
 use vaultquake_driver::run_index::{INDEX, write_suite};
 use vaultquake_driver::suite::Merged;
 use vaultquake_judge::compare;
@@ -17,6 +17,7 @@ pub fn trend(folder: &Path) -> Exit {
     let Some(runs) = runs(folder) else { return Exit::Usage };
     let trends = compare::trends(&runs);
     outln!("{}", report::trends(&trends).trim());
+    print_json(&trends);
     // A single run already has its report.
     if RunFolder::at(folder).run_json().is_file() {
         return Exit::Pass;
@@ -39,7 +40,9 @@ fn merge_shards(folder: &Path, merged: &Merged) -> Exit {
     for why in unread {
         errln!("vaultquake: skipped: {why}");
     }
-    outln!("{}", report::trends(&compare::trends(runs)).trim());
+    let trends = compare::trends(runs);
+    outln!("{}", report::trends(&trends).trim());
+    print_json(&trends);
     outln!("\n{}", report::shards_terminal(suite, shards, wants_colour()));
     if let Err(error) = write_suite(&RunFolder::at(folder), suite, shards, runs) {
         errln!("vaultquake: {error}");

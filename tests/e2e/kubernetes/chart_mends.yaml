@@ -8,7 +8,7 @@
 #   namespace  the labels of the namespace
 #   charts     parts of the names and versions of the charts that have this mistake
 sound:
-  injector: { enabled: true }
+  injector: { enabled: true, replicas: 2, podDisruptionBudget: { maxUnavailable: 1 } }
   server:
     service: { publishNotReadyAddresses: false }
     resources: { requests: { memory: 300Mi } }
@@ -67,7 +67,7 @@ cases:
               "seal": { "transit": { "key_name": "own" } }, "service_registration": { "kubernetes": {} } }
     changes: [ConfigMap]
   - code: no-volume
-    values: { server: { dataStorage: { enabled: false }, auditStorage: { enabled: true } } }
+    values: { server: { dataStorage: { enabled: false }, auditStorage: { enabled: true }, extraContainers: [{ name: rotate, image: rotate, volumeMounts: [{ name: audit, mountPath: /audit }] }] } }
     changes: [volumeClaimTemplates.data, volumeMounts.data]
   - code: no-volume
     config: [/NAME/data, /own/data]
@@ -158,3 +158,6 @@ cases:
   - code: pod-security
     namespace: { pod-security.kubernetes.io/enforce: restricted }
     changes: [capabilities.drop, seccompProfile]
+  - code: injector-not-redundant
+    values: { injector: { replicas: 1, podDisruptionBudget: null } }
+    changes: [injector]

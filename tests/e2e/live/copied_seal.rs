@@ -24,7 +24,7 @@ pub fn reaches_its_kms_and_nothing_else() {
         (kms, original)
     });
     drop(machine);
-    let SealStanza::Transit { token, .. } = kms.stanza() else { unreachable!() };
+    let SealStanza::Transit { port, token, mount, key } = kms.stanza() else { unreachable!() };
     // Without its token, which comes from the environment.
     let stanza = kms.stanza().place(&place, Ipv4Addr::LOCALHOST).unwrap().replace(&token, "");
     fs::write(place.join("seal.hcl"), stanza).unwrap();
@@ -44,8 +44,23 @@ pub fn reaches_its_kms_and_nothing_else() {
     rehearse(&token).expect_code(0);
     assert_eq!(connections(&original), before, "the copy reached the database");
 
-    let run = rehearsed_run(&place);
-    let (keys, files) = (fs::read_to_string(&original.keys).unwrap(), walk(run.root()));
+    // The same snapshot, opened by a command outside the sandbox.
+    let unwrap = |token: &str| {
+        let decrypt =
+            format!("'{}' write -field=plaintext {mount}/decrypt/{key} ciphertext=-", binary.display());
+        let mut command = vaultquake();
+        command.args(["rehearse", "--keep", "--from", FROM, "--to", TO, "--unwrap", &decrypt]);
+        command.arg("--snapshot").arg(&original.snapshot).arg("--keys").arg(&original.keys);
+        command.arg("--out").arg(place.join("unwrapped")).env("BAO_TOKEN", token);
+        Running::start(&place, command.env("BAO_ADDR", format!("http://127.0.0.1:{port}")))
+            .end(2 * RUN_WITHIN)
+    };
+    unwrap("wrong").expect_code(64);
+    unwrap(&token).expect_code(0);
+    assert_eq!(connections(&original), before, "the copy reached the database");
+
+    let files = [walk(rehearsed_run(&place).root()), walk(&place.join("unwrapped"))].concat();
+    let keys = fs::read_to_string(&original.keys).unwrap();
     assert!(files.iter().any(|file| file.ends_with("server.hcl")), "--keep keeps the configurations");
     for file in files {
         let text = String::from_utf8_lossy(&fs::read(&file).unwrap()).into_owned();

@@ -70,6 +70,14 @@ pub async fn other_password(asked: Asked, ctx: Arc<State>) -> Answer {
     Some(if is_hit { changed(&answer, |body| body["data"]["password"] = json!("another")) } else { answer })
 }
 
+/// The server hands out a password that the database does not have.
+pub async fn other_static_password(asked: Asked, ctx: Arc<State>) -> Answer {
+    let response = ctx.forward(&asked).await?;
+    let is_hit = asked.path.contains("/static-creds/") && response.status == 200;
+    let wrong = |body: &mut Value| body["data"]["password"] = json!("another");
+    Some(if is_hit { changed(&response, wrong) } else { response })
+}
+
 /// Some credentials name a user that was never created.
 pub async fn of_nobody(asked: Asked, ctx: Arc<State>) -> Answer {
     let answer = ctx.forward(&asked).await?;

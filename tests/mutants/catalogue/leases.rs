@@ -101,4 +101,13 @@ pub const MUTANTS: &[Mutant] = &[
         [],
         []
     ),
+    mutant!("clean-static", "static", legal::clean, "Nothing.", [], []),
+    mutant!(
+        "static-password-wrong",
+        "static",
+        roles::other_static_password,
+        "The password of a static role is not the one in the database.",
+        ["static-password"],
+        []
+    ),
 ];

@@ -2,7 +2,7 @@
 
 use super::error::ClusterError;
 use super::fault_evidence::FaultEvidence;
-use super::{DataDir, HealthSource, Hosts, Links, SharedStorage};
+use super::{DataDir, HealthSource, Hosts, Links, NodeSeals, SharedStorage};
 use crate::machine::MountedDisk;
 use async_trait::async_trait;
 use std::fs::File;
@@ -241,6 +241,12 @@ pub trait Cluster: Send + Sync {
     /// The PostgreSQL or Consul that we started as the storage.
     #[doc(hidden)]
     fn storage(&self) -> Option<&dyn SharedStorage> {
+        None
+    }
+
+    /// The seals of the nodes, if they can be changed.
+    #[doc(hidden)]
+    fn seals(&self) -> Option<&NodeSeals> {
         None
     }
 

@@ -6,7 +6,7 @@ use crate::services::Database;
 use serde_json::json;
 use std::time::Instant;
 use vaultquake_client::Client;
-use vaultquake_model::{Blueprint, Span};
+use vaultquake_model::{Blueprint, STATIC_ROLE, STATIC_ROTATION, Span};
 
 /// Connects the blueprint's database engine, if it has one, to `database`. `lease_ttl` replaces the documented time
 /// to live.
@@ -49,6 +49,26 @@ pub async fn set_up_database(
     };
     let step = format!("{mount}/ with {} roles, leases of {ttl}{scaled}", names.len());
     progress.step(&step, began.elapsed());
+    Ok(())
+}
+
+/// Creates a user in the database, and a static role that rotates its password. The engine must be connected.
+pub async fn set_up_static_role(
+    operator: &Client,
+    blueprint: &Blueprint,
+    prefix: &str,
+    database: &Database,
+) -> Result<(), BootstrapError> {
+    let Some((path, engine)) = blueprint.database() else { return Ok(()) };
+    let created =
+        async { database.session().await?.execute(&format!("CREATE ROLE \"{STATIC_ROLE}\" LOGIN")).await };
+    created
+        .await
+        .map_err(|why| BootstrapError::Unexpected(format!("cannot create a user in the database: {why}")))?;
+    let connection = &engine.connection;
+    operator.post(&format!("{prefix}{path}/config/{connection}"), json!({ "allowed_roles": "*" })).await?;
+    let role = json!({ "db_name": connection, "username": STATIC_ROLE, "rotation_period": seconds(STATIC_ROTATION) });
+    operator.post(&format!("{prefix}{path}/static-roles/{STATIC_ROLE}"), role).await?;
     Ok(())
 }
 

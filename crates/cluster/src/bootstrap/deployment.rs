@@ -143,6 +143,28 @@ pub async fn make_operator(root: &Client) -> Result<String, BootstrapError> {
     })
 }
 
+/// Replaces the root token and the tenants' tokens with equal ones whose ids are chosen: those of `like`, or random ones. Only
+/// such a token can be made again after the restore of another cluster.
+pub async fn choose_token_ids(
+    root: &Client,
+    access: &mut Credentials,
+    like: Option<&Credentials>,
+) -> Result<(), BootstrapError> {
+    fn tokens(access: &mut Credentials) -> Vec<&mut String> {
+        access.tenants.iter_mut().map(|tenant| &mut tenant.token).chain([&mut access.root_token]).collect()
+    }
+    let mut like = like.cloned();
+    let mut ids = like.as_mut().map(tokens).unwrap_or_default().into_iter();
+    for token in tokens(access) {
+        let id = ids.next().map_or_else(|| format!("{:032x}", rand::random::<u128>()), std::mem::take);
+        let found = root.post("auth/token/lookup", json!({ "token": token })).await?.body;
+        let (policies, ttl) = (&found["data"]["policies"], format!("{}s", found["data"]["creation_ttl"]));
+        root.post("auth/token/create-orphan", json!({ "id": id, "policies": policies, "ttl": ttl })).await?;
+        *token = id;
+    }
+    Ok(())
+}
+
 async fn enable_auth(operator: &Client, mount: &str) -> Result<&'static str, BootstrapError> {
     let there = operator.get("sys/auth").await?;
     if !there.body["data"][format!("{mount}/")].is_null() {

@@ -27,8 +27,10 @@ mod store_cache;
 mod unseal;
 
 pub use audit::{enable_audit, enable_temporary_audit};
-pub use database::set_up_database;
-pub use deployment::{Logins, apply, apply_with, login, make_operator, policy_name, tenant_id};
+pub use database::{set_up_database, set_up_static_role};
+pub use deployment::{
+    Logins, apply, apply_with, choose_token_ids, login, make_operator, policy_name, tenant_id,
+};
 pub use identities::{Identities, remove_identities};
 pub use node_health::{HEALTH_CHECK, NodeHealth, wait_for_redundancy, wait_until_healthy};
 pub use raft_init::{Formed, form, form_running, join, join_within, joins_by_itself};

@@ -10,6 +10,9 @@ pub const OWN_PROGRAM: &str = "VAULTQUAKE_PROGRAM";
 pub fn own_program() -> io::Result<PathBuf> {
     match std::env::var_os(OWN_PROGRAM) {
         Some(path) => Ok(path.into()),
-        None => std::env::current_exe(),
+        // The file may have been replaced since the start. The kernel still has the old one.
+        None => std::env::current_exe().map(|path| {
+            if path.exists() { path } else { format!("/proc/{}/exe", std::process::id()).into() }
+        }),
     }
 }

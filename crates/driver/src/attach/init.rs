@@ -53,7 +53,7 @@ async fn write(
         return Err(usage("--ssh-user: write letters, digits, `.`, `-` and `_`, such as `admin`"));
     }
     if let Some(path) = &options.unseal_keys_file {
-        read_unseal_keys(path).map_err(|error| usage(format!("--unseal-keys-file: {error}")))?;
+        read_unseal_keys(path).map_err(|error| usage(format!("--keys: {error}")))?;
     }
     let connection = Connection::resolve(&Options::from_init(options), variable, notify)?;
     let discovery = discover(&connection).await?;

@@ -49,6 +49,14 @@ pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
     Ok(if report.problems() == 0 { Exit::Pass } else { Exit::Failed })
 }
 
+/// The errors that the text of a configuration shows, each with its place.
+pub(crate) fn errors_in_text(path: &std::path::Path) -> vaultquake_model::error::Result<Vec<String>> {
+    let texts = read_server_config_texts(&[path.to_owned()])?;
+    let (checked, _) = verify(&texts, &guess(&texts), None)?;
+    let errors = checked.findings.iter().filter(|it| it.severity == vaultquake_configcheck::Severity::Error);
+    Ok(errors.map(ToString::to_string).collect())
+}
+
 /// The command that runs a scenario on a cluster with this configuration.
 fn command(scenario: &str, options: &CheckOptions, release: &Release) -> String {
     let paths: Vec<_> = options.paths.iter().map(|path| shell_quote(&path.to_string_lossy())).collect();

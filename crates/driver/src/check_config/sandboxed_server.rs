@@ -67,7 +67,7 @@ impl SandboxedServer {
     fn launch(&self, start: &Start) -> Result<Outcome, Failure> {
         let at = tempfile::tempdir()?;
         let job = Job { program: self.program.clone(), at: at.path().canonicalize()?, start: start.clone() };
-        let mut command = Command::new(std::env::current_exe()?);
+        let mut command = Command::new(vaultquake_cluster::machine::own_program()?);
         command.arg(COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped());
         die_with_parent(&mut command);
         let mut child = command.spawn()?;
@@ -90,7 +90,7 @@ pub fn sandbox(inside: bool) -> Exit {
 }
 
 fn enter_and_wait() -> Result<(), Failure> {
-    let mut command = Command::new(std::env::current_exe()?);
+    let mut command = Command::new(vaultquake_cluster::machine::own_program()?);
     command.args([COMMAND, "--inside"]);
     let status = enter(command)?;
     if status.success() {

@@ -21,7 +21,6 @@ use vaultquake_cluster::server::ProvisionOptions;
 pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
     let mut all = diagnose(&probe(options, reports));
     let place = all.iter().position(|seen| seen.name == "PostgreSQL").map_or(0, |index| index + 1);
-    all.insert(place, diagnose::loop_disks(lacks_loop_disks()));
     all.insert(place, diagnose::consul(vaultquake_cluster::services::find_consul()));
     let place = all.iter().position(|seen| seen.name == diagnose::PAUSING).map_or(0, |index| index + 1);
     all.insert(place, diagnose::loop_disks(lacks_loop_disks()));

@@ -21,12 +21,27 @@ pub struct SnapshotOptions {
     /// File with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your KMS
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub seal: Option<PathBuf>,
-    /// Server that your cluster runs now, written as for `run`
-    #[arg(long, value_name = "SERVER")]
+    #[command(flatten)]
+    pub more_keys: MoreKeyOptions,
+    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or PRODUCT=/path/to/binary
+    #[arg(long, value_name = "SERVER", alias = "server")]
     pub from: String,
     /// Folder with the external plugins of your cluster, its `plugin_directory`
     #[arg(value_parser = path_parser(), long, value_name = "DIR")]
     pub plugins: Option<PathBuf>,
+}
+
+/// What opens a snapshot beside `--keys` and `--seal`.
+#[derive(Args, Clone, Default, Serialize)]
+pub struct MoreKeyOptions {
+    /// Open a snapshot of any auto-unseal seal with this shell command, which decrypts its input with the key of your KMS
+    #[arg(long, value_name = "COMMAND", requires = "snapshot", conflicts_with = "seal")]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    #[serde(serialize_with = "secret")]
+    pub unwrap: Option<String>,
+    /// File with the key shares of an OpenBao namespace that has its own seal. May be repeated
+    #[arg(long, value_name = "NAMESPACE=FILE", requires = "snapshot")]
+    pub namespace_keys: Vec<String>,
 }
 
 /// The same for `run`, where it is optional.
@@ -35,20 +50,22 @@ pub struct CopyOptions {
     /// Run on a copy of this Raft snapshot of your cluster, in a sandbox without a network
     #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "keys")]
     pub snapshot: Option<PathBuf>,
-    /// For --snapshot: file with the unseal or recovery keys, such as the saved output of `operator init`
-    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "snapshot")]
+    /// For --snapshot and Kubernetes: file with the unseal or recovery keys, such as the saved output of `operator init`
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub keys: Option<PathBuf>,
     /// For --snapshot: file with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your
     /// KMS
     #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "snapshot")]
     pub seal: Option<PathBuf>,
+    #[command(flatten)]
+    pub more_keys: MoreKeyOptions,
     /// For --snapshot: folder with the external plugins of your cluster, its `plugin_directory`
     #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "snapshot")]
     pub plugins: Option<PathBuf>,
     /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the scenario's load
-    #[arg(value_parser = path_parser(), long, value_name = "LOG")]
+    #[arg(value_parser = path_parser(), long = "audit-log", alias = "traffic", value_name = "LOG")]
     pub traffic: Vec<PathBuf>,
-    /// For --traffic: 2 sends the requests of a minute in 30 s [default: 1]
+    /// For --audit-log: 2 sends the requests of a minute in 30 s [default: 1]
     #[arg(value_parser = crate::traffic::parse_speed, long, value_name = "FACTOR", requires = "traffic")]
     pub speed: Option<f64>,
 }

@@ -1,4 +1,4 @@
-//! `run --traffic`: audit logs whose requests are sent to the copy of a snapshot.
+//! `run --audit-log`: audit logs whose requests are sent to the copy of a snapshot.
 
 use crate::error::{CommandError, usage};
 use crate::options::{Backend, RunOptions};
@@ -23,7 +23,7 @@ pub(super) fn needs_a_copy(options: &RunOptions) -> Result<(), CommandError> {
         }
         (_, Some(_)) => return Ok(()),
     };
-    Err(usage(format!("--traffic: {why}; or {mix}")))
+    Err(usage(format!("--audit-log: {why}; or {mix}")))
 }
 
 /// Checks the logs, before anything starts.
@@ -32,7 +32,7 @@ pub(super) fn source(options: &RunOptions) -> Result<Option<TrafficSource>, Comm
         return Ok(None);
     }
     let files = vaultquake_auditlog::check(&options.copy.traffic);
-    let files = files.map_err(|error| usage(format!("--traffic: {error}")))?;
+    let files = files.map_err(|error| usage(format!("--audit-log: {error}")))?;
     Ok(Some(TrafficSource { files, speed: options.copy.speed.unwrap_or(1.0) }))
 }
 

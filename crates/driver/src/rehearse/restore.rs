@@ -103,6 +103,7 @@ fn write_report(
         Timestamp::now().duration_since(plan.began_at).as_millis_f64(),
     );
     outln!("{}", report::restore_terminal(&judged, wants_colour()));
+    crate::frontend::print_json(&judged);
     for (name, text) in [
         (RESTORE_JSON, serde_json::to_string_pretty(&judged)? + "\n"),
         ("summary.md", report::restore_markdown(&judged)),

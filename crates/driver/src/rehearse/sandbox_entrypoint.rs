@@ -27,7 +27,7 @@ pub fn sandbox(inside: bool) -> Exit {
 }
 
 fn enter_and_wait() -> Result<Exit> {
-    let exe = std::env::current_exe().context("cannot find this program")?;
+    let exe = vaultquake_cluster::machine::own_program().context("cannot find this program")?;
     let mut command = Command::new(exe);
     command.args(["sandbox", "--inside"]).args(verbosity_flag());
     let status = enter(command)?;

@@ -4,6 +4,7 @@
 use super::seal::{self, AutoSeal, no_relay};
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
+use crate::frontend::{output, print_json};
 use crate::interrupts::Interrupts;
 use crate::options::{RunOptions, ServerChoice, SnapshotOptions};
 use crate::progress_output::Console;
@@ -16,14 +17,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use vaultquake_cluster::machine::{ChildProcess, describe};
-use vaultquake_cluster::sandbox::keep_no_dumps;
+use vaultquake_cluster::machine::{ChildProcess, describe, own_program};
+use vaultquake_cluster::sandbox::{LocalKms, keep_no_dumps};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{SnapshotFacts, TrafficSource};
+use vaultquake_model::{RESTORE_JSON, SnapshotFacts, TrafficSource};
+use vaultquake_rehearsal::copy::NamespaceKeys;
 use vaultquake_rehearsal::leftovers::{expect_copy, remove_copy};
 use vaultquake_rehearsal::preflight;
 use vaultquake_rehearsal::sandbox::{Installed, Job, RunPlan, STOP, Task, check_arrives, move_files};
 use vaultquake_rehearsal::snapshot::SnapshotSeen;
+use vaultquake_rehearsal::wrapped_keys::{Rewrapped, WrappedKeys};
 use vaultquake_run::runner::{BackendChoice, Stop};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -42,6 +45,8 @@ pub struct CheckedSnapshot {
     seal: (String, Option<PathBuf>),
     /// Each sandbox uses one up.
     unused_seal: Mutex<Option<AutoSeal>>,
+    unwrapped: Option<(LocalKms, Rewrapped)>,
+    namespace_keys: NamespaceKeys,
     interrupts: Arc<Interrupts>,
 }
 
@@ -60,7 +65,14 @@ impl CheckedSnapshot {
         let copy = options.copy.clone();
         let Some((snapshot, keys)) = copy.snapshot.zip(copy.keys) else { return Ok(None) };
         let from = options.server.server.clone();
-        let files = SnapshotOptions { snapshot, keys, seal: copy.seal, from, plugins: copy.plugins };
+        let files = SnapshotOptions {
+            snapshot,
+            keys,
+            seal: copy.seal,
+            more_keys: copy.more_keys,
+            from,
+            plugins: copy.plugins,
+        };
         let traffic = super::logged_traffic::source(options)?;
         let checked = Self::check_with(&files, &options.out, terminal.clone(), interrupts.clone())?;
         Ok(Some(Self { traffic, ..checked }))
@@ -78,7 +90,12 @@ impl CheckedSnapshot {
         terminal.line(&format!("reading {}", options.snapshot.display()));
         let (seen, sealed_by) = preflight::snapshot(&options.snapshot).map_err(usage)?;
         // The seal decides which keys are needed.
-        let seal = seal::read(&sealed_by.kind, options.seal.as_deref()).map_err(usage)?;
+        let unwrapped = seal::unwrap(&sealed_by.kind, options, &terminal).map_err(usage)?;
+        let seal = match unwrapped {
+            Some(_) => None,
+            None => seal::read(&sealed_by.kind, options.seal.as_deref()).map_err(usage)?,
+        };
+        let namespace_keys = preflight::namespace_keys(&options.more_keys.namespace_keys).map_err(usage)?;
         let unseal_keys = preflight::keys(&options.keys).map_err(usage)?;
         let threshold = preflight::opens(&sealed_by, unseal_keys.len()).map_err(usage)?;
         preflight::space(out, seen.bytes).map_err(CommandError::setup)?;
@@ -96,12 +113,18 @@ impl CheckedSnapshot {
             threshold,
             seal,
             unused_seal,
+            unwrapped,
+            namespace_keys,
             interrupts,
         })
     }
 
     /// Whether the nodes of the copy unseal themselves.
     pub(super) fn has_auto_unseal(&self) -> bool {
+        self.has_relay() || self.unwrapped.is_some()
+    }
+
+    pub(super) fn has_relay(&self) -> bool {
         self.seal.1.is_some()
     }
 
@@ -109,7 +132,8 @@ impl CheckedSnapshot {
         if let Some(seal) = self.unused_seal.lock().unwrap().take() {
             return Ok(Some(seal));
         }
-        let seal = seal::read(&self.seal.0, self.seal.1.as_deref()).map_err(usage)?;
+        let Some(file) = &self.seal.1 else { return Ok(None) };
+        let seal = seal::read(&self.seal.0, Some(file)).map_err(usage)?;
         seal.map(|seal| AutoSeal::check(seal, &|text| self.terminal.line(text))).transpose()
     }
 
@@ -148,6 +172,12 @@ impl CheckedSnapshot {
             return Ok((Exit::Interrupted, folder));
         };
         let exit = self.do_task(&folder, run, task, &stop)?;
+        let mut results = ["copy.json", "calendar.json", RESTORE_JSON].into_iter();
+        let result = results.find_map(|name| std::fs::read(folder.root().join(name)).ok());
+        result
+            .and_then(|json| serde_json::from_slice::<serde_json::Value>(&json).ok())
+            .iter()
+            .for_each(print_json);
         Ok((if self.interrupts.caught() { Exit::Interrupted } else { exit }, folder))
     }
 
@@ -165,8 +195,11 @@ impl CheckedSnapshot {
         let mut seal = self.seal_for_a_sandbox()?;
         expect_copy(folder).map_err(CommandError::setup)?;
         if let Some(seal) = &mut seal {
+            let wrapped = WrappedKeys::read(&self.snapshot).map_err(usage)?;
+            wrapped.key_id().into_iter().for_each(|key| seal.relay.allow_key_of_snapshot(key));
             seal.relay.listen(&folder.private()).map_err(no_relay)?;
         }
+        let (local_kms, rewrapped) = self.unwrapped.clone().unzip();
         let job = Job {
             folder: absolute(folder.root())?,
             snapshot: self.snapshot.clone(),
@@ -174,7 +207,9 @@ impl CheckedSnapshot {
             facts: SnapshotFacts { bytes: self.seen.bytes, taken_at: self.seen.taken_at, restore_ms: None },
             unseal_keys: self.unseal_keys.clone(),
             threshold: self.threshold,
-            seal: seal.as_ref().map(|seal| seal.relay.plan()),
+            seal: seal.as_ref().map(|seal| seal.relay.plan()).or(local_kms.map(Into::into)),
+            rewrapped,
+            namespace_keys: self.namespace_keys.clone(),
             run,
             files,
             started_at: jiff::Timestamp::now(),
@@ -219,10 +254,11 @@ fn absolute(path: &Path) -> Result<PathBuf, CommandError> {
 /// opening with this function.
 fn run_job(job: &Job, seal: Option<AutoSeal>, stop: &Stop) -> Result<Exit, CommandError> {
     let failed = |error: std::io::Error| CommandError::setup(format!("cannot start the sandbox: {error}"));
-    let exe = std::env::current_exe().map_err(failed)?;
+    let exe = own_program().map_err(CommandError::setup)?;
     let (reader, mut pipe) = std::io::pipe().map_err(failed)?;
     let mut command = Command::new(exe);
-    command.arg("sandbox").args(verbosity_flag()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
+    let text = if output().is_json { std::io::stderr().into() } else { Stdio::inherit() };
+    command.arg("sandbox").args(verbosity_flag()).stdout(text).stderr(Stdio::inherit());
     for name in seal.iter().flat_map(|seal| &seal.secret_variables) {
         command.env_remove(name);
     }

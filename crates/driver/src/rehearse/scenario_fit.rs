@@ -63,7 +63,7 @@ impl CheckedSnapshot {
     pub(super) fn describe(&self, request: &mut RunRequest) {
         let (scenario, seen) = (&request.scenario, &self.seen);
         let taken = seen.taken_at.map(|at| format!(" from {}", at.strftime("%F %R UTC"))).unwrap_or_default();
-        let opening = if self.has_auto_unseal() { " but the key of --seal" } else { "" };
+        let opening = if self.has_relay() { " but the key of --seal" } else { "" };
         request.overrides.push(format!(
             "the cluster is the copy of a snapshot of {:.1} MiB{taken}, with its seal, audit devices and quotas; it could \
              reach nothing{opening}, so databases, clouds and identity providers were not tested",

@@ -1,11 +1,14 @@
-//! `--seal`: decides from the snapshot whether the sandbox needs its one opening, and checks the KMS before anything starts.
+//! `--seal` and `--unwrap`: decides from the snapshot whether the sandbox needs its one opening, and checks the KMS before anything starts.
 
 use crate::error::{CommandError, usage};
+use crate::options::SnapshotOptions;
+use crate::progress_output::Console;
 use std::ffi::OsString;
 use std::path::Path;
-use vaultquake_cluster::sandbox::{KmsRelay, OperatorSeal};
+use vaultquake_cluster::sandbox::{KmsRelay, LocalKms, OperatorSeal};
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
+use vaultquake_rehearsal::wrapped_keys::{Rewrapped, WrappedKeys};
 
 /// The seal of a cluster that unseals itself.
 pub struct AutoSeal {
@@ -22,21 +25,63 @@ pub fn read(kind: &str, file: Option<&Path>) -> Result<Option<OperatorSeal>> {
             Err("--seal: the cluster of the snapshot is opened with unseal keys and needs no KMS; leave --seal out".into())
         }
         _ if !OperatorSeal::SUPPORTED.contains(&kind) => bail!(
-            "--snapshot: its cluster unseals itself with the seal `{kind}`. The sandbox lets only requests out that it \
-             can read and limit to one key, and can do that for {}. Rehearse with the snapshot of a cluster that was \
-             migrated to one of these, or to unseal keys (`operator unseal -migrate`)",
-            OperatorSeal::SUPPORTED.join(", ")
+            "--snapshot: its cluster unseals itself with the seal `{kind}`, and --seal works only for {}. Pass the recovery \
+             keys with --keys, and add {}",
+            OperatorSeal::SUPPORTED.join(", "),
+            unwrap_example(kind)
         ),
         (_, None) => bail!(
             "--snapshot: its cluster unseals itself with the seal `{kind}`, so the copy needs the key of that seal. Add \
              --seal FILE with the `seal` stanza of your servers, and pass the recovery keys with --keys.{}",
             match kind {
-                "static" => "",
-                _ => " The sandbox then gets one opening, through which only that key of your KMS can be used",
+                "static" => String::new(),
+                _ => format!(
+                    " The sandbox then gets one opening, through which only that key of your KMS can be used. It gets none with {}",
+                    unwrap_example(kind)
+                ),
             }
         ),
         (_, Some(file)) => OperatorSeal::read(file, kind).map(Some).context("--seal"),
     }
+}
+
+fn unwrap_example(kind: &str) -> String {
+    let command = match kind {
+        "gcpckms" => "gcloud kms decrypt --location L --keyring R --key K --ciphertext-file - --plaintext-file -",
+        "azurekeyvault" => {
+            "az keyvault key decrypt --vault-name V --name K --version \"$WRAPPED_KEY_ID\" --algorithm RSA-OAEP-256 \
+             --data-type base64 --value \"$WRAPPED_BASE64\" --query result --output tsv"
+        }
+        "awskms" => "aws kms decrypt --ciphertext-blob \"$WRAPPED_BASE64\" --query Plaintext --output text",
+        "transit" => "vault write -field=plaintext transit/decrypt/KEY ciphertext=-",
+        _ => return "--unwrap COMMAND, with a command that decrypts its standard input with the key of that seal".to_owned(),
+    };
+    format!("--unwrap and a command like '{command}'")
+}
+
+/// The keys of the snapshot as the KMS of the sandbox opens them. `None` without `--unwrap`. Also refuses seal wrap.
+pub fn unwrap(
+    kind: &str,
+    options: &SnapshotOptions,
+    terminal: &Console,
+) -> Result<Option<(LocalKms, Rewrapped)>> {
+    let command = options.more_keys.unwrap.as_deref();
+    if kind == "shamir" {
+        return match command {
+            Some(_) => {
+                bail!("--unwrap: the cluster of the snapshot is opened with unseal keys; leave --unwrap out")
+            }
+            None => Ok(None),
+        };
+    }
+    let wrapped = WrappedKeys::read(&options.snapshot).context("--snapshot")?;
+    let Some(command) = command else { return Ok(None) };
+    terminal.line(&format!(
+        "unwrapping two keys with your command; the copy gets a transit seal in place of `{kind}`"
+    ));
+    let kms = LocalKms::with_new_key();
+    let rewrapped = wrapped.rewrap(kind, command, &kms).context("--unwrap")?;
+    Ok(Some((kms, rewrapped)))
 }
 
 impl AutoSeal {
@@ -76,7 +121,7 @@ mod tests {
         assert!(read("shamir", None).unwrap().is_none());
         assert!(why("shamir", Some("a.hcl")).contains("leave --seal out"));
         assert!(why("transit", None).contains("Add --seal FILE"));
-        assert!(why("gcpckms", None).contains("can do that for transit, awskms, static"));
+        assert!(why("gcpckms", None).contains("--unwrap and a command like 'gcloud kms decrypt"));
         assert!(why("awskms", Some("/none/a.hcl")).starts_with("--seal: there is no such file"));
     }
 }

@@ -103,7 +103,7 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
         lines.into_iter().partition(|(_, times)| rate(*times) >= RATE_MIN);
     if lines.is_empty() {
         return Err("no kind of request that has a workload comes once a minute; raise --speed, or send the log's own \
-                    requests with `vaultquake run SCENARIO --snapshot FILE --keys FILE --traffic LOG`"
+                    requests with `vaultquake run SCENARIO --snapshot FILE --keys FILE --audit-log LOG`"
             .into());
     }
     lines.sort_by_key(|(_, times)| Reverse(*times));
@@ -158,9 +158,9 @@ fn head(traffic: &Traffic, speed: f64, lines: &[(&str, u64)], failed: u64) -> St
     let (first, last) =
         (traffic.first.as_deref().unwrap_or_default(), traffic.last.as_deref().unwrap_or_default());
     let mut text = format!(
-        "# The log has {total} requests of {} clients, from {first} to {last}.\n\
+        "# The log has {total} requests of {}, from {first} to {last}.\n\
          # The load stands for {covered} of them ({:.0} %), at their average rates times {speed}.\n",
-        traffic.identities.len(),
+        vaultquake_model::counted(traffic.identities.len() as u64, "client"),
         covered as f64 * 100.0 / total as f64
     );
     for comment in log_account::comments(traffic, failed) {
@@ -239,7 +239,7 @@ mod tests {
     #[test]
     fn a_log_without_a_rate_or_without_a_workload_is_refused() {
         let unknown = traffic(&[("ssh", Update, "ssh/sign/a")]);
-        assert!(scenario(&unknown, 1.0).unwrap_err().to_string().contains("--traffic LOG"));
+        assert!(scenario(&unknown, 1.0).unwrap_err().to_string().contains("--audit-log LOG"));
         assert!(
             scenario(&Traffic { last: None, ..unknown }, 1.0)
                 .unwrap_err()

@@ -63,6 +63,30 @@ impl From<InputError> for IntakeError {
     }
 }
 
+/// What `assess` takes a single text for, or why it cannot use it. `None` if it is of no such kind.
+pub fn describe(path: &std::path::Path, text: &str) -> Option<vaultquake_model::error::Result<&'static str>> {
+    use recognise::Kind;
+    let source = crate::Source::whole(path.to_owned(), text);
+    Some(match recognise::of_text(source, false).ok()? {
+        Kind::Balancer(_) => Ok("the configuration of a load balancer"),
+        Kind::Client(_) => Ok("the configuration of an Agent or a Proxy"),
+        Kind::Kubernetes(crate::kubernetes::KubernetesFile::Values, source) => {
+            crate::kubernetes::read(&[source]).map(|_| "Helm values")
+        }
+        Kind::Kubernetes(_, source) if crate::kubernetes::has_server(&source) => {
+            crate::kubernetes::read(&[source])
+                .map(|_| "manifests of Kubernetes, for `kube check` and `assess`")
+        }
+        Kind::Compose(..) => Ok("a Compose file"),
+        Kind::Unusable(why) => Err(why.into()),
+        Kind::Text { source, .. } | Kind::Kubernetes(_, source) => {
+            crate::operations::read(&source, &mut Default::default())?;
+            Ok("a file that says something about backups, audit devices or roles, for `assess`")
+        }
+        _ => return None,
+    })
+}
+
 /// Reads the files and folders as they would be with `edits`.
 ///
 /// # Errors

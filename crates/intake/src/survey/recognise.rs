@@ -80,7 +80,7 @@ impl File {
     }
 }
 
-fn of_text(source: Source, has_byte_order_mark: bool) -> Result<Kind, InputError> {
+pub(super) fn of_text(source: Source, has_byte_order_mark: bool) -> Result<Kind, InputError> {
     let unusable = |why: vaultquake_model::error::Error| Kind::Unusable(why.to_string());
     Ok(if promises::is_promises_file(&source.text) {
         Kind::Promises(Box::new(promises::from_text(&source.file, &source.text)?))

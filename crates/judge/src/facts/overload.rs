@@ -150,7 +150,7 @@ impl Facts<'_> {
         }
     }
 
-    /// Such as `190 requests a second (170 of the scenario, 20 of --traffic)`.
+    /// Such as `190 requests a second (170 of the scenario, 20 of --audit-log)`.
     fn rates(&self) -> String {
         let info = &self.run.info;
         let rate = |is_logged: bool| {
@@ -161,7 +161,7 @@ impl Facts<'_> {
         let (own, logged) = (rate(false), rate(true));
         let mut text = format!("{:.0} requests a second", own + logged);
         if logged > 0.0 {
-            text += &format!(" ({own:.0} of the scenario, {logged:.0} of --traffic)");
+            text += &format!(" ({own:.0} of the scenario, {logged:.0} of --audit-log)");
         }
         if info.side_by_side > 1 {
             text += " and of parallel runs";

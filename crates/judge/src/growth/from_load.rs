@@ -44,7 +44,8 @@ enum Leaves {
 fn leaves(load: &Load) -> Leaves {
     use Workload::*;
     match load.workload {
-        Kv2Read | Kv1Read | Kv2Metadata | TransitEncrypt | TransitDecrypt | TransitRewrap => Leaves::Nothing,
+        DatabaseStaticCreds | Kv2Read | Kv1Read | Kv2Metadata | TransitEncrypt | TransitDecrypt
+        | TransitRewrap => Leaves::Nothing,
         workload if workload.has_key() || workload == IsolationProbe => Leaves::Version,
         workload if workload.is_login() || workload.is_of_the_database() || workload == TokenRenew => {
             Leaves::Lease

@@ -48,6 +48,7 @@ mod session;
 mod settings_kept;
 mod single_leader;
 mod snapshot_equal;
+mod static_password;
 mod storm_over;
 #[cfg(test)]
 mod testing;
@@ -134,6 +135,7 @@ checkers! {
     DamageNotServed => damage_not_served,
     DamageContained => damage_contained,
     DamageRepaired => damage_repaired,
+    StaticPassword => static_password,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.

@@ -5,7 +5,7 @@
 //!
 //! * Both nodes acknowledged writes while polls saw both of them active. In addition, this lasted too long for a
 //!   change of leaders, or the Raft indices of the writes cannot come from one log.
-//! * Or both nodes acknowledged the same version of the same key.
+//! * Or both nodes acknowledged the same version of the same key, in a run without `force-restore`.
 //!
 //! Two claims that last longer than an election are a violation without any write: the old leader has not noticed its
 //! successor, and clients that use it are not served.
@@ -14,7 +14,7 @@ use super::{Checked, line, line_at, listed, sentences, violation};
 use crate::facts::{Facts, POLL_GAP_MIN_MS, RoleTrack};
 use crate::history::{First, Request};
 use std::collections::BTreeMap;
-use vaultquake_model::{Entry, Event, NodeId, Role, Verdict, Violation, ViolationCode as Code};
+use vaultquake_model::{Entry, Event, FaultKind, NodeId, Role, Verdict, Violation, ViolationCode as Code};
 
 /// A change of leaders can make two nodes look active for a moment. Above this limit, several polls have seen both of
 /// them active.
@@ -36,7 +36,9 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let acks = facts.acknowledged_writes();
-    let mut violations = doubly_acknowledged(facts);
+    // The snapshot of another cluster lacks the secrets of the load, so their versions begin again.
+    let versions_repeat = facts.run.info.scenario.has_fault(FaultKind::ForceRestore);
+    let mut violations = if versions_repeat { Vec::new() } else { doubly_acknowledged(facts) };
     let mut claims_only = 0;
     for (i, a) in facts.roles.iter().enumerate() {
         for b in &facts.roles[i + 1..] {
@@ -290,6 +292,9 @@ mod tests {
         let (verdict, found) = verdict(&run);
         assert_eq!(verdict, Verdict::Fail);
         assert!(found.violations[0].summary.contains("both acknowledged version 1 of key"));
+
+        run.info.scenario.timeline[0].fault = FaultKind::ForceRestore;
+        assert!(self::verdict(&run).1.violations.is_empty(), "versions begin again after a restore");
     }
 
     #[test]

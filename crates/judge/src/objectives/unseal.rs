@@ -2,7 +2,7 @@
 
 use super::measurement::{Judged, Measurement};
 use crate::facts::{Facts, FaultFact};
-use vaultquake_model::{Bound, Event, NodeId, Target, Verdict};
+use vaultquake_model::{Bound, Event, FaultKind, NodeId, Step, Target, Verdict};
 
 /// A node that was down and was started again.
 struct NodeRestart<'f> {
@@ -17,7 +17,10 @@ struct NodeRestart<'f> {
 /// How often a person had to unseal a restarted node. The harness sends no unseal request here, so a node that did
 /// not unseal itself would have needed a person.
 pub fn auto(facts: &Facts, bound: Bound) -> Judged {
-    if !facts.run.info.scenario.blueprint.seal.kind.opens_itself() {
+    let scenario = &facts.run.info.scenario;
+    if !scenario.blueprint.seal.kind.opens_itself()
+        && !scenario.timeline.iter().any(Step::migrates_to_auto_unseal)
+    {
         let why = "the run used a Shamir seal, which needs a manual unseal, here sent by Vaultquake; `seal: transit` tests this";
         return Measurement::unknown(why).into();
     }
@@ -55,7 +58,11 @@ fn restart(at_ms: f64, event: &Event) -> Option<NodeRestart<'_>> {
 }
 
 fn takes_down(fault: &FaultFact) -> bool {
-    fault.kind.restarts_nodes() && fault.applied.is_some() && !fault.target.is_external_service()
+    // A migration needs a person with keys in any case.
+    fault.kind.restarts_nodes()
+        && fault.kind != FaultKind::MigrateSeal
+        && fault.applied.is_some()
+        && !fault.target.is_external_service()
 }
 
 fn figure(back: &NodeRestart, bound: &Bound) -> Measurement {

@@ -57,7 +57,7 @@ fn the_rates_of_the_scenario_and_of_the_traffic_are_told_apart() {
     let name = Some(TrafficSource::LOAD_NAME.into());
     deployment.load.push(LoadOptions { load: 1, name, ..LoadOptions::default() });
     let reasons = check(&run, Verdict::Inconclusive, &[BY_LOAD]).reasons;
-    let rates = "120 requests a second (100 of the scenario, 20 of --traffic)";
+    let rates = "120 requests a second (100 of the scenario, 20 of --audit-log)";
     assert!(reasons.last().unwrap().contains(rates), "{reasons:?}");
 }
 

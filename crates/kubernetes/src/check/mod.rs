@@ -5,6 +5,7 @@
 
 mod connections;
 mod finding;
+mod other_charts;
 mod process;
 mod rules;
 mod server;
@@ -25,7 +26,9 @@ pub fn check(installation: &Installation) -> Checked {
         Checked { not_checked: installation.resources.unreadable.clone(), ..Checked::default() };
     rules::apply(&server, &mut checked);
     checked.findings.sort_by_key(|finding| finding.severity);
-    if let Some(parents) = parent_keys(installation) {
+    if !other_charts::is_official(installation) {
+        checked.findings.iter_mut().for_each(|it| it.mend = other_charts::in_terms_of_manifests(&it.mend));
+    } else if let Some(parents) = parent_keys(installation) {
         checked.findings.iter_mut().for_each(|finding| finding.mend.nest(&parents));
     }
     for list in [&mut checked.unknown, &mut checked.not_checked] {

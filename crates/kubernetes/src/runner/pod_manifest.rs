@@ -59,10 +59,11 @@ pub fn manifest(name: &str, servers: &Installation, placement: &Placement) -> Re
     let mut affinity =
         json!({ "podAntiAffinity": { "preferredDuringSchedulingIgnoredDuringExecution": apart } });
     if !placement.avoid.is_empty() {
-        let elsewhere =
-            json!({ "key": "kubernetes.io/hostname", "operator": "NotIn", "values": placement.avoid });
+        // A node's label `kubernetes.io/hostname` need not be its name. A field is compared with only one value.
+        let not_on = |node| json!({ "key": "metadata.name", "operator": "NotIn", "values": [node] });
+        let elsewhere = Vec::from_iter(placement.avoid.iter().map(not_on));
         affinity["nodeAffinity"] = json!({ "requiredDuringSchedulingIgnoredDuringExecution": {
-            "nodeSelectorTerms": [{ "matchExpressions": [elsewhere] }],
+            "nodeSelectorTerms": [{ "matchFields": elsewhere }],
         }});
     }
     let pod = json!({

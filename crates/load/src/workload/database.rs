@@ -58,6 +58,16 @@ struct Credentials {
 }
 
 #[derive(Deserialize)]
+struct TokenResponse {
+    auth: Token,
+}
+
+#[derive(Deserialize)]
+struct Token {
+    client_token: String,
+}
+
+#[derive(Deserialize)]
 struct RenewResponse {
     lease_duration: u64,
 }
@@ -99,7 +109,20 @@ impl DatabaseWork {
 
     async fn ask(&self, client: &LoadClient, draw: u64, deadline: Duration) -> OperationResult {
         let role = self.role(draw);
-        let token = self.keys.any_tenant(draw).token.clone();
+        let token = match self.plan.leases.token_ttl() {
+            None => self.keys.any_tenant(draw).token.clone(),
+            Some(ttl) => {
+                let body = json!({ "ttl": format!("{}s", ttl.as_secs()) }).to_string();
+                let created =
+                    client.post("auth/token/create-orphan", Some(&self.plan.operator_token), &body, deadline);
+                match read::<TokenResponse>(created.await) {
+                    (_, Some(TokenResponse { auth })) => auth.client_token,
+                    (failed, None) => {
+                        return OperationResult { subject: Some(format!("{role}/").into()), ..failed };
+                    }
+                }
+            }
+        };
         let path = format!("{}/creds/{role}", self.plan.mount);
         let response = client.get(&path, Some(&token), deadline).await;
         let (done, given) = read::<CredentialsResponse>(response);
@@ -161,7 +184,9 @@ impl DatabaseWork {
 }
 
 /// The outcome, and the body of an acknowledged response if it can be parsed.
-fn read<T: DeserializeOwned>(response: Result<RawResponse, Failure>) -> (OperationResult, Option<T>) {
+pub(super) fn read<T: DeserializeOwned>(
+    response: Result<RawResponse, Failure>,
+) -> (OperationResult, Option<T>) {
     let response = match response {
         Err(failure) => return (of_failure(failure), None),
         Ok(response) => response,

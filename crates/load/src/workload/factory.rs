@@ -32,6 +32,7 @@ pub struct WorkloadFactory {
     transit: Transit,
     mounts: Mounts,
     database: Option<DatabasePlan>,
+    static_passwords: Arc<std::sync::Mutex<Vec<String>>>,
     programs: Option<ProgramPlan>,
     journal: Journal,
 }
@@ -55,6 +56,7 @@ impl WorkloadFactory {
             transit,
             mounts,
             database: plan.database.clone(),
+            static_passwords: Arc::default(),
             programs: plan.programs.clone(),
             journal,
         }
@@ -122,6 +124,14 @@ impl WorkloadFactory {
                 let plan = plan.expect("the scenario's rules let no such load into a run without a database");
                 Arc::new(DatabaseWork { keys, plan, journal: self.journal.clone(), how })
             }
+            Workload::DatabaseStaticCreds => Arc::new(super::static_credentials::StaticCredentials {
+                plan: self
+                    .database
+                    .clone()
+                    .expect("the scenario's rules let no such load into a run without a database"),
+                journal: self.journal.clone(),
+                passwords: self.static_passwords.clone(),
+            }),
         }
     }
 }

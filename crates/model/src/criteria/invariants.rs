@@ -238,4 +238,12 @@ criteria! {
         meaning: "a damaged node that is removed from Raft, wiped and joined again has the intact data",
         requires: &[STORE_CORRUPTION, REPAIR],
     }
+    StaticPassword {
+        id: "static-password",
+        title: "Static database passwords work",
+        meaning: "the password of a static role works on the database, and is rotated on time",
+        requires: &[STATIC_ROLE_LOAD],
+        depends_on_host_speed: true,
+        invalidated_by_restore: true,
+    }
 }

@@ -104,10 +104,11 @@ impl Criterion {
     }
 }
 
-/// Whether an action of the scenario restores a snapshot, so that the criterion says nothing about its run.
+/// Whether the scenario restores a snapshot, so that the criterion says nothing about its run.
 pub fn is_invalidated_by_restore(scenario: &Scenario, id: &str) -> bool {
     Criterion::find(id).is_some_and(|criterion| criterion.invalidated_by_restore)
-        && scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Restore { .. }))
+        && (scenario.has_fault(crate::FaultKind::ForceRestore)
+            || scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Restore { .. })))
 }
 
 /// Whether a run of the scenario should produce data for a criterion or service level. If not, missing data is no gap in

@@ -73,6 +73,12 @@ pub const DATABASE_LOAD: Precondition = Precondition {
     help: "add a load such as `{ workload: database.creds, route: any, rate: 5/s }`",
 };
 
+pub const STATIC_ROLE_LOAD: Precondition = Precondition {
+    is_missing: |it| it.no_workload(Workload::DatabaseStaticCreds),
+    why: "no load reads the password of a static role",
+    help: "add a load such as `{ workload: database.static-creds, route: leader, rate: 4/s }`",
+};
+
 pub const PROGRAM_LOAD: Precondition = Precondition {
     is_missing: |it| !it.runs_clients && it.no_workload(Workload::Program),
     why: "no load runs a program",
@@ -250,7 +256,10 @@ pub const TWO_TENANTS: Precondition = Precondition {
 };
 
 pub const AUTO_UNSEAL: Precondition = Precondition {
-    is_missing: |it| it.blueprint.is_some_and(|blueprint| !blueprint.seal.kind.opens_itself()),
+    is_missing: |it| {
+        it.blueprint.is_some_and(|blueprint| !blueprint.seal.kind.opens_itself())
+            && it.no_step(Step::migrates_to_auto_unseal)
+    },
     why: "the nodes are unsealed manually",
     help: "let them unseal themselves: add `seal: transit` next to `blueprint`",
 };

@@ -57,6 +57,7 @@ impl Step {
                 Some((NO_DATA, "disturb the storage instead, as with `kill: storage`, or use Raft"))
             }
             FaultKind::StepDown if self.to.is_some() => Some((NO_QUORUM, "remove `to`, or use Raft")),
+            FaultKind::ForceRestore => Some((NO_SNAPSHOTS, REMOVE)),
             FaultKind::Upgrade | FaultKind::Downgrade => {
                 Some(("there is no snapshot as the way back, with which every upgrade begins", REMOVE))
             }

@@ -565,4 +565,12 @@ pub enum Event {
     ReplicasCompared(Box<crate::ReplicaComparison>),
     /// A step of the fault `corrupt`.
     Damage(Box<crate::DamageRecord>),
+    /// A login with the password of the static role that a request at `read_ms` got. Passwords are numbered from 1. `worked`
+    /// is absent where the database could not be queried.
+    StaticPasswordTried {
+        password: u32,
+        read_ms: f64,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        worked: Option<bool>,
+    },
 }

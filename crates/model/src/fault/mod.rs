@@ -17,11 +17,13 @@ mod processes;
 pub(crate) mod resource_fault;
 mod resources;
 mod rotation;
+mod seal_change;
 mod target;
 mod version;
 
 pub use allowed_targets::{AllowedTargets, NodeIds};
 pub use corruption::{Corruption, Damage, Repair, StoreFile};
+pub use seal_change::TargetSeal;
 pub use target::Target;
 pub use version::{HandOver, UpgradeSide};
 
@@ -96,6 +98,8 @@ kinds! {
     PowerLoss => power::POWER_LOSS,
     FailDisk => power::FAIL_DISK,
     Corrupt => corruption::CORRUPT,
+    MigrateSeal => seal_change::MIGRATE_SEAL,
+    ForceRestore => seal_change::FORCE_RESTORE,
 }
 
 impl FaultKind {

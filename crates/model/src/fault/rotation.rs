@@ -37,7 +37,7 @@ pub static EXPIRE_CERTIFICATE: Descriptor = Descriptor {
     targets: &allowed_targets::CERTIFIED,
     effect: Effect::Hampers,
     end: End::Healed,
-    options: &[],
+    options: &["renewed_on_disk"],
 };
 
 pub static REKEY: Descriptor = Descriptor {

@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct RehearsalFacts {
+    /// The type of the cluster's seal, if the copy had another one.
+    pub replaced_seal: Option<String>,
     pub rehearsed: Rehearsed,
     /// `None` if the rehearsal ended before the requests were compared.
     pub clients: Option<ClientFacts>,

@@ -173,6 +173,8 @@ violation_codes! {
         DatabaseUserNeverCreated = "database-user-never-created",
         /// A database user was removed before its lease ended.
         DatabaseUserRemovedEarly = "database-user-removed-early",
+        /// A database user was removed before its lease ended, because the token that had requested it expired.
+        DatabaseUserRemovedWithToken = "database-user-removed-with-token",
         /// A database user was removed after a renewal that was granted as its lease ran out.
         DatabaseUserRemovedAfterLateRenewal = "database-user-removed-after-late-renewal",
         /// A database user still existed after its lease ended.
@@ -300,6 +302,12 @@ violation_codes! {
         /// A node that was wiped and joined again does not have the intact secret.
         DamagedAfterRepair = "damaged-after-repair",
     }
+    InvariantId::StaticPassword.name() => {
+        /// The server went on handing out a password that the database rejects.
+        StaticPasswordRejected = "static-password-rejected",
+        /// A password was not rotated, although it was due and nothing was disturbed.
+        StaticPasswordNotRotated = "static-password-not-rotated",
+    }
     ACTIONS_ROW => {
         /// An action got another status than the scenario expects.
         ActionWrongStatus = "action-wrong-status",
@@ -364,6 +372,7 @@ mod tests {
         request-id-reused audit-lost-with-power plaintext-found rejected-before-expiry accepted-after-expiry
         accepted-after-revocation accepted-after-missed-revocation renewed-past-max-ttl renewal-rejected
         revocation-failed too-many-uses too-few-uses database-user-never-created database-user-removed-early
+        database-user-removed-with-token
         database-user-removed-after-late-renewal database-user-outlived-lease database-user-unexplained
         database-user-orphaned lease-request-rejected credentials-rejected key-version-lost
         old-key-version-used wrong-plaintext ciphertext-rejected unacknowledged-key-version
@@ -377,6 +386,7 @@ mod tests {
         replicas-differ replica-malformed replica-keeps-damage damage-unnoticed damaged-snapshot-accepted
         wrong-data-served damaged-secret-unreadable damage-in-backup damage-replicated repair-failed
         damaged-after-repair
+        static-password-rejected static-password-not-rotated
         healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 
     #[test]

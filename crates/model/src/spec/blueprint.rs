@@ -58,6 +58,12 @@ impl SealKind {
         self != SealKind::Shamir
     }
 
+    /// `None` for the original seal.
+    #[doc(hidden)]
+    pub fn of_target(target: crate::TargetSeal) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.name() == target.name())
+    }
+
     /// Whether a KMS keeps the key. A KMS can be unavailable.
     pub fn has_a_kms(self) -> bool {
         matches!(self, SealKind::Transit | SealKind::AwsKms)

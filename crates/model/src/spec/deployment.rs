@@ -49,7 +49,7 @@ impl Deployment {
     }
 }
 
-/// The audit logs of `--traffic`.
+/// The audit logs of `--audit-log`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TrafficSource {
     pub files: Vec<PathBuf>,

@@ -119,6 +119,20 @@ impl Scenario {
         self.blueprint.seal.kind.has_a_kms()
     }
 
+    pub fn has_fault(&self, kind: FaultKind) -> bool {
+        self.timeline.iter().any(|step| step.fault == kind)
+    }
+
+    pub fn has_workload(&self, workload: crate::Workload) -> bool {
+        self.load.iter().any(|load| load.workload == workload)
+    }
+
+    /// The TTL of the tokens with which database credentials are requested, if those are not the tenants' own.
+    pub fn database_token_ttl(&self) -> Option<Span> {
+        let mut lines = self.deployment.load.iter();
+        lines.find(|line| self.load[line.load].workload == crate::Workload::DatabaseCreds)?.token_ttl
+    }
+
     /// Whether the scenario revokes the token from the cluster's initialisation.
     pub fn revokes_root(&self) -> bool {
         self.timeline.iter().any(|step| step.fault == FaultKind::RevokeRoot)

@@ -50,7 +50,7 @@ impl ServiceLevel {
 
     /// The operation with which an id begins, and what follows it.
     pub fn operation(id: &str) -> Option<(Workload, &str)> {
-        let full_names = Workload::VARIANTS.map(|workload| (workload.name(), workload));
+        let full_names = Workload::CATALOGUE.iter().map(|&workload| (workload.name(), workload));
         let mut names = SHORT_NAMES.into_iter().chain(full_names);
         names.find_map(|(name, workload)| {
             let rest = id.strip_prefix(name)?.strip_prefix('.')?;

@@ -2,7 +2,7 @@
 
 use crate::{
     Between, Corruption, Cut, Disk, FaultKind, HandOver, Impairment, LinkFault, NodeId, ResourceFault, Shape,
-    Span, StoreFile, Target,
+    Span, StoreFile, Target, TargetSeal,
 };
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +44,12 @@ pub struct Step {
     /// For `step-down`: the node that must lead afterwards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<NodeId>,
+    /// For `migrate-seal`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to_seal: Option<TargetSeal>,
+    /// For `expire-certificate`: the node's files get a valid certificate, and only the heal makes it load them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub renewed_on_disk: bool,
 }
 
 impl Step {
@@ -79,6 +85,8 @@ impl Step {
             when: When::Due,
             count: None,
             to: None,
+            to_seal: None,
+            renewed_on_disk: false,
             corruption: (fault == FaultKind::Corrupt).then(Corruption::default),
         }
     }
@@ -86,6 +94,11 @@ impl Step {
     /// Whether nodes end, and are started and unsealed again.
     pub fn restarts_nodes(&self) -> bool {
         self.fault.restarts_nodes() && !self.target.is_external_service() && self.heal_after.is_some()
+    }
+
+    /// Whether nodes unseal themselves with the seal that it migrates to.
+    pub fn migrates_to_auto_unseal(&self) -> bool {
+        self.to_seal.and_then(crate::SealKind::of_target).is_some_and(crate::SealKind::opens_itself)
     }
 
     /// Whether it damages a backup, and leaves all nodes alone.

@@ -16,9 +16,11 @@ macro_rules! workloads {
         }
 
         impl Workload {
-            pub const VARIANTS: [Workload; [$($name),*].len()] = [$(Workload::$workload,)*];
-            #[deprecated = "use `VARIANTS`; this list keeps its length, and so lacks newer workloads"]
-            pub const ALL: [Workload; 21] = *Self::VARIANTS.first_chunk().unwrap();
+            pub const CATALOGUE: &[Workload] = &[$(Workload::$workload,)*];
+            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer workloads"]
+            pub const VARIANTS: [Workload; 31] = *Self::CATALOGUE.first_chunk().unwrap();
+            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer workloads"]
+            pub const ALL: [Workload; 21] = *Self::CATALOGUE.first_chunk().unwrap();
 
             #[inline]
             pub fn name(self) -> &'static str {
@@ -37,7 +39,7 @@ macro_rules! workloads {
             /// The judge reads these for each request, so they have a table of their own.
             #[inline(always)]
             fn in_kv(self) -> (Option<u8>, Option<KvEffect>) {
-                const TABLE: [(Option<u8>, Option<KvEffect>); Workload::VARIANTS.len()] =
+                const TABLE: [(Option<u8>, Option<KvEffect>); Workload::CATALOGUE.len()] =
                     [$(($descriptor.kv_version, $descriptor.kv_effect),)*];
                 TABLE[self as usize]
             }
@@ -111,7 +113,14 @@ workloads! {
     RequestLogin("request.login") => described(Some(Workload::ApproleLogin)),
     /// In a file, the one of the last three that fits its method and path. In the id of an objective, all three.
     Request("request") => described(None),
+    /// Reads the password of a static database role, and tries it on the database.
+    DatabaseStaticCreds("database.static-creds") => engine("database"),
 }
+
+/// The static role of [`Workload::DatabaseStaticCreds`] and its user in the database.
+pub const STATIC_ROLE: &str = "vaultquake-static";
+/// How often the server rotates its password.
+pub const STATIC_ROTATION: crate::Span = crate::Span::from_secs(10);
 
 struct Descriptor {
     engine: Option<&'static str>,

@@ -88,7 +88,7 @@ impl RunBuilder {
     }
 
     pub fn load(mut self, workload: &str, route: &str, rate: f64) -> Self {
-        let workload = *Workload::VARIANTS.iter().find(|w| w.name() == workload).unwrap();
+        let workload = *Workload::CATALOGUE.iter().find(|w| w.name() == workload).unwrap();
         let rate_plan = RatePlan::Constant(Rate(rate));
         let route = Route::from(route);
         self.run.info.scenario.load.push(Load {

@@ -17,6 +17,7 @@ mod generate_root;
 mod hang_detection;
 mod lift_quotas;
 mod logs_by_stage;
+mod namespaces;
 mod peak_memory;
 mod restore;
 mod seal;
@@ -25,9 +26,11 @@ mod truncate_audit;
 
 pub use background_reader::ReadSoFar;
 pub use cluster::{CopiedCluster, CopyPlan, SingleNode};
+pub use generate_root::make_root_token;
+pub use namespaces::NamespaceKeys;
 
 pub(crate) use baseline_restart::serve_again;
-pub(crate) use cluster::{cause_of, first_end, prepare_nodes};
+pub(crate) use cluster::{MoreKeys, cause_of, first_end, prepare_nodes};
 pub(crate) use lift_quotas::lift_quotas;
 pub(crate) use logs_by_stage::read_part;
 pub(crate) use restore::OPENS_WITHIN;

@@ -200,7 +200,7 @@ fn problems(facts: &DrillFacts) -> Vec<EntryProblem> {
             Unread::Damaged => "The server cannot decrypt it.".to_owned(),
             Unread::Gone => "It is in the snapshot, but the restored server no longer has it.".to_owned(),
             Unread::OwnSeal => {
-                "Its namespace, or one above it, has a seal that the keys do not open.".to_owned()
+                "Its namespace, or one above it, has its own seal; pass --namespace-keys.".to_owned()
             }
             Unread::NoUrl => "No URL can name its key.".to_owned(),
             Unread::Refused { status } => format!("The server responded with status {status}."),

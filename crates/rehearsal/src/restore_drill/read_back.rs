@@ -142,8 +142,8 @@ fn interpret(entry: &Entry, response: &Response, contents: &Contents) -> Finding
     let may_be_sealed = !namespace.is_empty() && !contents.sealed_namespaces.is_empty();
     Finding::Not(match response.outcome() {
         Outcome::Success => return Finding::Readable,
-        _ if contents.sealed_namespaces.contains(namespace) => Unread::OwnSeal,
         _ if OF_THE_SEAL.contains(&key) => return Finding::OfTheSeal,
+        _ if contents.sealed_namespaces.contains(namespace) => Unread::OwnSeal,
         Outcome::Absent if OF_EARLIER_LEADERS.iter().any(|it| key.starts_with(it)) => {
             return Finding::OfTheSeal;
         }
@@ -199,6 +199,7 @@ mod tests {
             ("core/leader/1", true, 404, "", Finding::OfTheSeal),
             ("sys/token/id/h1", true, 404, "", Finding::Not(Unread::Gone)),
             ("logical/a/x", true, 403, "permission denied", Finding::Not(Unread::Refused { status: 403 })),
+            ("namespaces/s/core/keyring", true, 400, FLIPPED, Finding::OfTheSeal),
             ("namespaces/s/logical/a/x", true, 400, FLIPPED, Finding::Not(Unread::OwnSeal)),
         ] {
             let response = Response { status, body: json!({ "errors": [error] }) };

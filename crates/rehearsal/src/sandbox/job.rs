@@ -2,6 +2,8 @@
 
 use super::whole_scenario::{self, OPERATORS_FOLDER, audit_log_inside};
 use crate::backups::{Backups, LoggedWrites};
+use crate::copy::NamespaceKeys;
+use crate::wrapped_keys::Rewrapped;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::sandbox::SealPlan;
@@ -22,6 +24,9 @@ pub struct Job {
     pub threshold: usize,
     /// With it, the keys are recovery keys.
     pub seal: Option<SealPlan>,
+    /// With it, the seal is the KMS of the sandbox.
+    pub rewrapped: Option<Rewrapped>,
+    pub namespace_keys: NamespaceKeys,
     pub run: RunPlan,
     /// The files that the scenario needs, each with its path in the sandbox.
     pub files: Vec<(PathBuf, PathBuf)>,

@@ -6,7 +6,7 @@ mod whole_scenario;
 pub use job::{Installed, Job, ListenerFile, LookAhead, Rehearsal, RestoreDrill, RunPlan, STOP, Task};
 pub use whole_scenario::{OPERATORS_FOLDER, check_arrives, move_files};
 
-use crate::copy::{CopiedCluster, CopyPlan};
+use crate::copy::{CopiedCluster, CopyPlan, MoreKeys};
 use crate::leftovers::ROOM;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -59,6 +59,8 @@ impl Sandbox {
             Task::Run => CopiedCluster::for_scenario(plan, seal),
             _ => CopiedCluster::with_seal(plan, seal),
         };
+        let (rewrapped, namespaces) = (job.rewrapped.clone(), job.namespace_keys.clone());
+        copied.add_keys(MoreKeys { rewrapped, namespaces, private: folder.private() });
         copied.prove_isolation("everything else")?;
         Ok(Self { job, folder, copied })
     }

@@ -98,7 +98,7 @@ fn words(gap: Gap) -> (bool, &'static str, &'static str) {
         Gap::SealedNamespace => (
             true,
             "These namespaces have a seal of their own and stay sealed in the copy, so nothing in them was compared",
-            "Leave them as they are. Try their clients on a test cluster, then accept them as `gone`.",
+            "Pass their key shares with `--namespace-keys NAMESPACE=FILE`. To go on without them, accept them as `gone`.",
         ),
         Gap::TooManyTokens => {
             (false, "Further issued tokens; the policies of the first were tried", OWN_SCRIPT)

@@ -58,6 +58,10 @@ pub fn judge_rehearsal(
         untested::of_config(&mut report.copy.not_tested, changes);
     }
     let mut found = Findings::default();
+    if let Some(seal) = &seen.replaced_seal {
+        report.copy.not_tested.push(untested::of_seal(seal));
+        found.undecided.extend(version_notes::seal_becomes_plugin(seal, &facts.from, &facts.to));
+    }
     if let Some(clients) = &seen.clients {
         let mut open = Vec::new();
         let mut judged = clients::judge(clients, (&mut accepted, &mut open), &names, &mut found);

@@ -85,6 +85,16 @@ pub(super) fn of_config(untested: &mut Vec<NotTested>, changes: &[ConfigChange])
     }));
 }
 
+pub(super) fn of_seal(seal: &str) -> NotTested {
+    NotTested {
+        what: format!("Your seal `{seal}`"),
+        used_by: Vec::new(),
+        why: "The command of --unwrap opened the snapshot, and the copy had a transit seal of the sandbox."
+            .to_owned(),
+        advice: "Before an upgrade, see on one standby that the new version unseals itself.".to_owned(),
+    }
+}
+
 pub(super) fn untested(
     facts: &CopyFacts,
     rehearsed: Rehearsed,

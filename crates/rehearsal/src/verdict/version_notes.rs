@@ -54,6 +54,25 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
     found
 }
 
+/// The copy had another seal, so it cannot show that the new version lacks this one. Returns the finding with its name.
+pub(super) fn seal_becomes_plugin(
+    seal: &str,
+    from: &CopyServer,
+    to: &CopyServer,
+) -> Option<(String, CopyFinding)> {
+    let is_built_in = ["transit", "static", "kmip"].contains(&seal);
+    let finding = CopyFinding {
+        verdict: Verdict::Inconclusive,
+        what: format!(
+            "{} {} has the seal `{seal}` only as a plugin, and its nodes do not start without it.",
+            to.product, to.version
+        ),
+        advice: "Install the plugin, and try it on one standby. Then accept this difference.".to_owned(),
+    };
+    (!is_built_in && crosses(from, to, Product::OpenBao, [2, 7, 0]))
+        .then(|| (format!("seal {seal}"), finding))
+}
+
 /// A copy does not show whether the JWTs of real clients have an audience.
 pub(super) fn roles_without_audience(
     from: &CopyServer,

@@ -9,4 +9,4 @@ mod terminal;
 
 pub use markdown::markdown;
 pub use page::html;
-pub use terminal::{terminal, terminal_many};
+pub use terminal::{terminal, terminal_brief, terminal_many};

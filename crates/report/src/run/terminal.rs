@@ -10,36 +10,74 @@ use crate::number_format::{count, counted, duration};
 use crate::styled_labels::badge_style;
 use crate::{alerts, labels, notable, result_rows, summary_sentence, upgrade_steps, violations};
 use unicode_width::UnicodeWidthStr;
-use vaultquake_model::{ALERTED_ROW, Failover, InvariantId, ObjectiveId, RunResult, TRAFFIC_ROW, Verdict};
+use vaultquake_model::{
+    ALERTED_ROW, Failover, InvariantId, InvariantRow, ObjectiveId, RunResult, TRAFFIC_ROW, Verdict,
+};
 
 const SCENARIO_COLUMNS: usize = 40;
 const KINDS_MAX: usize = 5;
+const BRIEF_MAX: usize = 2;
 const EVIDENCE_LINES_MAX: usize = 3;
 const LINES_MAX: usize = 20;
 const FAILOVERS_MAX: usize = 8;
 
 /// One run: verdict, summary, reasons, table, violations and failovers. Ends with a line break.
 pub fn terminal(result: &RunResult, colour: bool) -> String {
+    let alerts = alerts::findings(result);
+    let details = group![
+        violated(result, KINDS_MAX, |_| true),
+        inherited(result),
+        each(alerts.iter().take(LINES_MAX), |finding| Hanging.text(Strong.text(finding))),
+        more(alerts.len(), LINES_MAX, "alerts in the report"),
+        each(notable::failovers(result, FAILOVERS_MAX), failover),
+        Normal.text(notable::all_failovers(result, FAILOVERS_MAX).unwrap_or_default()),
+    ];
+    render(&group![head(result), Block::Gap, promises(result), indented(2, details)], colour)
+}
+
+/// The same with only the rows that decide, and a line or two about what else deserves attention.
+pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
+    if result_rows::nothing_was_judged(result) {
+        return terminal(result, colour);
+    }
+    let (deciding, others): (Vec<_>, Vec<_>) = rows(result).into_iter().partition(|row| row.gating);
+    let missed = Vec::from_iter(others.iter().filter(|row| row.has_failed).map(|row| row.id.as_str()));
+    let missed = (!missed.is_empty())
+        .then(|| format!("Missed, but not what this scenario tests: {}.", missed.join(", ")));
+    let alerts = alerts::findings(result);
+    let details =
+        group![
+            violated(result, BRIEF_MAX, |row| row.verdict == Verdict::Fail
+                && (row.gating || result.verdict == Verdict::Fail)),
+            inherited(result),
+            each(alerts.iter().take(BRIEF_MAX), |finding| Hanging.text(Strong.text(finding))),
+            more(alerts.len(), BRIEF_MAX, "alerts in the report"),
+            Normal.text(missed.unwrap_or_default()),
+            Line.text(Muted.text(format!(
+                "--all-rows and the report show {}.",
+                counted(others.len() as u64, "more row")
+            ))),
+        ];
+    let table = (!deciding.is_empty()).then(|| table(deciding, ' '));
+    render(&group![head(result), Block::Gap, table, indented(2, details)], colour)
+}
+
+fn inherited(result: &RunResult) -> Block {
+    let inherited = result.invariants.iter().flat_map(|row| &row.metrics).flat_map(|it| &it.inherited);
+    each(inherited, |finding| Hanging.text(Strong.text(finding.to_string())))
+}
+
+fn head(result: &RunResult) -> Block {
     let about = format!("backend {}, seed {}, {}", result.backend, result.seed, duration(result.duration_ms));
     let title = Strong.text(fit(&result.scenario, SCENARIO_COLUMNS)) + "  " + Muted.text(about);
-    let (reasons, alerts) = (result_rows::reasons(result), alerts::findings(result));
+    let reasons = result_rows::reasons(result);
     let head = group![
         Lead.text(summary_sentence::sentence(result, None)),
         list(notable::reasons(&reasons, LINES_MAX).map(|reason| Strong.text(reason))),
         more(reasons.len(), LINES_MAX, "reasons in the report"),
         upgrade(result),
     ];
-    let inherited = result.invariants.iter().flat_map(|row| &row.metrics).flat_map(|it| &it.inherited);
-    let details = group![
-        violated(result),
-        each(inherited, |finding| Hanging.text(Strong.text(finding.to_string()))),
-        each(alerts.iter().take(LINES_MAX), |finding| Hanging.text(Strong.text(finding))),
-        more(alerts.len(), LINES_MAX, "alerts in the report"),
-        each(notable::failovers(result, FAILOVERS_MAX), failover),
-        Normal.text(notable::all_failovers(result, FAILOVERS_MAX).unwrap_or_default()),
-    ];
-    let head = banner(result.verdict, labels::verdict_word(result.verdict), title, head);
-    render(&group![head, Block::Gap, promises(result), indented(2, details)], colour)
+    banner(result.verdict, labels::verdict_word(result.verdict), title, head)
 }
 
 /// One line for each step of an upgrade, below GO or NO-GO.
@@ -90,11 +128,24 @@ fn promises(result: &RunResult) -> Block {
     if result_rows::nothing_was_judged(result) {
         return Line.text("  Nothing was judged: there is no objective and no invariant with data.");
     }
-    let rows = rows(result);
+    let unexercised = result_rows::unexercised(result);
+    let untested = |(id, reason): &(String, String)| Hanging.text(Muted.text(format!("{id}: {reason}")));
+    let legend = group![
+        Line.text(Muted.text("* decides the verdict; the other rows are shown for information")),
+        Normal.text(Muted.text(result_rows::without_limits(result).unwrap_or_default())),
+        (!unexercised.is_empty()).then(|| Line.text(Muted.text("not tested by this scenario:"))),
+        indented(2, each(unexercised.iter().take(LINES_MAX), untested)),
+        more(unexercised.len(), LINES_MAX, "of them in the report"),
+    ];
+    group![table(rows(result), '*'), indented(2, legend)]
+}
+
+/// `mark` stands before each row that decides.
+fn table(rows: Vec<Promise>, mark: char) -> Block {
     let ids = rows.iter().map(|row| row.id.width()).filter(|width| *width <= ID_COLUMNS_MAX);
     let id_width = ids.fold(ID_COLUMNS, usize::max);
-    let rows = rows.into_iter().map(|Promise { id, gating, cells, verdict, note }| {
-        let (mark, style) = if gating { ('*', Strong) } else { (' ', Plain) };
+    let rows = rows.into_iter().map(|Promise { id, gating, cells, verdict, note, .. }| {
+        let (mark, style) = if gating { (mark, Strong) } else { (' ', Plain) };
         let cells = [format!("{mark} {}", fit(&id, id_width))].into_iter().chain(cells);
         let cells = cells.map(|cell| style.text(cell)).chain([verdict]).collect();
         // An expectation of the scenario's own is a sentence, which the column cuts off.
@@ -115,22 +166,14 @@ fn promises(result: &RunResult) -> Block {
     ];
     // With the blanks between them, the columns fill the line.
     let widths_max = vec![id_width + 2, 12, 14, 41 - id_width, 8, 12];
-    let unexercised = result_rows::unexercised(result);
-    let untested = |(id, reason): &(String, String)| Hanging.text(Muted.text(format!("{id}: {reason}")));
-    let legend = group![
-        Line.text(Muted.text("* decides the verdict; the other rows are shown for information")),
-        Normal.text(Muted.text(result_rows::without_limits(result).unwrap_or_default())),
-        (!unexercised.is_empty()).then(|| Line.text(Muted.text("not tested by this scenario:"))),
-        indented(2, each(unexercised.iter().take(LINES_MAX), untested)),
-        more(unexercised.len(), LINES_MAX, "of them in the report"),
-    ];
-    group![Table { widths_max, ..Table::new(&columns, rows) }, indented(2, legend)]
+    Table { widths_max, ..Table::new(&columns, rows) }.into()
 }
 
 /// An objective or an invariant.
 struct Promise {
     id: String,
     gating: bool,
+    has_failed: bool,
     /// Limit, measured, interval and samples.
     cells: [String; 4],
     verdict: Text,
@@ -148,6 +191,7 @@ fn rows(result: &RunResult) -> Vec<Promise> {
         let verdict = if row.has_limit { row.verdict } else { Verdict::Inconclusive };
         Promise {
             id: row.id,
+            has_failed: verdict == Verdict::Fail,
             gating: row.gating,
             cells: [row.promised, row.measured, row.interval, row.sample_count],
             verdict: badge_style(verdict, row.gating).text(row.verdict_word),
@@ -161,6 +205,7 @@ fn rows(result: &RunResult) -> Vec<Promise> {
         let has_note = row.verdict != Verdict::Pass || row.id == InvariantId::NoLeak.name();
         Promise {
             id: row.id.clone(),
+            has_failed: row.verdict == Verdict::Fail,
             gating: row.gating,
             cells: ["always".to_owned(), measured, String::new(), count(row.checked)],
             verdict: badge_style(row.verdict, row.gating).text(row.verdict.name()),
@@ -173,11 +218,11 @@ fn rows(result: &RunResult) -> Vec<Promise> {
 }
 
 /// Without the violations of incidents, which the note of `alerts` has.
-fn violated(result: &RunResult) -> Block {
+fn violated(result: &RunResult, kinds_max: usize, is_shown: impl Fn(&InvariantRow) -> bool) -> Block {
     let rows = result_rows::invariants(result).into_iter();
-    each(rows.filter(|row| !row.violations.is_empty() && row.id != ALERTED_ROW), |row| {
+    each(rows.filter(|row| !row.violations.is_empty() && row.id != ALERTED_ROW && is_shown(row)), |row| {
         let heading = Hanging.text(Strong.text(format!("{}: {}", row.id, result_rows::invariant_line(row))));
-        group![Block::Gap, heading, sections::violations(row, KINDS_MAX, EVIDENCE_LINES_MAX, "the report")]
+        group![Block::Gap, heading, sections::violations(row, kinds_max, EVIDENCE_LINES_MAX, "the report")]
     })
 }
 

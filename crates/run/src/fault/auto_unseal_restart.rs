@@ -4,7 +4,8 @@
 use super::{FaultContext, FaultError};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::ClusterError;
-use vaultquake_model::{Event, NodeId, exit_reason};
+use vaultquake_cluster::services::SealKms;
+use vaultquake_model::{Event, NodeId, TargetSeal, exit_reason};
 
 /// Between the end of a server and its next start.
 const STARTED_AGAIN_AFTER: Duration = Duration::from_secs(1);
@@ -99,8 +100,15 @@ impl FaultContext {
         ))
     }
 
+    /// The KMS that faults can disturb, unless the cluster has migrated away from it.
+    fn needed_kms(&self) -> Option<&SealKms> {
+        self.kms
+            .as_deref()
+            .filter(|_| self.cluster.seals().is_none_or(|seals| seals.current() == TargetSeal::Original))
+    }
+
     fn is_key_away(&self) -> bool {
-        self.kms.as_ref().is_some_and(|kms| kms.available_for().is_none())
+        self.needed_kms().is_some_and(|kms| kms.available_for().is_none())
     }
 
     /// Waits until a started node is unsealed or has exited, or until the time is up.
@@ -117,7 +125,7 @@ impl FaultContext {
             if let Some(ended) = self.cluster.ended(node).await {
                 return Ok(Look::Ended(ended));
             }
-            let there_for = self.kms.as_ref().map_or(Some(Duration::MAX), |kms| kms.available_for());
+            let there_for = self.needed_kms().map_or(Some(Duration::MAX), |kms| kms.available_for());
             if there_for.is_some_and(|there_for| there_for >= OPENS_WITHIN)
                 && started.elapsed() >= OPENS_WITHIN
             {

@@ -7,6 +7,8 @@
 
 use super::per_node::NodeFault;
 use super::{Applied, EVERY, FaultContext, FaultError};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::time::Duration;
 use vaultquake_client::certificates::Validity;
 use vaultquake_client::{Handshake, HandshakeOutcome, TlsVersions, tls_handshake, wait_until};
@@ -18,6 +20,12 @@ pub struct Renew;
 
 /// Healed by a valid certificate.
 pub struct Expire;
+
+/// The same, but the valid certificate is on disk all the time, and the heal only sends SIGHUP.
+#[derive(Default)]
+pub struct ExpireUnloaded {
+    on_disk: Mutex<BTreeMap<NodeId, String>>,
+}
 
 /// A server reloads its files within milliseconds of the signal.
 const SHOWN_WITHIN: Duration = Duration::from_secs(10);
@@ -62,6 +70,38 @@ impl NodeFault for Expire {
         let evidence = changed.evidence(&before)?;
         context.cluster.healed(node)?;
         Ok(format!("{evidence} (before: {before}); new connections accept it"))
+    }
+}
+
+impl NodeFault for ExpireUnloaded {
+    fn needs(&self) -> &'static [Ability] {
+        Expire.needs()
+    }
+
+    async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
+        let expired = Expire.inject(context, node).await?;
+        let renewed = context.cluster.certify(node, Validity::Now).await?;
+        let evidence =
+            format!("{}; its files now have the valid certificate {}", expired.evidence, short(&renewed));
+        self.on_disk.lock().unwrap().insert(node.clone(), renewed);
+        Ok(Applied { evidence, ..expired })
+    }
+
+    fn counts_from(&self, moments_ms: &[f64]) -> f64 {
+        Expire.counts_from(moments_ms)
+    }
+
+    async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
+        let renewed = self.on_disk.lock().unwrap().remove(node);
+        let Some(renewed) = renewed else { return Expire.heal(context, node).await };
+        let before = match look(context, node).await?.certificate {
+            Some(shown) if shown == renewed => "it had loaded the renewed certificate by itself",
+            _ => "it had never loaded the renewed certificate",
+        };
+        let signal = context.signal(node, Signal::Reopen).await?;
+        let loaded = wait_until_shown(context, node, &renewed, Validity::Now, signal).await?;
+        context.cluster.healed(node)?;
+        Ok(format!("{before}; {}; new connections accept it", loaded.evidence("")?))
     }
 }
 
@@ -117,14 +157,24 @@ async fn change(context: &FaultContext, node: &NodeId, validity: Validity) -> Re
             return Err(error);
         }
     };
-    let what = format!("{node} shows certificate {}", short(&given));
+    wait_until_shown(context, node, &given, validity, signal).await
+}
+
+async fn wait_until_shown(
+    context: &FaultContext,
+    node: &NodeId,
+    given: &str,
+    validity: Validity,
+    signal: Applied,
+) -> Result<Changed, FaultError> {
+    let what = format!("{node} shows certificate {}", short(given));
     let seen = wait_until(&what, SHOWN_WITHIN, EVERY, || async {
         let seen = look(context, node).await.map_err(|error| error.to_string())?;
-        check_handshake(&seen, &given, validity)
+        check_handshake(&seen, given, validity)
     });
     let seen = seen.await?;
     let took_ms = context.journal.now_ms() - signal.at_ms;
-    Ok(Changed { at_ms: signal.at_ms, signal: signal.evidence, certificate: short(&given), took_ms, seen })
+    Ok(Changed { at_ms: signal.at_ms, signal: signal.evidence, certificate: short(given), took_ms, seen })
 }
 
 /// Why clients reject the certificate; empty when they must accept it and do. The error says what is not as

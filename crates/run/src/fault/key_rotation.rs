@@ -202,7 +202,7 @@ impl FaultContext {
     }
 
     /// Saves the keys to disk first, because without them nobody could unseal the nodes.
-    fn keep(&self, access: Credentials) -> Result<(), FaultError> {
+    pub(super) fn keep(&self, access: Credentials) -> Result<(), FaultError> {
         (self.keep_keys)(&access).map_err(FaultError::Failed)?;
         *self.rekeyed.lock().unwrap() = Some(Arc::new(access));
         Ok(())

@@ -43,6 +43,7 @@ mod database;
 mod downgrade_guard;
 mod evict;
 mod expiry;
+mod force_restore;
 mod isolate;
 mod key_rotation;
 mod kill;
@@ -62,6 +63,7 @@ mod resource;
 mod restart;
 mod rotate_audit;
 mod seal;
+mod seal_migration;
 mod step_down;
 mod stop;
 mod storage;
@@ -71,6 +73,7 @@ pub mod testing;
 mod upgrade;
 
 pub(crate) use corrupt::DamageChecks;
+pub(crate) use force_restore::OtherCluster;
 pub use resolve_target::{TargetError, resolve};
 pub use seal::STANDBYS_CANNOT;
 
@@ -89,7 +92,7 @@ use vaultquake_cluster::bootstrap::{BootstrapError, unseal};
 use vaultquake_cluster::services::{Collector, Database, SealKms};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{
-    Credential, Disk, FaultKind, NodeId, ResourceFault, Role, Span, Step, Target, Versions,
+    Credential, Disk, FaultKind, NodeId, ResourceFault, Role, Span, Step, Target, TargetSeal, Versions,
 };
 
 /// Saves the keys where a person can find them.
@@ -249,11 +252,16 @@ pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> {
 }
 
 pub fn of_step(step: &Step) -> Box<dyn Fault> {
-    for_run(step, 0, DamageChecks::default())
+    for_run(step, 0, DamageChecks::default(), None)
 }
 
 /// The only list of all faults. `seed` is for the random choices of this one injection.
-pub(crate) fn for_run(step: &Step, seed: u64, checks: DamageChecks) -> Box<dyn Fault> {
+pub(crate) fn for_run(
+    step: &Step,
+    seed: u64,
+    checks: DamageChecks,
+    other: Option<Arc<OtherCluster>>,
+) -> Box<dyn Fault> {
     match step.fault {
         _ if step.disturbs_storage() => Box::new(storage::DisturbStorage(step.clone())),
         FaultKind::Kill if step.target == Target::Database => Box::new(database::DatabaseOutage::Killed),
@@ -291,7 +299,14 @@ pub(crate) fn for_run(step: &Step, seed: u64, checks: DamageChecks) -> Box<dyn F
         FaultKind::Seal => Box::new(PerNode(seal::Seal)),
         FaultKind::RotateAudit => Box::new(rotate_audit::RotateAudit),
         FaultKind::RenewCertificate => Box::new(PerNode(certificate_renewal::Renew)),
+        FaultKind::ExpireCertificate if step.renewed_on_disk => {
+            Box::new(PerNode(certificate_renewal::ExpireUnloaded::default()))
+        }
         FaultKind::ExpireCertificate => Box::new(PerNode(certificate_renewal::Expire)),
+        FaultKind::MigrateSeal => {
+            Box::new(PerNode(seal_migration::MigrateSeal(step.to_seal.unwrap_or(TargetSeal::Original))))
+        }
+        FaultKind::ForceRestore => Box::new(force_restore::ForceRestore::new(other)),
         FaultKind::Rekey => Box::new(PerNode(key_rotation::Rekey)),
         FaultKind::RotateKeyring => Box::new(PerNode(key_rotation::RotateKeyring)),
         FaultKind::RevokeRoot => Box::new(PerNode(key_rotation::RevokeRoot)),
@@ -404,7 +419,13 @@ impl FaultContext {
     async fn start_and_unseal(&self, node: &NodeId) -> Result<String, FaultError> {
         // A node of a copied cluster is started once: no fault takes its KMS away, so a second start would end as the first.
         let is_copy = self.cluster.backend() == "process" && !self.prefix.is_empty();
-        if self.access.opens_itself() && !is_copy {
+        if let Some(seals) = self.cluster.seals() {
+            self.notice_migration(seals).await?;
+            if seals.of_node(node).disabled.is_some() {
+                return self.start_with_seals(seals, node).await;
+            }
+        }
+        if self.keys().opens_itself() && !is_copy {
             return self.come_back(node).await;
         }
         let started = self.start_unless_running(node).await?;

@@ -36,7 +36,9 @@ pub(super) fn database_plan(
         roles: engine.roles.iter().map(|role| role.name.clone()).collect(),
         database,
         operator_token: access.root_token.clone(),
-        leases: Arc::default(),
+        leases: Arc::new(vaultquake_load::Leases::with_token_ttl(
+            scenario.database_token_ttl().map(|ttl| ttl.0),
+        )),
     })
 }
 

@@ -42,7 +42,7 @@ pub(super) async fn prepare(
         })
     });
     let prepared = preparing.await.unwrap_or_else(|error| Err(error.into()));
-    prepared.map_err(|why| RunError::SetUp(format!("--traffic: {why}")))
+    prepared.map_err(|why| RunError::SetUp(format!("--audit-log: {why}")))
 }
 
 /// Moves the tracks into the engine, and adds their loads to the plan and to `run.json`.
@@ -57,13 +57,13 @@ pub(super) fn add_loads(
     let rate = share.playable() as f64 / period.as_secs_f64();
     if share.playable() == 0 {
         return Err(RunError::SetUp(format!(
-            "--traffic: no request of the log can be sent ({}); give a snapshot of the cluster that wrote it",
+            "--audit-log: no request of the log can be sent ({}); give a snapshot of the cluster that wrote it",
             share.omissions()
         )));
     }
     if rate > RATE_MAX {
         let why =
-            format!("--traffic: {rate:.0} requests per second are more than {RATE_MAX:.0}; lower --speed");
+            format!("--audit-log: {rate:.0} requests per second are more than {RATE_MAX:.0}; lower --speed");
         return Err(RunError::SetUp(why));
     }
     let unreadable = |why: String| RunError::SetUp(format!("run.json: {why}"));

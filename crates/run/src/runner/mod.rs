@@ -37,6 +37,7 @@ mod leader_cache;
 mod load_plan;
 mod logged_traffic;
 mod membership;
+mod other_cluster;
 mod phases;
 mod pre_upgrade_snapshot;
 mod progress;

@@ -1,12 +1,14 @@
 //! Prepares the key of a cluster with auto-unseal, and saves a cluster's keys in the run folder.
 
 use super::RunError;
+use super::run_error::setup_failed;
 use crate::fault::KeepKeys;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::sync::Arc;
-use vaultquake_cluster::backend::SealStanza;
+use vaultquake_cluster::backend::{NewSeal, SealStanza};
 use vaultquake_cluster::services::{SealKms, SealKmsError};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Scenario, SealKind, Server};
@@ -27,7 +29,36 @@ impl SealSetup {
         binary: Option<&Path>,
         folder: &RunFolder,
     ) -> Result<Self, RunError> {
-        match scenario.blueprint.seal.kind {
+        Self::of_kind(scenario.blueprint.seal.kind, backend, server, binary, &folder.private()).await
+    }
+
+    /// Starts the seals that the scenario migrates to, for nodes that are processes.
+    pub async fn start_new_seals(
+        scenario: &Scenario,
+        server: &Server,
+        binary: &Path,
+        private: &Path,
+    ) -> Result<Vec<NewSeal>, RunError> {
+        let mut seals = Vec::new();
+        for name in BTreeSet::from_iter(scenario.timeline.iter().filter_map(|step| step.to_seal)) {
+            let Some(kind) = SealKind::of_target(name) else { continue };
+            let folder = private.join(format!("new-{}", name.name()));
+            std::fs::create_dir_all(&folder).map_err(setup_failed)?;
+            let setup = Self::of_kind(kind, "process", server, Some(binary), &folder).await?;
+            let Some(stanza) = setup.stanza.clone() else { continue };
+            seals.push(NewSeal { name, stanza, kms: Box::new(setup.open_at(Ipv4Addr::LOCALHOST)?) });
+        }
+        Ok(seals)
+    }
+
+    async fn of_kind(
+        kind: SealKind,
+        backend: &'static str,
+        server: &Server,
+        binary: Option<&Path>,
+        private: &Path,
+    ) -> Result<Self, RunError> {
+        match kind {
             SealKind::Shamir => Ok(Self { stanza: None, kms: None }),
             SealKind::Static if server.is_vault() => {
                 let what = "HashiCorp Vault has no static seal; only OpenBao has one".to_owned();
@@ -45,8 +76,8 @@ impl SealSetup {
                 })?;
                 let cannot =
                     |error: std::io::Error| RunError::SetUp(format!("cannot find the run folder: {error}"));
-                let place = std::path::absolute(folder.private().join("kms")).map_err(cannot)?;
-                let log = std::path::absolute(folder.private().join("kms.log")).map_err(cannot)?;
+                let place = std::path::absolute(private.join("kms")).map_err(cannot)?;
+                let log = std::path::absolute(private.join("kms.log")).map_err(cannot)?;
                 Ok(Self::with(SealKms::transit(binary, &place, &log).await.map_err(to_run_error)?))
             }
             SealKind::AwsKms if server.lacks_cloud_seals() => {
@@ -56,7 +87,7 @@ impl SealSetup {
                 );
                 Err(RunError::Unsupported { backend, what })
             }
-            SealKind::AwsKms => Ok(Self::with(SealKms::aws(&folder.private()).await.map_err(to_run_error)?)),
+            SealKind::AwsKms => Ok(Self::with(SealKms::aws(private).await.map_err(to_run_error)?)),
         }
     }
 

@@ -5,8 +5,8 @@ use super::disk_setup::{self, own_disks};
 use super::run_error::setup_failed;
 use super::seal_setup::SealSetup;
 use super::storage_setup::{self, Nodes};
-use super::{Progress, RunError, membership};
-use crate::fault::link_needs;
+use super::{Progress, RunError, membership, other_cluster};
+use crate::fault::{OtherCluster, link_needs};
 use crate::journalled_steps::JournalledSteps;
 use crate::watchdog::active_node;
 use futures_util::future::BoxFuture;
@@ -24,7 +24,10 @@ use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::services::{Collector, Database, Installation, SealKms, StorageServer};
 use vaultquake_load::Mounts;
 use vaultquake_model::record::{Journal, RecordError, RunFolder};
-use vaultquake_model::{AttachFile, Blueprint, Deployment, Event, Scenario, Seal, Server, ServerTuning};
+use vaultquake_model::{
+    AttachFile, Blueprint, Deployment, Event, FaultKind, Scenario, Seal, SealKind, Server, ServerTuning,
+    Workload,
+};
 use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// The time to find the leader of a cluster that nothing has disturbed.
@@ -121,6 +124,8 @@ pub struct Testbed {
     attached: Option<Arc<Attached>>,
     /// Present when the cluster is a copy of another one.
     pub(super) copied: Option<Arc<CopiedCluster>>,
+    /// Present when the scenario restores it into this one.
+    pub(super) other_cluster: Option<Arc<OtherCluster>>,
     docker: Option<Arc<DockerCluster>>,
     pub(super) saved: Option<SavedState>,
     /// The parent folder for the files and the log of a database that the run starts.
@@ -145,6 +150,7 @@ impl Testbed {
     ) -> Result<Self, RunError> {
         storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
         disk_setup::refuse_unsupported(scenario, choice.nodes())?;
+        refuse_on_other_backends(scenario, choice.nodes())?;
         membership::check_storage(scenario)?;
         let audit_by_api = server.is_vault();
         let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
@@ -207,6 +213,7 @@ impl Testbed {
             collector: None,
             attached: None,
             copied: None,
+            other_cluster: None,
             docker: None,
             saved: None,
             private: absolute(folder.private())?,
@@ -242,7 +249,7 @@ impl Testbed {
                 return Err(error);
             }
         };
-        let exe = std::env::current_exe()
+        let exe = vaultquake_cluster::machine::own_program()
             .map_err(|error| RunError::SetUp(format!("cannot find this program: {error}")))?;
         let needs = link_needs(&scenario.timeline);
         let cluster = Arc::new(cluster.with_links(LinkOptions { needs, exe, always_beside: false }));
@@ -272,13 +279,31 @@ impl Testbed {
         let (cluster, ports) =
             setup.processes(binary, upgrade_to, link_needs(&scenario.timeline)).map_err(setup_failed)?;
         let cluster = cluster.stored_in(storage);
-        let cluster = match copied {
+        let mut cluster = match copied {
             Some(copied) => copied.confine(cluster).map_err(setup_failed)?,
             None => cluster,
         };
+        if scenario.has_fault(FaultKind::MigrateSeal) {
+            let seals = SealSetup::start_new_seals(scenario, server, binary, &private).await?;
+            cluster = cluster.migrating_to(seals).map_err(setup_failed)?;
+        }
+        let (stanza, blueprint) = (seal.stanza.clone(), &scenario.blueprint);
         let kms = seal.open_at(Ipv4Addr::LOCALHOST)?;
+        let other_cluster = match copied {
+            _ if !scenario.has_fault(FaultKind::ForceRestore) => None,
+            Some(copied) => Some(other_cluster::of_copy(copied, blueprint)?.into()),
+            None => {
+                Some(other_cluster::start_another(binary, stanza.as_ref(), blueprint, &private).await?.into())
+            }
+        };
         let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
-        Ok(Self { kms, collector, _ports: ports.into(), ..Self::new(Arc::new(cluster), folder)? })
+        Ok(Self {
+            kms,
+            collector,
+            other_cluster,
+            _ports: ports.into(),
+            ..Self::new(Arc::new(cluster), folder)?
+        })
     }
 
     /// Lets the first node start with a store that an earlier run has saved below `root`, or saves its store
@@ -324,6 +349,9 @@ impl Testbed {
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
         let (blueprint, ttl) = (&scenario.blueprint, scenario.lease_ttl);
         bootstrap::set_up_database(&operator, blueprint, &self.prefix, &database, ttl, &steps).await?;
+        if scenario.has_workload(Workload::DatabaseStaticCreds) {
+            bootstrap::set_up_static_role(&operator, blueprint, &self.prefix, &database).await?;
+        }
         Ok((access, Some(database)))
     }
 
@@ -347,6 +375,14 @@ impl Testbed {
             journal.write(Event::ClusterReady { took_ms, reused_state: formed.reused_state });
         };
         let (mut access, operator) = match &self.copied {
+            // It starts empty, with the seal of the snapshot.
+            Some(copied) if self.other_cluster.is_some() => {
+                let mut empty = blueprint.clone();
+                empty.seal.kind =
+                    if copied.access().opens_itself() { SealKind::Transit } else { SealKind::Shamir };
+                let options = StartOptions { on_formed: Some(&on_formed), ..StartOptions::default() };
+                copied.with_kms(launch::start(self.cluster.as_ref(), &empty, options, steps)).await?
+            }
             Some(copied) => self.start_copy(copied, &on_formed, steps).await?,
             None => {
                 let host = self.docker.as_ref().map_or(Ipv4Addr::LOCALHOST, |docker| docker.gateway());
@@ -358,6 +394,9 @@ impl Testbed {
             }
         };
         bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
+        if self.other_cluster.is_some() {
+            bootstrap::choose_token_ids(&operator, &mut access, None).await?;
+        }
         if scenario.revokes_root() {
             let token = bootstrap::make_operator(&operator).await?;
             access.initial_root = std::mem::replace(&mut access.root_token, token);
@@ -481,6 +520,24 @@ impl Testbed {
             None => Ok(()),
         }
     }
+}
+
+fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), RunError> {
+    let backend = match nodes {
+        Nodes::Processes | Nodes::Copies => return Ok(()),
+        Nodes::Containers => "docker",
+        Nodes::Attached => "attach",
+    };
+    let fault =
+        [FaultKind::MigrateSeal, FaultKind::ForceRestore].into_iter().find(|kind| scenario.has_fault(*kind));
+    let what = match fault {
+        Some(fault) => format!("`{fault}` needs nodes that are processes; use --backend process"),
+        None if backend == "attach" && scenario.has_workload(Workload::DatabaseStaticCreds) => {
+            "a static role would leave its user in your database; use --backend process".to_owned()
+        }
+        None => return Ok(()),
+    };
+    Err(RunError::Unsupported { backend, what })
 }
 
 /// The servers run in folders of their own, where a relative path would have another meaning.

@@ -4,7 +4,9 @@ use super::housekeeping::LongRun;
 use super::membership::{DeadVoters, wait_until_whole};
 use super::{Progress, Stop};
 use crate::client_path::PodStarter;
-use crate::fault::{Applied, DamageChecks, Fault, FaultContext, Injected, TargetError, for_run, resolve};
+use crate::fault::{
+    Applied, DamageChecks, Fault, FaultContext, Injected, OtherCluster, TargetError, for_run, resolve,
+};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::sync::Arc;
@@ -24,6 +26,7 @@ pub struct Timeline {
     pub progress: Arc<dyn Progress>,
     pub pods: PodStarter,
     pub damage_checks: DamageChecks,
+    pub other_cluster: Option<Arc<OtherCluster>>,
     /// The maximum time for the cluster to recover before the next node of an `each`, or before a step that
     /// waits for it.
     pub settle_within: Duration,
@@ -234,7 +237,7 @@ impl Timeline {
 
     /// Injects the fault on `nodes` at once, waits and heals it. Returns whether nothing is left to heal.
     async fn one(self: &Arc<Self>, id: &str, step: &Step, nodes: Vec<NodeId>, seed: u64) -> bool {
-        let fault = for_run(step, seed, self.damage_checks);
+        let fault = for_run(step, seed, self.damage_checks, self.other_cluster.clone());
         self.request(id, step, nodes.clone());
         let _starting_pods = (!step.fault.is_non_disruptive()).then(|| self.pods.during(id));
         let leader_before = self.faults.view.leader().map(|index| self.faults.view.id(index).clone());
@@ -435,6 +438,7 @@ mod tests {
             settle_within,
             long_run: None,
             damage_checks: DamageChecks::default(),
+            other_cluster: None,
         })
     }
 

@@ -368,6 +368,7 @@ impl Run<'_> {
                 progress: progress.clone(),
                 pods: pods.clone(),
                 damage_checks: DamageChecks::expected_by(scenario),
+                other_cluster: self.testbed.other_cluster.clone(),
                 settle_within: scenario.recovery.within.0,
                 long_run: long_run.zip(scenario.stretched_to()),
             });

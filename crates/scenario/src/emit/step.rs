@@ -36,6 +36,7 @@ fn options(fields: Value) -> Map<String, Value> {
                 continue;
             }
             "cut" => ("how", value),
+            "to_seal" => ("to", value),
             "cores" => ("cpus", value),
             "limit" => ("memory", value),
             "by_s" => ("by", json!(format!("{value}s"))),

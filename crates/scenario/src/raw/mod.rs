@@ -280,7 +280,8 @@ pub(super) struct RawLoad {
     /// The size of `{value}` and `{base64}`, or for KV reads and writes that of the load's secrets, such as `4KiB`.
     pub size: Option<Text>,
     /// For `approle.login` and the other built-in logins: the TTL of their tokens, at most 768h. Defaults to the blueprint's
-    /// `token_ttl`. The tenants log in with AppRole, so on `approle.login` it replaces that.
+    /// `token_ttl`. The tenants log in with AppRole, so on `approle.login` it replaces that. On `database.creds`, each
+    /// request uses a new token with this TTL, which nobody renews.
     #[schemars(with = "Option<DurationText>")]
     pub token_ttl: Option<Text>,
 }

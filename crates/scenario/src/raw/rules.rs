@@ -47,12 +47,20 @@ pub(crate) struct RawRule {
     pub source: Option<Text>,
 }
 
-/// A file with `groups`, or an object of Kubernetes with them in its `spec`.
+/// A file with `groups`, an object of Kubernetes with them in its `spec`, or a list of such objects.
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "a mapping with `groups`")]
 pub(crate) struct RawRuleFile {
-    pub groups: Option<Vec<RawRuleGroup>>,
-    pub spec: Option<Box<RawRuleFile>>,
+    groups: Option<Vec<RawRuleGroup>>,
+    spec: Option<Box<RawRuleFile>>,
+    items: Option<Vec<RawRuleFile>>,
+}
+
+impl RawRuleFile {
+    pub fn into_groups(self) -> Vec<RawRuleGroup> {
+        let inner = self.spec.map(|spec| *spec).into_iter().chain(self.items.into_iter().flatten());
+        self.groups.into_iter().flatten().chain(inner.flat_map(Self::into_groups)).collect()
+    }
 }
 
 #[derive(Debug, Deserialize)]

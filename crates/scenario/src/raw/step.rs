@@ -156,7 +156,12 @@ pub(crate) struct RawOptions {
     #[schemars(extend("enum" = ["rejoin", "never"]))]
     pub repair: Option<Text>,
     /// For `step-down`: the follower that must lead afterwards, such as `n2`. Its rivals are paused for a moment.
+    /// For `migrate-seal`: `shamir`, a new `transit`, `awskms` or `static` seal, or `original` for the one that the run began with.
     pub to: Option<Text>,
+    /// For `expire-certificate`: a valid certificate is already in the node's files, and only the heal sends SIGHUP.
+    #[serde(default)]
+    #[schemars(with = "Option<bool>")]
+    pub renewed_on_disk: Option<Spanned<bool>>,
 }
 
 impl<'de> Deserialize<'de> for RawStep {

@@ -111,6 +111,12 @@ fn kind(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<Actio
         return Some(ActionKind::Snapshot { name: checker.kebab_case(text, "name")? });
     }
     if let Some(text) = &raw.restore {
+        if text.value.contains(['/', '.']) {
+            let help = "write the step `{ at: 0s, force-restore: all }`, and name the file with `run --snapshot FILE --keys FILE`; \
+                        a server with your data acts on real databases and clouds, so it runs in a sandbox";
+            checker.error(text, "`restore` takes the name of a snapshot of this run, not a file", help);
+            return None;
+        }
         return Some(ActionKind::Restore { name: checker.kebab_case(text, "name")? });
     }
     if let Some(text) = &raw.policy {

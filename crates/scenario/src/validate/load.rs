@@ -97,7 +97,7 @@ fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprin
     let workload = checker.one_of(
         &raw.workload,
         "workload",
-        Workload::VARIANTS.map(|workload| (workload.name(), workload)),
+        Vec::from_iter(Workload::CATALOGUE.iter().map(|&workload| (workload.name(), workload))),
     );
     if let (Some(blueprint), Some(engine)) = (blueprint, workload.and_then(Workload::engine)) {
         let mut mounted: Vec<&str> = blueprint.in_use().map(|mount| mount.engine.name()).collect();

@@ -42,7 +42,7 @@ pub(super) fn check(
     }
     let name = raw.name.as_ref().map_or(Some(None), |text| checker.kebab_case(text, "name").map(Some));
     if let Some(text) = raw.name.as_ref().filter(|text| text.value == TrafficSource::LOAD_NAME) {
-        checker.error(text, "this name belongs to the loads of `--traffic`", "choose another");
+        checker.error(text, "this name belongs to the loads of `--audit-log`", "choose another");
     }
     let request = request(checker, raw, &mut load.workload);
     Some(LoadOptions {

@@ -8,6 +8,7 @@ use crate::raw::rules::{RawLabels, RawRule, RawRuleFile};
 use crate::source_file::Source;
 use crate::spanned::Spanned;
 use crate::yaml::{self, Text, shorten};
+use std::collections::HashMap;
 use std::path::PathBuf;
 use vaultquake_model::{
     AlertOptions, AlertRule, Labels, RecordingRule, RuleExtras, Span, WorkingExpression, prometheus_duration,
@@ -21,6 +22,8 @@ const NAME_CHARS_MAX: usize = 64;
 pub struct RuleSet {
     pub alerts: Vec<AlertRule>,
     pub extras: RuleExtras,
+    /// How many alerts have had each name.
+    pub uses: HashMap<String, usize>,
 }
 
 /// Reads files of rules, or PrometheusRule objects.
@@ -70,8 +73,14 @@ impl RuleSet {
     }
 
     fn with_file(mut self, source: &Source) -> Result<Self, FileErrors> {
-        let raw: RawRuleFile = yaml::parse(source)?;
-        let groups = raw.groups.or(raw.spec.and_then(|spec| spec.groups)).unwrap_or_default();
+        let documents = yaml::parse_foreign::<RawRuleFile>(source).map_err(|error| {
+            if !["condition", "refId"].iter().all(|key| source.text.contains(key)) {
+                return error;
+            }
+            let help = "write each query and its threshold as the `expr` of a rule, in a file that `promtool check rules` accepts";
+            Diagnostic::of_file(&source.path, "this is an export of Grafana's own alerts, which Prometheus cannot evaluate", help)
+        })?;
+        let groups = Vec::from_iter(documents.into_iter().flat_map(RawRuleFile::into_groups));
         if groups.iter().all(|group| group.rules.as_ref().is_none_or(Vec::is_empty)) {
             let help =
                 "name a file of Prometheus with `groups` and their `rules`, or a PrometheusRule object";
@@ -127,10 +136,14 @@ impl RuleSet {
     }
 
     /// Prometheus allows several rules of one name, often one for each severity. The second becomes `NAME#2`.
-    fn free_name(&self, name: String) -> String {
-        let numbered = (2..).map(|number| format!("{name}#{number}"));
-        let mut names = std::iter::once(name.clone()).chain(numbered);
-        names.find(|name| self.alerts.iter().all(|rule| rule.name != *name)).unwrap_or_default()
+    fn free_name(&mut self, name: String) -> String {
+        let mut free = name.clone();
+        while self.uses.contains_key(&free) {
+            let number = self.uses.entry(name.clone()).and_modify(|count| *count += 1).or_default();
+            free = format!("{name}#{number}");
+        }
+        self.uses.insert(free.clone(), 1);
+        free
     }
 }
 
@@ -261,7 +274,7 @@ mod tests {
         let object =
             format!("apiVersion: v1\nkind: PrometheusRule\nmetadata: {{ name: x }}\nspec:\n{indented}");
         for text in [GROUPS, &object] {
-            let RuleSet { alerts, extras } = read(text).unwrap();
+            let RuleSet { alerts, extras, .. } = read(text).unwrap();
             let named: Vec<_> =
                 alerts.iter().map(|rule| (rule.name.as_str(), rule.wait.0.as_secs())).collect();
             assert_eq!(named, [("Vault down", 0), ("Vault down#2", 7 * 86_400)]);

@@ -4,7 +4,9 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::step::RawStep;
 use crate::spanned::Spanned;
 use crate::yaml::Text;
-use vaultquake_model::{Blueprint, Deviation, FaultKind, InvariantId, SealKind};
+use vaultquake_model::{
+    Blueprint, Deviation, FaultKind, InvariantId, Scenario, SealKind, Workload, is_invalidated_by_restore,
+};
 
 /// The name of the seal in the documents. Blueprints test it with a Shamir seal.
 const DOCUMENTED: &str = "kms";
@@ -83,5 +85,60 @@ pub(crate) fn fits(
     if let Some(text) = restored.filter(|_| kind.opens_itself()) {
         let help = "the snapshot is restored into a cluster with another key; use a Shamir seal";
         checker.error(text, format!("`snapshot-equal` cannot be judged with a {} seal", kind.name()), help);
+    }
+}
+
+/// Reports what does not work beside `migrate-seal` and `force-restore`.
+pub(crate) fn changes_fit(
+    checker: &mut ErrorCollector,
+    raw_steps: &[Spanned<RawStep>],
+    expect: &[Text],
+    scenario: &Scenario,
+) {
+    let aims = |kind| raw_steps.iter().filter_map(move |raw| raw.value.aim(kind));
+    let (migrates, restores) =
+        (scenario.has_fault(FaultKind::MigrateSeal), scenario.has_fault(FaultKind::ForceRestore));
+    // They set up nodes or use keys as the blueprint says.
+    let of_first_seal =
+        [FaultKind::Seal, FaultKind::Rekey, FaultKind::Join, FaultKind::Lose, FaultKind::Corrupt];
+    let of_first_cluster = [FaultKind::MigrateSeal, FaultKind::RevokeRoot];
+    let refused = of_first_seal
+        .into_iter()
+        .filter(|_| migrates)
+        .chain(of_first_cluster.into_iter().filter(|_| restores));
+    let beside = if restores { FaultKind::ForceRestore } else { FaultKind::MigrateSeal };
+    for (kind, aim) in refused.flat_map(|kind| aims(kind).map(move |aim| (kind, aim))) {
+        checker.error(aim, format!("`{kind}` does not work beside `{beside}`"), "use a scenario for each");
+    }
+    for text in expect {
+        let needs_first_seal = migrates && text.value == InvariantId::SnapshotEqual.name();
+        if needs_first_seal || restores && is_invalidated_by_restore(scenario, &text.value) {
+            checker.error(
+                text,
+                format!("`{}` cannot be judged after `{beside}`", text.value),
+                "remove one of the two",
+            );
+        }
+    }
+    let Some(aim) = aims(FaultKind::ForceRestore).next() else { return };
+    if aims(FaultKind::ForceRestore).count() > 1
+        || scenario.timeline.iter().any(|it| it.fault == beside && it.times > 1)
+    {
+        checker.error(aim, "a run has only one other cluster", "restore it once");
+    }
+    let only_writes = scenario
+        .load
+        .iter()
+        .all(|load| load.workload.stores_a_version() && load.workload != Workload::Kv2Cas);
+    if !only_writes
+        || !scenario.deployment.client_path.clients.is_empty()
+        || scenario.blueprint.has_collector()
+    {
+        let message = "after `force-restore`, only the tokens and mounts of the run are set up again";
+        checker.error(
+            aim,
+            message,
+            "use only `kv2.write` or `kv1.write` as load, without `clients` or an audit collector",
+        );
     }
 }

@@ -6,7 +6,7 @@ use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::spanned::Spanned;
 use crate::yaml::shorten;
 use std::time::Duration;
-use vaultquake_model::{FaultKind, HandOver, NodeId, NodeIds, Span, Step, Target, When};
+use vaultquake_model::{FaultKind, HandOver, NodeId, NodeIds, Span, Step, Target, TargetSeal, When};
 
 const EXPIRE_TTL_MAX: Span = Span::from_secs(5 * 60);
 const REPEATS_MAX: u16 = 100;
@@ -32,6 +32,13 @@ pub(crate) fn check(
     let steps: Vec<Step> = steps.into_iter().collect::<Option<_>>()?;
     let mut placed: Vec<(&Spanned<RawStep>, Step)> = raw.iter().zip(steps).collect();
     placed.sort_by_key(|(_, step)| step.at);
+    // Nobody knows how long these take, so what follows them waits.
+    let is_operation = |step: &Step| matches!(step.fault, FaultKind::MigrateSeal | FaultKind::ForceRestore);
+    for (_, step) in placed.iter_mut().skip_while(|(_, step)| !is_operation(step)).skip(1) {
+        if step.when.is_due() {
+            step.when = When::Whole;
+        }
+    }
     no_overlap(checker, &placed);
     members::check(checker, &placed, nodes);
     Some(placed.into_iter().map(|(_, step)| step).collect())
@@ -53,13 +60,29 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     let hand_over = hand_over(checker, raw, fault);
     let when = when(checker, raw);
     let to = successor(checker, raw, fault, nodes)?;
+    let to_seal = target_seal(checker, line, fault)?;
+    let renewed_on_disk = renewed_on_disk(checker, raw, fault)?;
     let corruption = corruption::check(checker, raw, given, nodes)?;
     let (at, jitter, target, heal_after, ttl) = (at?, jitter?, target?, heal_after?, ttl?);
     let (link, strain, rest) = (link?, strain?, rest?);
     let (hand_over, when, count) = (hand_over?, when?, count?);
     link::flap_fits(checker, raw, link.as_ref(), heal_after)?;
     let plain = Step::plain(at, fault, target, heal_after);
-    let mut step = Step { jitter, ttl, link, strain, rest, hand_over, when, count, corruption, to, ..plain };
+    let mut step = Step {
+        jitter,
+        ttl,
+        link,
+        strain,
+        rest,
+        hand_over,
+        when,
+        count,
+        corruption,
+        to,
+        to_seal,
+        renewed_on_disk,
+        ..plain
+    };
     (step.times, step.every) = repetition(checker, raw, &step)?;
     Some(step)
 }
@@ -186,15 +209,49 @@ fn successor(
     fault: FaultKind,
     nodes: Option<u8>,
 ) -> Option<Option<NodeId>> {
-    let Some(text) = &raw.to else { return Some(None) };
+    let Some(text) = raw.to.as_ref().filter(|_| fault != FaultKind::MigrateSeal) else { return Some(None) };
     if !fault.takes("to") {
-        checker.error(text, format!("`{fault}` takes no `to`"), "`to` belongs to `step-down` only");
+        checker.error(
+            text,
+            format!("`{fault}` takes no `to`"),
+            "`to` belongs to `step-down` and `migrate-seal`",
+        );
         return None;
     }
     let ids = node_ids(nodes?);
     checker
         .one_of(text, "node", ids.iter().map(|id| (id.as_str(), id.as_str())))
         .map(|id| Some(NodeId::new(id)))
+}
+
+/// Outer `None`: an error was found.
+fn target_seal(
+    checker: &mut ErrorCollector,
+    line: &Spanned<RawStep>,
+    fault: FaultKind,
+) -> Option<Option<TargetSeal>> {
+    match &line.value.options.to {
+        _ if fault != FaultKind::MigrateSeal => Some(None),
+        Some(text) => checker.one_of(text, "seal", TargetSeal::ALL.map(|seal| (seal.name(), seal))).map(Some),
+        None => {
+            checker.error(line, "`migrate-seal` needs `to`", "add the new seal, such as `to: transit`");
+            None
+        }
+    }
+}
+
+/// `None`: an error was found.
+fn renewed_on_disk(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -> Option<bool> {
+    let Some(flag) = &raw.renewed_on_disk else { return Some(false) };
+    if !fault.takes("renewed_on_disk") {
+        checker.error(
+            flag,
+            format!("`{fault}` takes no `renewed_on_disk`"),
+            "it belongs to `expire-certificate`",
+        );
+        return None;
+    }
+    Some(flag.value)
 }
 
 /// Outer `None`: an error was found.

@@ -17,9 +17,8 @@ pub(super) fn check(
     workload: Workload,
 ) -> Option<Option<Span>> {
     let Some(text) = text else { return Some(None) };
-    if !workload.is_login() || workload.is_user_defined() {
-        let help =
-            "it belongs to built-in logins such as `kubernetes.login`; a `request` sets it in its `setup`";
+    if !(workload.is_login() || workload == Workload::DatabaseCreds) || workload.is_user_defined() {
+        let help = "it belongs to built-in logins such as `kubernetes.login`, and to `database.creds`; a `request` sets it in its `setup`";
         checker.error(text, format!("the workload `{workload}` does not support `token_ttl`"), help);
         return None;
     }
@@ -43,6 +42,20 @@ pub(super) fn one_for_each_workload(
             checker.error(line, message, "they log in with the same role; give each the same `token_ttl`");
         }
     }
+}
+
+/// If the tenants' tokens end before the leases of their database credentials, the load requests those with such tokens. The
+/// tenants' own must last for the run.
+pub(crate) fn of_database_load(scenario: &mut Scenario) {
+    let max_ttl = scenario.blueprint.approle.token_max_ttl.filter(|max| Some(*max) < scenario.lease_ttl);
+    let index = scenario.load.iter().position(|load| load.workload == Workload::DatabaseCreds);
+    let Some((max_ttl, load)) = max_ttl.zip(index) else { return };
+    let lines = &mut scenario.deployment.load;
+    match lines.iter_mut().find(|line| line.load == load) {
+        Some(line) => drop(line.token_ttl.get_or_insert(max_ttl)),
+        None => lines.push(LoadOptions { load, token_ttl: Some(max_ttl), ..LoadOptions::default() }),
+    }
+    scenario.blueprint.approle.token_max_ttl = None;
 }
 
 /// The tenants' roles, as `token_ttl` on `approle.login` changes them. Their maximum is lifted, because the tenants' own

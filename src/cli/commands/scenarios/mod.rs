@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
 use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::frontend::{errln, outln, print_json};
 use vaultquake_model::{Scenario, Suite};
 use vaultquake_scenario::{
     FileErrors, as_typed, estimated_duration, load_scenario, load_suite, shipped_scenarios, shipped_suites,
@@ -34,16 +34,18 @@ pub fn scenarios(args: &ScenariosArgs) -> Exit {
         return Exit::Usage;
     }
     outln!("{}", render(&rows));
+    print_json(&rows);
     Exit::Pass
 }
 
 /// One scenario or suite.
-struct Row {
+#[derive(serde::Serialize)]
+pub struct Row {
     /// The name to type after `run`.
-    name: String,
-    minutes: u64,
-    summary: String,
-    requirements: Vec<String>,
+    pub name: String,
+    pub minutes: u64,
+    pub summary: String,
+    pub requirements: Vec<String>,
     tags: Vec<String>,
 }
 
@@ -57,7 +59,7 @@ impl Row {
     }
 }
 
-fn shipped() -> Result<Vec<Row>, FileErrors> {
+pub fn shipped() -> Result<Vec<Row>, FileErrors> {
     let name = |path: &Path| as_typed(path).display().to_string();
     let paths = shipped_suites();
     let suites = paths.iter().map(|path| load_suite(path)).collect::<Result<Vec<Suite>, _>>()?;

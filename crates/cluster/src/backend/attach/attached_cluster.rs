@@ -176,7 +176,7 @@ impl AttachCluster {
         let Some(path) = &self.file.unseal_keys_file else {
             return Ok(Credentials { threshold, ..Credentials::default() });
         };
-        let setting = self.source().pick("unseal_keys_file", "--unseal-keys-file");
+        let setting = self.source().pick("unseal_keys_file", "--keys");
         let failed = |why: &dyn std::fmt::Display| ClusterError::Failed(format!("{setting}: {why}"));
         let unseal_keys = read_unseal_keys(path).map_err(|why| failed(&why))?;
         if unseal_keys.len() < threshold {
@@ -305,9 +305,7 @@ impl Cluster for AttachCluster {
             Ability::LoseHost => self.lacks_hooks(&[HookName::LoseHost, HookName::HealHost]),
             Ability::Unseal if self.unseals_itself || self.file.unseal_keys_file.is_some() => None,
             Ability::Unseal => Some(
-                self.source()
-                    .pick("the attach file has no `unseal_keys_file`", "add --unseal-keys-file FILE")
-                    .into(),
+                self.source().pick("the attach file has no `unseal_keys_file`", "add --keys FILE").into(),
             ),
             Ability::Operate => None,
             Ability::Replace if self.upgrade_to.is_none() => {
@@ -402,7 +400,7 @@ mod tests {
         for (disposable, ability, ending) in [
             (None, Ability::Kill, with_id.as_str()),
             (Some("other"), Ability::Kill, with_id.as_str()),
-            (Some(CLUSTER_ID), Ability::Unseal, "add --unseal-keys-file FILE"),
+            (Some(CLUSTER_ID), Ability::Unseal, "add --keys FILE"),
             (Some(CLUSTER_ID), Ability::Drain, "add --drain NODE"),
             (Some(CLUSTER_ID), Ability::Wipe, "add --delete-volumes"),
             (Some(CLUSTER_ID), Ability::LoseHost, "add --lose-node and --restore-node"),

@@ -7,8 +7,8 @@ use crate::backend::log_file::PipedLog;
 use crate::backend::node_config::{NodeAddresses, ServerSettings};
 use crate::backend::node_folders::{self, DiskNeeds, NodeFolder, NodeServices, PreparedNodes};
 use crate::backend::{
-    Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, Node, NodeFiles, SealStanza,
-    SharedStorage, Signal, UnexpectedExit, capabilities,
+    Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, NewSeal, Node, NodeFiles,
+    NodeSeals, SealStanza, SharedStorage, Signal, UnexpectedExit, capabilities,
 };
 use crate::machine::{ChildProcess, MountedDisk, describe, poll_until, process_clock};
 use async_trait::async_trait;
@@ -63,6 +63,7 @@ pub struct ProcessCluster {
     upgrade_to: Option<PathBuf>,
     guard: Option<StartGuard>,
     storage: Option<Box<dyn SharedStorage>>,
+    seals: Option<NodeSeals>,
 }
 
 struct Slot {
@@ -143,6 +144,7 @@ impl ProcessCluster {
             upgrade_to,
             guard: None,
             storage: None,
+            seals: None,
         })
     }
 
@@ -154,6 +156,17 @@ impl ProcessCluster {
     #[doc(hidden)]
     pub fn stored_in(self, storage: Option<impl SharedStorage + 'static>) -> Self {
         Self { storage: storage.map(|storage| Box::new(storage) as _), ..self }
+    }
+
+    /// Lets the nodes migrate to these seals, to key shares, and back to the seal that they have now.
+    #[doc(hidden)]
+    pub fn migrating_to(self, new: Vec<NewSeal>) -> io::Result<Self> {
+        let configs = self
+            .nodes
+            .iter()
+            .zip(self.slots.iter())
+            .map(|(node, slot)| (node.id.clone(), slot.folder.config()));
+        Ok(Self { seals: Some(NodeSeals::new(configs, new)?), ..self })
     }
 
     /// Adds a stanza to the configuration of every node.
@@ -304,6 +317,10 @@ impl Cluster for ProcessCluster {
 
     fn storage(&self) -> Option<&dyn SharedStorage> {
         self.storage.as_deref()
+    }
+
+    fn seals(&self) -> Option<&NodeSeals> {
+        self.seals.as_ref()
     }
 
     fn trouble(&self) -> Option<String> {

@@ -4,12 +4,9 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
-use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::ClientConfig;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -121,16 +118,13 @@ fn trusted(options: &TlsOptions) -> Result<Vec<CertificateDer<'static>>> {
 
 fn client_config(options: &TlsOptions) -> Result<ClientConfig> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let mut verifier = Verifier { trust: None, algorithms: provider.signature_verification_algorithms };
-    if !options.skips_verify {
-        let (certificates, mut roots) = (trusted(options)?, RootCertStore::empty());
-        roots.add_parsable_certificates(certificates.iter().cloned());
-        let chains = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider.clone()).build();
-        let chains = chains.map_err(|_| "no CA is known for the KMS; name its file with `tls_ca_cert`")?;
-        verifier.trust = Some((certificates, chains));
+    let trusted = (!options.skips_verify).then(|| trusted(options)).transpose()?;
+    if trusted.as_ref().is_some_and(Vec::is_empty) {
+        return Err("no CA is known for the KMS; name its file with `tls_ca_cert`".into());
     }
     let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    let builder = builder?.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+    let builder =
+        builder?.dangerous().with_custom_certificate_verifier(vaultquake_client::server_verifier(trusted));
     match (&options.client_cert, &options.client_key) {
         (None, None) => Ok(builder.with_no_client_auth()),
         (Some(cert), Some(key)) => {
@@ -139,54 +133,6 @@ fn client_config(options: &TlsOptions) -> Result<ClientConfig> {
             builder.with_client_auth_cert(chain, key).context("`tls_client_key`")
         }
         _ => Err("`tls_client_cert` and `tls_client_key` are only of use together".into()),
-    }
-}
-
-/// Accepts what servers accept. That includes a certificate that is itself trusted, which the library refuses if it is a CA's.
-#[derive(Debug)]
-struct Verifier {
-    /// `None` with `tls_skip_verify`.
-    trust: Option<(Vec<CertificateDer<'static>>, Arc<WebPkiServerVerifier>)>,
-    algorithms: WebPkiSupportedAlgorithms,
-}
-
-impl ServerCertVerifier for Verifier {
-    fn verify_server_cert(
-        &self,
-        shown: &CertificateDer<'_>,
-        between: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        match &self.trust {
-            Some((trusted, chains)) if !trusted.iter().any(|certificate| certificate == shown) => {
-                chains.verify_server_cert(shown, between, name, ocsp, now)
-            }
-            _ => Ok(ServerCertVerified::assertion()),
-        }
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        shown: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, shown, signed, &self.algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        shown: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(message, shown, signed, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
     }
 }
 

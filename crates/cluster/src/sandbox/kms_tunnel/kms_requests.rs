@@ -109,7 +109,25 @@ impl Kms {
     }
 
     /// Returns the body of the response.
-    pub async fn send(&self, operation: Operation, fields: Map<String, Value>) -> Result<Bytes, KmsFailure> {
+    ///
+    /// `key_of_snapshot` is the key of AWS that the snapshot names. An alias in the stanza may have moved to another one since.
+    pub async fn send(
+        &self,
+        operation: Operation,
+        mut fields: Map<String, Value>,
+        key_of_snapshot: Option<&str>,
+    ) -> Result<Bytes, KmsFailure> {
+        fields.remove("KeyId");
+        let sent = self.send_once(operation, fields.clone()).await;
+        let is_other_key = sent.as_ref().is_err_and(|failure| failure.why.contains("IncorrectKeyException"));
+        let Some(key) = key_of_snapshot.filter(|_| is_other_key && operation == Operation::Decrypt) else {
+            return sent;
+        };
+        fields.insert("KeyId".to_owned(), key.into());
+        self.send_once(operation, fields).await
+    }
+
+    async fn send_once(&self, operation: Operation, fields: Map<String, Value>) -> Result<Bytes, KmsFailure> {
         let sent = match self.request(operation, fields) {
             Ok(request) => self.remote.send(request).await,
             Err(error) => Err(error.into()),
@@ -143,7 +161,7 @@ impl Kms {
             }
             Api::Aws { key, region, credentials } => {
                 // Without it, AWS decrypts with any key that the credentials may use.
-                fields.insert("KeyId".to_owned(), key.as_str().into());
+                fields.entry("KeyId").or_insert(key.as_str().into());
                 let (path, body) = (format!("{base_path}/"), Value::Object(fields).to_string());
                 headers.insert("x-amz-target", operation.target().to_owned());
                 credentials.sign(&path, &mut headers, &body, region, Timestamp::now());

@@ -18,7 +18,7 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::runtime::Runtime;
@@ -36,6 +36,7 @@ pub struct KmsRelay {
 struct Shared {
     kms: Kms,
     password: String,
+    key_of_snapshot: OnceLock<String>,
     ledger: Mutex<Ledger>,
 }
 
@@ -59,8 +60,15 @@ impl KmsRelay {
         let plan =
             SealPlan(Reach::Relay { seal, address, address_option: address_option.to_owned(), options });
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-        let shared = Arc::new(Shared { kms, password, ledger: Mutex::default() });
+        let shared =
+            Arc::new(Shared { kms, password, key_of_snapshot: OnceLock::new(), ledger: Mutex::default() });
         Ok(Self { runtime: Some(runtime), shared: Some(shared), plan, socket: None })
+    }
+
+    /// Also allows to decrypt with the key of AWS that has wrapped the snapshot's root key.
+    #[doc(hidden)]
+    pub fn allow_key_of_snapshot(&self, key: &str) {
+        self.shared.iter().for_each(|shared| drop(shared.key_of_snapshot.set(key.to_owned())));
     }
 
     /// What the sandbox needs to know.
@@ -141,7 +149,7 @@ impl Shared {
             }
         };
         for (operation, fields) in requests {
-            match self.kms.send(operation, fields).await {
+            match self.kms.send(operation, fields, None).await {
                 // The token may decrypt, and the key exists.
                 Err(failure) if failure.why.contains("invalid ciphertext") => {}
                 sent => drop(sent?),
@@ -206,7 +214,7 @@ impl Shared {
             self.record(operation.words(), KmsOutcome::Closed);
             return Err((403, "the opening of the sandbox is closed".to_owned()));
         }
-        let sent = self.kms.send(operation, fields).await;
+        let sent = self.kms.send(operation, fields, self.key_of_snapshot.get().map(String::as_str)).await;
         self.ledger.lock().unwrap().record_sent(operation, sent.as_ref().err());
         // Servers repeat a request after a status of 500 or more.
         sent.map_err(|failure| (if failure.is_refusal() { 400 } else { 502 }, failure.why))

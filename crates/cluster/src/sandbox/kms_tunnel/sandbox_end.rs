@@ -3,6 +3,7 @@
 use super::access_log::{Order, Report};
 use super::kms_requests::KmsFailure;
 use super::parse_seal_stanza::StaticKey;
+use crate::sandbox::local_kms::LocalKms;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::fs::File;
@@ -26,6 +27,13 @@ pub struct SealPlan(pub(super) Reach);
 pub(super) enum Reach {
     Relay { seal: String, address: String, address_option: String, options: Vec<(String, String)> },
     Static(Vec<StaticKey>),
+    Local(LocalKms),
+}
+
+impl From<LocalKms> for SealPlan {
+    fn from(kms: LocalKms) -> Self {
+        Self(Reach::Local(kms))
+    }
 }
 
 /// The seal with which the nodes of a copy unseal themselves.
@@ -56,6 +64,7 @@ impl CopySeal {
     /// To be called once the sandbox's root file system is set up, before any server runs. `folder` is where the relay listens.
     pub fn set_up(plan: SealPlan, folder: &Path) -> io::Result<Self> {
         match plan.0 {
+            Reach::Local(kms) => Ok(Self { stanza: stanza("transit", &kms.serve()?), switch: None }),
             Reach::Static(keys) => {
                 let mut options = Vec::new();
                 for StaticKey { role, id, key } in keys {

@@ -142,10 +142,16 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: ended as u64, coverage, note, violations }
 }
 
-fn removed_early(lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation> {
+fn removed_early(facts: &Facts, lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation> {
     let early_ms = lease.certain_until_ms() - gone_ms;
     let ran_out = lease.renewed_at_the_end_of_ms().is_some_and(|end_ms| gone_ms >= end_ms);
-    let (code, after) = if ran_out {
+    // The token was made just before the request.
+    let token_ttl = facts.run.info.scenario.database_token_ttl();
+    let lost_its_token =
+        token_ttl.is_some_and(|ttl| gone_ms >= lease.given.sent_ms() + ttl.as_ms() - EARLY_MARGIN_MS);
+    let (code, after) = if lost_its_token {
+        (Code::DatabaseUserRemovedWithToken, ", when the token that had requested it expired")
+    } else if ran_out {
         (Code::DatabaseUserRemovedAfterLateRenewal, ", after a renewal that was granted as it ran out")
     } else {
         (Code::DatabaseUserRemovedEarly, "")
@@ -180,7 +186,7 @@ fn check_lease(
         return violations;
     };
     if let Some(gone) = &track.gone
-        && let Some(early) = removed_early(lease, gone.t_ms, gone.entry)
+        && let Some(early) = removed_early(facts, lease, gone.t_ms, gone.entry)
     {
         match gone.t_ms < certain_ms(gone.t_ms) - EARLY_MARGIN_MS {
             true => violations.push(early),

@@ -3,6 +3,7 @@
 mod clients;
 mod configuration;
 mod disruption;
+mod injector;
 mod labels;
 mod membership;
 mod placement;
@@ -11,11 +12,12 @@ mod probes;
 mod quotas;
 mod store;
 mod tls;
+mod upkeep;
 
 use super::finding::{Checked, Code, Mend, Severity};
 use super::server::Server;
 
-const ALL: [fn(&Server, &mut Checked); 33] = [
+const ALL: [fn(&Server, &mut Checked); 37] = [
     configuration::files,
     configuration::rules_of_check,
     configuration::placeholders,
@@ -49,6 +51,10 @@ const ALL: [fn(&Server, &mut Checked); 33] = [
     quotas::limit_ranges,
     quotas::quotas,
     quotas::resources,
+    injector::availability,
+    upkeep::certificates,
+    upkeep::audit_volume,
+    upkeep::image_capability,
 ];
 
 pub fn apply(server: &Server, checked: &mut Checked) {

@@ -115,7 +115,7 @@ fn the_start_command_and_the_environment_count() {
         &checked_text(&as_vault(&[&CONSUL[..], &agent].concat(), "1.21.4")),
         "the agent of Consul",
     );
-    let mlock = |edits: &[Edit]| problems(&checked_text(&as_vault(edits, "2.0.1")));
+    let mlock = |edits: &[Edit]| problems(&checked_text(&as_vault(edits, "2.0.2")));
     assert_eq!(mlock(&[("disable_mlock = true", "ui = true")]), "outage mlock-unset");
     assert_eq!(
         mlock(&[("disable_mlock = true", "ui = true"), (ENV, &variable("VAULT_DISABLE_MLOCK", "1"))]),
@@ -161,7 +161,7 @@ fn the_store_must_lie_on_a_volume_of_its_own() {
     expect(&[
         (
             &[unclaimed, ("name: data, mountPath: /openbao/data", "name: audit, mountPath: /openbao/audit")],
-            "outage no-volume",
+            "outage no-volume, risk audit-not-rotated",
         ),
         (&[path("path = \"/openbao/database\"")], "outage no-volume"),
         (&[path("path = \"./openbao/data/\"")], ""),

@@ -2,6 +2,7 @@
 
 mod admission;
 mod configuration;
+mod dependencies;
 mod services;
 
 use super::finding::{Code, Severity};

@@ -115,7 +115,10 @@ fn probes_are_judged_by_what_each_state_responds() {
 
 #[test]
 fn listener_probes_and_clients_must_agree() {
-    let tls = ("tls_disable = true", "tls_cert_file = \"/more/crt\" tls_key_file = \"/more/key\"");
+    let tls = (
+        "tls_disable = true",
+        "tls_cert_file = \"/more/crt\" tls_key_file = \"/more/key\" tls_auto_reload = true",
+    );
     let (join, cli, api) =
         (("http://openbao-0", "https://openbao-0"), ("http://127", "https://127"), ("http://$", "https://$"));
     let with_tls = [tls, SECRET[1], SECRET[2], join, cli, api];

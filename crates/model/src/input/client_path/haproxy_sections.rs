@@ -1,6 +1,7 @@
 //! Splits a haproxy.cfg into sections, and finds those that lead to the cluster.
 
 use super::rewritten::{ConfigError, is_in};
+use std::collections::{HashMap, HashSet};
 
 const SECTIONS: &str = "global defaults frontend listen backend resolvers peers mailers ring program userlist cache \
                         log-forward log-profile fcgi-app http-errors crt-store traces acme";
@@ -55,7 +56,8 @@ pub struct Sections<'t>(pub Vec<Section<'t>>);
 
 impl<'t> Sections<'t> {
     pub fn parse(text: &'t str) -> Result<Self, ConfigError> {
-        let mut sections: Vec<Section> = Vec::new();
+        let (mut sections, mut last_defaults, mut named_defaults) =
+            (Vec::<Section>::new(), None, HashMap::new());
         for (text, number) in text.lines().zip(1..) {
             let open_quote = || ConfigError::new(number, "a closing quote is missing", "add it");
             let line = Line { number, words: words(text).ok_or_else(open_quote)? };
@@ -68,11 +70,14 @@ impl<'t> Sections<'t> {
             }
             if is_in(SECTIONS, line.word(0)) {
                 let from = line.words.iter().skip_while(|word| **word != "from").nth(1);
-                let applies = |earlier: &Section| match from {
-                    Some(name) => earlier.name() == *name,
-                    None => is_in("frontend listen backend", line.word(0)),
+                let defaults = match from {
+                    Some(name) => named_defaults.get(name).copied(),
+                    None => last_defaults.filter(|_| is_in("frontend listen backend", line.word(0))),
                 };
-                let defaults = sections.iter().rposition(|it| it.kind() == "defaults" && applies(it));
+                if line.word(0) == "defaults" {
+                    last_defaults = Some(sections.len());
+                    named_defaults.insert(line.word(1), sections.len());
+                }
                 sections.push(Section { head: line, lines: Vec::new(), defaults });
             } else if let Some(section) = sections.last_mut() {
                 section.lines.push(line);
@@ -105,14 +110,15 @@ impl<'t> Sections<'t> {
             let help = format!("name the backend of the cluster with `section`: {}", self.names("backend"));
             return Err(ConfigError::new(line.number, "the backend is chosen by host name", help));
         }
+        let backends = self.0.iter().enumerate().rev().filter(|(_, it)| is_in("backend listen", it.kind()));
+        let backends: HashMap<&str, usize> = backends.map(|(index, it)| (it.name(), index)).collect();
+        let mut seen = HashSet::from([used[0]]);
         for line in entrance.backends() {
-            let is_named = |it: &Section| is_in("backend listen", it.kind()) && it.name() == line.word(1);
-            let help = format!("name a backend with `section`: {}", self.names("backend"));
-            let missing = || ConfigError::new(line.number, "this backend is not in the file", help);
-            let backend = self.0.iter().position(is_named).ok_or_else(missing)?;
-            if !used.contains(&backend) {
-                used.push(backend);
-            }
+            let Some(backend) = backends.get(line.word(1)) else {
+                let help = format!("name a backend with `section`: {}", self.names("backend"));
+                return Err(ConfigError::new(line.number, "this backend is not in the file", help));
+            };
+            used.extend(seen.insert(*backend).then_some(backend));
         }
         Ok(used)
     }
@@ -139,8 +145,11 @@ impl<'t> Sections<'t> {
     }
 
     fn names(&self, kinds: &str) -> String {
-        let sections = self.0.iter().filter(|it| is_in(kinds, it.kind()));
-        sections.map(|it| format!("`{}`", it.name())).collect::<Vec<_>>().join(", ")
+        const NAMES_MAX: usize = 20;
+        let mut names =
+            self.0.iter().filter(|it| is_in(kinds, it.kind())).map(|it| format!("`{}`", it.name()));
+        let shown = Vec::from_iter(names.by_ref().take(NAMES_MAX)).join(", ");
+        if names.next().is_some() { shown + ", and more" } else { shown }
     }
 }
 

@@ -1,7 +1,9 @@
 //! The copied cluster, and everything that was seen of it so far.
 
+mod more_keys;
 mod single_node;
 
+pub(crate) use more_keys::MoreKeys;
 pub use single_node::SingleNode;
 pub(crate) use single_node::prepare_nodes;
 
@@ -18,7 +20,7 @@ use jiff::Timestamp;
 use serde_json::json;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::process::{ProcessCluster, StartGuard};
@@ -64,6 +66,7 @@ pub struct CopiedCluster {
     seal: Option<CopySeal>,
     /// Otherwise the copy only runs a scenario: it gets no inventories, no control restart and no way back.
     is_rehearsal: bool,
+    more_keys: OnceLock<MoreKeys>,
     options: Options,
     /// What the copy has observed of itself. A run returns nothing of its backend, so this is read after the run.
     facts: Mutex<CopyFacts>,
@@ -118,6 +121,7 @@ impl CopiedCluster {
             access: Mutex::new(access),
             seal,
             is_rehearsal: true,
+            more_keys: OnceLock::new(),
             options: Options { within: INVENTORY_WITHIN, ..Options::default() },
             facts: Mutex::new(facts),
             logs: Mutex::default(),
@@ -337,6 +341,7 @@ impl CopiedCluster {
         let leader = active_node(cluster.nodes(), OPENS_WITHIN).await?;
         drop(open);
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
+        self.unseal_namespaces(&operator).await?;
         let control = take("inventory after the control restart", &operator, &self.options, progress).await?;
         let reading = Reading::start(cluster.clone(), &access.root_token, &self.options, &control);
         *self.reading.lock().unwrap() = Some(reading);
@@ -370,6 +375,7 @@ impl CopiedCluster {
         if version != Some(expected) {
             return Ok(());
         }
+        self.unseal_namespaces(&operator).await?;
         let mut ours = find_ours(&operator).await?;
         // The original may have been used for tests, too.
         ours.retain(|made| made.name().starts_with(prefix));

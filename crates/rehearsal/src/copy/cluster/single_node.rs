@@ -88,6 +88,7 @@ impl CopiedCluster {
         let root_token = self.restore_file(cluster, node, &self.snapshot, progress).await?;
         let operator = Client::new(&node.endpoint)?.with_token(&root_token);
         self.access.lock().unwrap().root_token = root_token;
+        self.unseal_namespaces(&operator).await?;
         Ok(operator)
     }
 
@@ -100,11 +101,12 @@ impl CopiedCluster {
         progress: &dyn Progress,
     ) -> Result<String, BootstrapError> {
         let (client, access) = (Client::new(&node.endpoint)?, self.access());
+        let snapshot = self.restorable(snapshot)?;
         let restored = self.with_kms(async {
             cluster.start(&node.id).await?;
             self.prove_isolation("the restore").map_err(BootstrapError::Unexpected)?;
             let began = Instant::now();
-            restore(cluster, node, snapshot, &access, progress).await?;
+            restore(cluster, node, (*snapshot).as_ref(), &access, progress).await?;
             self.record().snapshot.restore_ms = Some(began.elapsed().as_secs_f64() * 1e3);
             let keys = if access.opens_itself() { &access.recovery_keys } else { &access.unseal_keys };
             make_root_token(&client, keys).await
@@ -156,7 +158,10 @@ impl CopiedCluster {
             Ok(active_node(std::slice::from_ref(node), within).await?)
         });
         started.await?;
-        Ok(Client::new(&node.endpoint)?.with_token(&access.root_token))
+        let operator = Client::new(&node.endpoint)?.with_token(&access.root_token);
+        // The keys have opened them after the restore. A namespace that stays sealed now shows in the comparison.
+        let _ = self.unseal_namespaces(&operator).await;
+        Ok(operator)
     }
 
     /// An inventory that can be compared with all others of this copy.

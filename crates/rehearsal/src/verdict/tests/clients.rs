@@ -203,7 +203,7 @@ fn a_sealed_namespace_is_undecided_and_not_to_be_removed() {
     seen.clients.as_mut().unwrap().gaps.insert(Gap::SealedNamespace, ["team/".into()].into());
     let report = of_clients(&seen, &[]).copy;
     assert_eq!(report.verdict, Inconclusive);
-    assert!(report.findings[0].advice.starts_with("Leave them as they are."));
+    assert!(report.findings[0].advice.starts_with("Pass their key shares"));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Reads the few metrics that say what a server uses from Prometheus' text format.
+//! Reads the few metrics that say what a server uses from Prometheus' text format, or from the JSON of a server without `telemetry`.
 
 use std::collections::BTreeMap;
 use vaultquake_model::{Gauge, GaugeLimit, NodeUsage, Role};
@@ -9,6 +9,8 @@ pub struct Metrics {
     pub started_s: Option<f64>,
     /// The tokens and leases created so far, by the longest TTL of their class.
     pub created: BTreeMap<Option<u64>, u64>,
+    /// Only JSON has them. They begin at zero when the server starts.
+    pub gc_runs: Option<f64>,
     from_system: Option<f64>,
     released: Option<f64>,
     goroutines: Option<f64>,
@@ -43,6 +45,24 @@ impl Metrics {
             }
         }
         metrics
+    }
+
+    /// It does not say how much memory was given back, so that counts as used.
+    pub fn from_json(body: &[u8]) -> Self {
+        let body: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+        let gauge = |ending: &str| {
+            let mut gauges = body["Gauges"].as_array()?.iter();
+            gauges.find(|it| it["Name"].as_str().is_some_and(|name| name.ends_with(ending)))?["Value"]
+                .as_f64()
+        };
+        Self {
+            gc_runs: gauge(".runtime.total_gc_runs"),
+            from_system: gauge(".runtime.sys_bytes"),
+            released: Some(0.0),
+            goroutines: gauge(".runtime.num_goroutines"),
+            leases: gauge(".expire.num_leases"),
+            ..Self::default()
+        }
     }
 
     /// `of_process` adds the gauges that a restart resets.
@@ -80,6 +100,18 @@ fn ttl_class(labels: &str) -> Option<Option<u64>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn json_has_memory_goroutines_and_leases() {
+        let metrics = Metrics::from_json(
+            br#"{"Gauges":[{"Name":"vault.host.runtime.num_goroutines","Value":240},
+                {"Name":"vault.host.runtime.sys_bytes","Value":4e7},{"Name":"vault.expire.num_leases","Value":9}]}"#,
+        );
+        assert_eq!(
+            [metrics.goroutines, metrics.from_system, metrics.leases],
+            [Some(240.0), Some(4e7), Some(9.0)]
+        );
+    }
 
     #[test]
     fn names_are_found_behind_any_prefix_and_batch_tokens_do_not_count() {

@@ -52,6 +52,9 @@ struct Earlier {
     sampled_ms: f64,
     role: Option<Role>,
     refusals: u32,
+    lacks_prometheus: bool,
+    /// The last count of garbage collections, and since when it has only risen, in Unix time.
+    gc_runs: Option<(f64, f64)>,
     no_metrics: Option<String>,
     created: Option<BTreeMap<Option<u64>, u64>>,
 }
@@ -98,7 +101,9 @@ impl Sampler {
         match scraped {
             Some(Ok(metrics)) => {
                 let now_s = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
-                start = start.or(metrics.started_s.map(|started_s| (started_s, now_s - started_s)));
+                let started_s =
+                    metrics.started_s.or_else(|| Some(earlier.counting_since_s(metrics.gc_runs?, now_s)));
+                start = start.or(started_s.map(|started_s| (started_s, now_s - started_s)));
                 // Without a start time, a restart would look like memory that was given back.
                 metrics.add_to(&mut usage, start.is_some());
                 usage.new_leases = earlier.new_leases(metrics.created);
@@ -118,22 +123,37 @@ impl Sampler {
 
     /// The error is in our own words, because a response may hold anything.
     async fn scrape(&self, earlier: &mut Earlier) -> Result<Metrics> {
-        let response = self.client.get("sys/metrics?format=prometheus", Some(&self.token), DEADLINE).await;
-        let response = response.map_err(|_| "sys/metrics did not respond")?;
+        let response = loop {
+            let path = if earlier.lacks_prometheus { "sys/metrics" } else { "sys/metrics?format=prometheus" };
+            let response = self.client.get(path, Some(&self.token), DEADLINE).await;
+            let response = response.map_err(|_| "sys/metrics did not respond")?;
+            // Only a server with `prometheus_retention_time` has that format.
+            if response.status != 400 || std::mem::replace(&mut earlier.lacks_prometheus, true) {
+                break response;
+            }
+        };
         let is_refused = (300..500).contains(&response.status) && response.status != 429;
         earlier.refusals = if is_refused { earlier.refusals + 1 } else { 0 };
         Err(match response.status {
+            200 if earlier.lacks_prometheus => return Ok(Metrics::from_json(&response.body)),
             200 => return Ok(Metrics::parse(&String::from_utf8_lossy(&response.body))),
             307 => "a standby redirects sys/metrics, unless its listener has unauthenticated_metrics_access"
                 .into(),
             403 => "the token may not read sys/metrics".into(),
-            400 => "sys/metrics returned status 400, as it does when prometheus_retention_time is 0".into(),
             status => format!("sys/metrics returned status {status}").into(),
         })
     }
 }
 
 impl Earlier {
+    /// Stands for the start of a process that does not report it.
+    fn counting_since_s(&mut self, gc_runs: f64, now_s: f64) -> f64 {
+        let since_s =
+            self.gc_runs.filter(|(before, _)| *before <= gc_runs).map_or(now_s, |(_, since_s)| since_s);
+        self.gc_runs = Some((gc_runs, since_s));
+        since_s
+    }
+
     /// `start` is the start of the process on any clock, and its age, both in seconds.
     fn started_ms(&mut self, start: Option<(f64, f64)>, now_ms: f64) -> f64 {
         if let Some((start_s, age_s)) = start {

@@ -1,0 +1,93 @@
+//! What works at first and fails months later, because nothing tells the server to reopen its files.
+
+use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::process::mounts::{is_claimed, mounted};
+use crate::check::server::Server;
+use crate::resources::items;
+use k8s_openapi::api::core::v1::Container;
+
+/// The other containers that run beside the server.
+fn sidecars<'s>(server: &Server<'s>) -> impl Iterator<Item = &'s Container> + use<'s> {
+    let (pod, own) = (server.pod_spec(), server.container_name());
+    // Older versions of the API have no `restartPolicy`, which tells a sidecar from a container that ends.
+    let lasting =
+        items(&pod.init_containers).iter().filter(|it| serde_json::json!(it)["restartPolicy"] == "Always");
+    pod.containers.iter().filter(move |it| it.name != own).chain(lasting)
+}
+
+pub fn certificates(server: &Server, checked: &mut Checked) {
+    let may_signal = server.process.does_more
+        || server.pod_spec().share_process_namespace == Some(true) && sidecars(server).next().is_some();
+    let stale = server.config.all("listener").filter(|it| it.is_on("tls_disable") == Some(false)).find_map(
+        |listener| {
+            let path = listener.get("tls_cert_file")?.text()?;
+            let place = mounted(server, &path)?;
+            let is_renewed = place
+                .volume
+                .is_some_and(|it| it.secret.is_some() || it.projected.is_some() || it.csi.is_some());
+            let has_sub_path = place.mount.sub_path.is_some() || place.mount.sub_path_expr.is_some();
+            let is_loaded = may_signal || listener.is_on("tls_auto_reload") == Some(true);
+            (is_renewed && (has_sub_path || !is_loaded)).then_some((path, has_sub_path, is_loaded))
+        },
+    );
+    let Some((path, has_sub_path, is_loaded)) = stale else { return };
+    let causes = [
+        (
+            has_sub_path,
+            "is mounted with subPath, which Kubernetes never updates",
+            "mount the whole Secret as a folder in server.volumeMounts",
+        ),
+        (
+            !is_loaded,
+            "is read only at the start and on SIGHUP, which nothing in the pod sends",
+            "send SIGHUP after each renewal, for example from one of server.extraContainers with shareProcessNamespace",
+        ),
+    ];
+    let (seen, advice): (Vec<_>, Vec<_>) =
+        causes.into_iter().filter(|it| it.0).map(|it| (it.1, it.2)).unzip();
+    checked
+        .add(Severity::Warning, Code::CertificateNotReloaded, server.set, "A renewed certificate is never served, so clients fail when the old one expires")
+        .why("a server keeps the certificate that it has loaded; `vaultquake run renewed-never-loaded` shows the outage")
+        .seen(format!("{path} {}", seen.join(", and ")))
+        .mend(Mend::by_hand(advice.join("; ")));
+}
+
+pub fn audit_volume(server: &Server, checked: &mut Checked) {
+    let is_shared =
+        |name: &str| sidecars(server).flat_map(|it| items(&it.volume_mounts)).any(|it| it.name == name);
+    let has_size = |name: &str| {
+        let mut volumes = items(&server.pod_spec().volumes).iter().filter(|it| it.name == name);
+        is_claimed(server, name)
+            || volumes.any(|it| it.persistent_volume_claim.is_some() || it.empty_dir.is_some())
+    };
+    let mut mounts = items(&server.container.volume_mounts).iter().filter(|it| it.name.contains("audit"));
+    let Some(mount) = mounts.find(|it| has_size(&it.name) && !is_shared(&it.name)) else { return };
+    if server.process.does_more {
+        return checked
+            .unknown
+            .push(format!("whether the start command rotates the files in {}", mount.mount_path));
+    }
+    checked
+        .add(Severity::Warning, Code::AuditNotRotated, server.set, "The audit volume fills up, and then the server refuses requests")
+        .why("a server never rotates its audit file, and serves nothing that it cannot log")
+        .seen(format!("no other container mounts the volume {} at {}", mount.name, mount.mount_path))
+        .mend(Mend::by_hand(
+            "let one of server.extraContainers rotate the file and send SIGHUP, with shareProcessNamespace; or log to stdout",
+        ));
+}
+
+/// The program in this image has the file capability, so the kernel refuses to start it without.
+pub fn image_capability(server: &Server, checked: &mut Checked) {
+    let image = server.image().split('@').next().unwrap_or_default();
+    let context = server.container.security_context.as_ref();
+    let added = context.and_then(|it| it.capabilities.as_ref()).map(|it| items(&it.add)).unwrap_or_default();
+    let may_lock = added.iter().any(|it| it.ends_with("IPC_LOCK") || it == "ALL")
+        || context.is_some_and(|it| it.privileged == Some(true));
+    if image.ends_with("hashicorp/vault:2.0.1") && !may_lock {
+        checked
+            .add(Severity::Error, Code::ImageNeedsCapability, server.set, "The server does not start: `operation not permitted`")
+            .why("the program in this image needs the capability IPC_LOCK, even with `disable_mlock` (hashicorp/vault#31977; read, not run)")
+            .seen(format!("the image is {image}, and the container does not add IPC_LOCK"))
+            .mend(Mend::set("server.image.tag", "2.0.2"));
+    }
+}

@@ -1,0 +1,151 @@
+//! Generates the reference of the book from the code, and checks that `docs/reference` is current.
+//! `VAULTQUAKE_UPDATE_DOCS=1 cargo test --lib reference` renews it.
+
+use super::args::help;
+use super::commands::scenarios::shipped;
+use serde_json::Value;
+use vaultquake_configcheck::Code;
+use vaultquake_model::{Criterion, FaultKind, InvariantId, ObjectiveId, ViolationCode, Workload};
+
+const EXIT_CODES: &str = "\
+## Exit codes
+
+| code | meaning |
+|---|---|
+| 0 | pass |
+| 1 | an objective or invariant failed, or a check found a problem |
+| 2 | inconclusive, or nothing was judged |
+| 3 | the setup or Vaultquake itself failed, or a scenario was skipped under `--deny-skips` |
+| 64 | invalid arguments or an invalid file |
+| 130 | interrupted, after healing and reporting; a second Ctrl-C ends the run at once |
+";
+
+/// Text of the code as Markdown on one line. What is in backticks stays as it is.
+fn prose(text: &str) -> String {
+    let text = Vec::from_iter(text.split_whitespace()).join(" ");
+    let parts = text.split('`').enumerate().map(|(index, part)| match index % 2 {
+        0 => part.replace('<', "&lt;").replace('[', "\\[").replace('*', "\\*"),
+        _ => part.to_owned(),
+    });
+    Vec::from_iter(parts).join("`")
+}
+
+fn item(term: &str, text: &str) -> String {
+    if text.is_empty() { format!("- `{term}`\n") } else { format!("- `{term}`: {}\n", prose(text)) }
+}
+
+fn command(own: &clap::Command, path: &str) -> String {
+    let mut text = format!("\n## {path}\n\n{}.\n\n", prose(&own.get_about().unwrap_or_default().to_string()));
+    for arg in own.get_arguments().filter(|arg| !arg.is_hide_set()) {
+        let value =
+            arg.get_value_names().map_or(arg.get_id().as_str().to_uppercase(), |names| names[0].to_string());
+        let term = match arg.get_long() {
+            Some(long) if arg.get_action().takes_values() => format!("--{long} {value}"),
+            Some(long) => format!("--{long}"),
+            None => value,
+        };
+        let mut about = arg.get_help().unwrap_or_default().to_string();
+        if arg.get_action().takes_values() {
+            let values = Vec::from_iter(arg.get_possible_values().iter().map(|it| it.get_name().to_owned()));
+            if !values.is_empty() && !arg.is_hide_possible_values_set() {
+                about += &format!(" [one of: {}]", values.join(", "));
+            }
+            about.extend(arg.get_default_values().iter().map(|it| format!(" [default: {}]", it.display())));
+        }
+        text += &item(&term, &about);
+    }
+    let inner = own.get_subcommands().filter(|it| !it.is_hide_set());
+    text.trim_end().to_owned()
+        + "\n"
+        + &String::from_iter(inner.map(|it| command(it, &format!("{path} {}", it.get_name()))))
+}
+
+fn keys() -> String {
+    let schema = serde_json::json!(vaultquake_scenario::schema());
+    let section = |(name, definition): (&String, &Value)| {
+        let is_fault =
+            |key: &str| name == "step" && FaultKind::CATALOGUE.iter().any(|kind| kind.name() == key);
+        let keys = definition["properties"].as_object()?.iter().filter(|(key, _)| !is_fault(key));
+        let about = |value: &Value| value["description"].as_str().unwrap_or_default().to_owned();
+        let items = String::from_iter(keys.map(|(key, value)| item(key, &about(value))));
+        Some(format!("\n## {name}\n\n{}\n\n{items}", prose(&about(definition))).replace("\n\n\n\n", "\n\n"))
+    };
+    let definitions = schema["$defs"].as_object().unwrap();
+    "Each section is a mapping in a scenario, blueprint, suite or attach file. `vaultquake schema` prints the same as a JSON Schema, \
+     for editors. The kinds of faults are on [their own page](faults.md).\n"
+        .to_owned()
+        + &String::from_iter(definitions.iter().filter_map(section))
+}
+
+fn faults() -> String {
+    let fault = |kind: &FaultKind| {
+        let (about, targets) = (prose(kind.description()), prose(kind.aims().description));
+        format!("\n## {kind}\n\n    - {{ at: 0s, {} }}\n\n{about} {targets}\n", kind.example())
+    };
+    let workloads =
+        Vec::from_iter(Workload::CATALOGUE.iter().map(|workload| format!("`{workload}`"))).join(", ");
+    format!(
+        "A step of a timeline has one fault. Its other keys are those of a [step](keys.md#step).\n{}\n## Workloads\n\n{workloads}\n",
+        String::from_iter(FaultKind::CATALOGUE.iter().map(fault))
+    )
+}
+
+fn rows() -> String {
+    let row = |it: &Criterion| item(it.id, &format!("{}: {}.", it.title, it.meaning));
+    format!(
+        "A scenario lists the rows that decide its verdict in `expect`.\n\n## Invariants\n\n{}\n## Objectives\n\n{}",
+        InvariantId::ALL.map(|id| row(id.criterion())).concat(),
+        ObjectiveId::ALL.map(|id| row(id.criterion())).concat()
+    )
+}
+
+fn codes() -> String {
+    let names =
+        |codes: &[Code]| Vec::from_iter(codes.iter().map(|code| format!("`{}`", code.name()))).join(", ");
+    let row = |codes: &[ViolationCode]| {
+        let items = String::from_iter(codes.iter().map(|code| item(code.name(), code.meaning())));
+        format!("\n### {}\n\n{items}", codes[0].row())
+    };
+    format!(
+        "Codes never change, so you can [accept a finding](../accepting-findings.md) by its code.\n\n## Findings of check\n\n{}\n\n\
+         ## Further findings of kube check\n\n{}\n\n## Violations\n{}",
+        names(Code::CONFIGURATION),
+        names(Code::DEPLOYMENT),
+        String::from_iter(ViolationCode::ALL.chunk_by(|a, b| a.row() == b.row()).map(row))
+    )
+}
+
+fn scenarios() -> String {
+    let lines = shipped().unwrap().into_iter().map(|row| {
+        let needs = if row.requirements.is_empty() {
+            String::new()
+        } else {
+            format!(" Needs {}.", row.requirements.join(", "))
+        };
+        item(&row.name, &format!("{} About {} min.{needs}", row.summary, row.minutes))
+    });
+    format!("`vaultquake run NAME` runs one, in any folder.\n\n{}", String::from_iter(lines))
+}
+
+#[test]
+fn the_reference_is_current() {
+    let pages = [
+        ("commands", "Commands", EXIT_CODES.to_owned() + &command(&help::command(), "vaultquake")),
+        ("keys", "Keys of the files", keys()),
+        ("faults", "Faults and workloads", faults()),
+        ("rows", "Rows of a result", rows()),
+        ("codes", "Codes", codes()),
+        ("scenarios", "Built-in scenarios", scenarios()),
+    ];
+    for (name, title, body) in pages {
+        let (path, text) = (
+            format!("docs/reference/{name}.md"),
+            format!("<!-- Generated by src/cli/reference.rs. -->\n# {title}\n\n{body}"),
+        );
+        if std::env::var_os("VAULTQUAKE_UPDATE_DOCS").is_some() {
+            std::fs::write(&path, &text).unwrap();
+        }
+        let is_current = std::fs::read_to_string(&path).is_ok_and(|saved| saved == text);
+        assert!(is_current, "{path} is outdated; run `VAULTQUAKE_UPDATE_DOCS=1 cargo test --lib reference`");
+    }
+}

@@ -1,0 +1,33 @@
+//! Runs the commands of the tutorial as they are written, and looks for the output that it shows.
+
+use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
+use libtest_mimic::Failed;
+use std::path::Path;
+use std::process::Command;
+
+/// A `sh` block has commands. The first line of a `text` block that follows it must be in their output.
+pub fn its_commands_work() -> Result<(), Failed> {
+    let (place, root, program) = (place("tutorial"), Path::new(env!("CARGO_MANIFEST_DIR")), vaultquake());
+    std::os::unix::fs::symlink(root.join("examples"), place.join("examples"))?;
+    let folder = Path::new(program.get_program()).parent().ok_or("the program has no folder")?;
+    let path = format!("{}:{}", folder.display(), std::env::var("PATH")?);
+    let (tutorial, mut output, mut checked) =
+        (std::fs::read_to_string(root.join("docs/tutorial.md"))?, String::new(), 0);
+    for block in tutorial.split("```").skip(1).step_by(2) {
+        match block.split_once('\n') {
+            Some(("sh", commands)) => {
+                let mut shell = Command::new("sh");
+                shell.args(["-ec", commands]).current_dir(&place).env("PATH", &path);
+                output = Running::start(&place, &mut shell).end(3 * RUN_WITHIN).all();
+            }
+            Some(("text", shown)) => {
+                let first = shown.lines().next().unwrap_or_default().trim_end_matches(['…', ' ']);
+                assert!(output.contains(first), "`{first}` is not in:\n{output}");
+                checked += 1;
+            }
+            _ => {}
+        }
+    }
+    assert!(checked >= 4, "the tutorial shows the output of only {checked} commands");
+    Ok(())
+}
