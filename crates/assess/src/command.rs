@@ -54,6 +54,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         ignored: ignored.len(),
         server: &servers[0],
         at_once,
+        slo_percent: options.slo,
     };
     if options.plan {
         let drills = Vec::from_iter(plan.drills.iter().map(|drill| drill.event));

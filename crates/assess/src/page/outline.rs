@@ -21,6 +21,7 @@ pub struct Outline<'o> {
     pub ignored: usize,
     pub server: &'o str,
     pub at_once: u16,
+    pub slo_percent: Option<f64>,
 }
 
 impl Outline<'_> {
@@ -65,6 +66,7 @@ impl Outline<'_> {
         let text = group![
             Block::Title(title),
             Main.titled("Files", group![files, ignored]),
+            section("Your promises and rates", self.promises()),
             section("Not used", unread.collect()),
             section("What more files would add", missing(deployment)),
             section(
@@ -75,5 +77,20 @@ impl Outline<'_> {
             Main.titled(drills, group![Hanging.text(names), list(left_out.chain(plan.gaps.iter().cloned()))]),
         ];
         terminal::render(&text, colour)
+    }
+
+    fn promises(&self) -> Vec<String> {
+        let own = &self.deployment.promises;
+        let limits = [
+            ("failover", own.failover),
+            ("RTO", own.rto),
+            ("RPO", own.rpo),
+            ("time to respond", own.time_to_respond),
+        ];
+        let slo = self.slo_percent.or(own.slo_percent).map(|percent| format!("SLO {percent} %"));
+        let limits = limits.into_iter().filter_map(|(name, limit)| Some(format!("{name} {}", limit?)));
+        let rates =
+            own.events_per_month.iter().map(|(event, rate)| format!("{}: {rate} a month", event.name()));
+        slo.into_iter().chain(limits).chain(rates).collect()
     }
 }
