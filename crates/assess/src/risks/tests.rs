@@ -62,6 +62,7 @@ fn a_failover_that_the_budget_bears_is_a_risk_only_if_the_files_make_it_slow() {
         })
     };
     let fast = RAFT.1.replace("  path", "  performance_multiplier = 1\n  path");
-    assert_eq!(found(&SOUND), [SLOW_FAILOVER]);
+    let slow = fast.replace("= 1\n", "= 8\n");
+    assert_eq!(found(&[(RAFT.0, &slow), SOUND[1], SOUND[2]]), [SLOW_FAILOVER]);
     assert_eq!(found(&[(RAFT.0, &fast), SOUND[1], SOUND[2]]), Vec::<String>::new());
 }

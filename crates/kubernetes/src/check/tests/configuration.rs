@@ -175,7 +175,7 @@ fn the_store_must_lie_on_a_volume_of_its_own() {
         ),
     ]);
     let below = |start| {
-        problems(&checked_text(&as_vault(&[path("path = \"/openbao/data/raft\""), ("cp ", start)], "2.0.1")))
+        problems(&checked_text(&as_vault(&[path("path = \"/openbao/data/raft\""), ("cp ", start)], "2.0.2")))
     };
     assert_eq!([below("cp "), below("mkdir /vault/data/raft; cp ")], ["outage store-folder-missing", ""]);
     assert!(
