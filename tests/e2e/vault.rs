@@ -108,7 +108,7 @@ fn text(output: &Output) -> String {
 }
 
 fn leader_kill(vault: &Vault) -> Result<(), Failed> {
-    let out = vault.succeeds(&["run", "scenarios/failover/leader-kill-fast.yaml"])?;
+    let out = vault.succeeds(&["run", "scenarios/failover/leader-kill-fast.yaml", "--all-rows"])?;
     let row = |name: &str| out.lines().find(|line| line.trim_start().starts_with(name)).unwrap_or_default();
     let decided = ["audit.coverage", "audit.fields", "audit-complete", "no-plaintext"];
     if decided.iter().all(|name| row(name).ends_with("pass")) { Ok(()) } else { Err(Failed::from(out)) }
