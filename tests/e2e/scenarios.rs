@@ -12,6 +12,8 @@ use vaultquake_test_support::default_server;
 
 const TAG: &str = "ci";
 const IN_CONTAINERS: &str = "failover/leader-kill";
+const WEEKLY: [&str; 3] =
+    ["failover/step-down", "expiry/token-under-leader-kill", "clients/logins-leader-kill"];
 
 pub fn run_all(group: &mut Group) {
     // The tests wait for the machine anyway.
@@ -35,7 +37,7 @@ pub fn run_all(group: &mut Group) {
         });
     }
     assert!(trials.len() > 1, "no scenario is tagged `{TAG}`");
-    group.run(trials);
+    group.run(group.only_weekly(trials, &WEEKLY));
 }
 
 fn name_of(file: &Path, root: &Path) -> String {

@@ -31,9 +31,13 @@ pub fn run_all(group: &mut Group) {
     let with_consul = || find_consul().map_err(|why| Unmet::Missing(why.into())).and_then(|_| Vault::find());
     trials.push(group.trial("consul_survives_every_fault", with_consul, |vault| faults_of_consul(&vault)));
     trials.push(group.trial("the_watch_sees_connections_and_name_look_ups", can_watch, |()| watch_sees()));
-    let trials = group
-        .only_weekly(trials, &["settings_that_name_other_hosts_call_none", "consul_survives_every_fault"]);
-    group.run(trials);
+    let weekly = [
+        "writes_that_postgresql_loses_fail_the_run",
+        "conform_finds_nothing_new",
+        "settings_that_name_other_hosts_call_none",
+        "consul_survives_every_fault",
+    ];
+    group.run(group.only_weekly(trials, &weekly));
 }
 
 /// Runs a command, and returns its output with the addresses that it called.

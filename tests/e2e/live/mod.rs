@@ -31,8 +31,11 @@ use crate::group::Group;
 use libtest_mimic::Trial;
 use vaultquake_test_support::default_server;
 
-/// They need ten minutes. Others show the main part of the same.
-const WEEKLY: [&str; 15] = [
+/// They take long, and others show the main part of the same.
+const WEEKLY: [&str; 18] = [
+    "copied_clients::send_their_requests_as_load",
+    "measurement_accuracy::tells_multiplier_1_from_5",
+    "own_data::a_filled_store_is_used_again",
     "long_run::restarts_a_node",
     "limits::a_change_of_leader",
     "limits::a_node_that_ignores_sigterm",
