@@ -31,11 +31,16 @@ use vaultquake_model::{Product, RestoreReport, Storage, Verdict};
 use vaultquake_run::runner::Stop;
 
 const PATCH: &str = "fixes.patch";
+const PRODUCT_UNKNOWN: &str =
+    "The server is taken to be OpenBao, because no file shows the product; `--server vault` tests Vault.";
 
 pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let console = Console::new();
     let (mut deployment, ignored) =
         inputs::read(&options.paths, options.env.as_deref(), &[]).map_err(usage)?;
+    if options.server.is_none() && deployment.server.product.is_none() {
+        deployment.assumptions.push(PRODUCT_UNKNOWN.to_owned());
+    }
     let old =
         (!options.against.is_empty()).then(|| inputs::read(&options.against, options.env.as_deref(), &[]));
     let old = old.transpose().map_err(|error| usage(format!("--against: {error}")))?.map(|(old, _)| old);

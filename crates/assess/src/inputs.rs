@@ -55,7 +55,7 @@ pub fn missing(deployment: &Deployment) -> Vec<String> {
     let kinds = [
         (
             deployment.promises == Promises::default(),
-            "A vaultquake.yaml would replace our guesses with your SLO, RTO, RPO and rates of events.",
+            "Your SLO, RTO, RPO and rates of events, in a vaultquake.yaml, would replace our guesses.",
         ),
         (
             deployment.balancer.is_none() && deployment.kubernetes.is_none() && server.nodes > 1,

@@ -2,6 +2,7 @@
 
 use super::node::Node;
 use crate::Placed;
+use crate::address::Address;
 
 /// One file, or one `retry_join`, shows nothing: every node may have it.
 pub fn count_of_files(nodes: &[Node]) -> Option<Placed<u8>> {
@@ -26,11 +27,22 @@ fn count_of_joins(node: &Node) -> Option<Placed<u8>> {
     Some(Placed { value: saturated(listed + usize::from(adds_itself)), place: joins.place })
 }
 
-/// Three if the servers elect a leader, otherwise one.
-pub fn count_by_default(node: &Node) -> u8 {
+/// The likeliest number where the files show none, and the reason.
+pub fn count_by_default(node: &Node) -> (u8, &'static str) {
+    let is_local = node.option("cluster_addr").is_some_and(|url| Address::of(&url).is_local());
+    if !elects_a_leader(node) {
+        (1, "this storage elects no leader")
+    } else if is_local && node.joins().is_none() && !node.is_uncertain() {
+        (1, "no other machine can reach its `cluster_addr`")
+    } else {
+        (3, "no file shows it")
+    }
+}
+
+pub fn elects_a_leader(node: &Node) -> bool {
     let always_elects = matches!(&*node.storage.value, "raft" | "consul" | "zookeeper");
     let is_enabled = node.storage_option("ha_enabled").is_some_and(|it| it.value == "true");
-    if always_elects || is_enabled || !node.stanzas("ha_storage").is_empty() { 3 } else { 1 }
+    always_elects || is_enabled || !node.stanzas("ha_storage").is_empty()
 }
 
 fn saturated(count: usize) -> u8 {

@@ -6,7 +6,7 @@ mod node;
 mod text;
 mod weaknesses;
 
-pub(crate) use count::{count_by_default, count_of_files};
+pub(crate) use count::{count_by_default, count_of_files, elects_a_leader};
 pub(crate) use for_drills::for_drills;
 pub(crate) use node::Node;
 pub(crate) use text::{ServerText, Shape, mentions_stanza, shape};

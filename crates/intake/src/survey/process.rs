@@ -6,9 +6,10 @@ use super::location::normalised;
 use super::recognise::{File, Kind};
 use super::release::{self, Release};
 use super::scopes::Scopes;
-use crate::server::{count_by_default, count_of_files};
+use crate::server::{count_by_default, count_of_files, elects_a_leader};
 use crate::{Balancer, Place, Placed};
 use std::path::{Path, PathBuf};
+use vaultquake_configcheck::options::types;
 use vaultquake_model::Product;
 
 const COUNTS: [&str; 5] =
@@ -61,7 +62,7 @@ pub fn release<'f>(
         .unwrap_or_else(|| (Release { product: product_by_names(cluster), ..Release::default() }, None))
 }
 
-/// Only OpenBao is recognised: its users keep the word `vault` in many paths.
+/// Vault is recognised only by a storage that OpenBao lacks, because users of OpenBao keep the word `vault` in many paths.
 fn product_by_names(cluster: &Cluster) -> Option<Product> {
     let node = &cluster.nodes[0];
     let has_name =
@@ -71,7 +72,11 @@ fn product_by_names(cluster: &Cluster) -> Option<Product> {
         || node.config.seal.as_deref() == Some("static")
         || cluster.site.locations[0].parts().any(has_name)
         || lines.any(|line| !line.trim_start().starts_with(['#', '/']) && has_name(line));
-    is_openbao.then_some(Product::OpenBao)
+    let has_storage = |product| {
+        types("storage", &vaultquake_configcheck::Release::newest(product)).contains(&&*node.storage.value)
+    };
+    let is_vault = has_storage(Product::Vault) && !has_storage(Product::OpenBao);
+    is_openbao.then_some(Product::OpenBao).or(is_vault.then_some(Product::Vault))
 }
 
 /// The number of nodes, and where the files show it. If they do not, the number is added to `assumptions`.
@@ -98,15 +103,13 @@ pub fn count(
     if let Some(Placed { value, place }) = cluster.chart.as_ref().map(|chart| chart.nodes.clone()).or(most) {
         return (value, Some(place));
     }
-    let by_default = count_by_default(node);
     let variable = scopes.find(&cluster.site.locations[0], cluster.site.variables_of.as_deref(), &COUNTS);
-    let of_variable = variable.filter(|_| by_default > 1).and_then(|(name, value, path)| {
+    let of_variable = variable.filter(|_| elects_a_leader(node)).and_then(|(name, value, path)| {
         let count = u8::try_from(value.as_u64()?).ok().filter(|count| *count > 0)?;
         Some((count, format!("by `{name}` in {}", path.display())))
     });
-    let why =
-        if by_default > 1 { "because no file shows it" } else { "because this storage elects no leader" };
-    let (count, why) = of_variable.unwrap_or((by_default, why.to_owned()));
+    let (by_default, why) = count_by_default(node);
+    let (count, why) = of_variable.unwrap_or((by_default, format!("because {why}")));
     assumptions
         .push(format!("The number of nodes is taken as {count}, {why}; `nodes` in vaultquake.yaml sets it."));
     (count, None)

@@ -72,6 +72,24 @@ fn a_lone_configuration_is_enough_however_it_is_saved() {
 }
 
 #[test]
+fn a_node_that_no_other_machine_can_reach_is_alone() {
+    let nodes = |text: String| one(&[("vault.hcl", &text)]).server.nodes;
+    let on_loopback = |text: String| text.replace("vault-1:8201", "127.0.0.1:8201");
+    assert_eq!(nodes(on_loopback(node(1, &[]))), 1);
+    assert_eq!((nodes(node(1, &[])), nodes(on_loopback(node(1, &[2])))), (3, 3));
+}
+
+#[test]
+fn a_storage_that_openbao_lacks_shows_vault() {
+    let product = |name, storage: &str| {
+        one(&[(name, &format!("storage \"{storage}\" {{ path = \"data\" }}\n{LISTENER}"))]).server.product
+    };
+    assert_eq!(product("vault.hcl", "consul"), Some(Product::Vault));
+    assert_eq!(product("vault.hcl", "raft"), None);
+    assert_eq!(product("bao.hcl", "file"), Some(Product::OpenBao));
+}
+
+#[test]
 fn errors_say_what_was_found_and_where() {
     let message = error(&[("policy.hcl", "path \"a\" {}"), ("vaultquake.yaml", "slo: 99.9")]);
     assert!(message.starts_with("there are 2 files with promises, but no server configuration"), "{message}");
