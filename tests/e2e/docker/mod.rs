@@ -20,7 +20,9 @@ use vaultquake_cluster::server::ServerBinary;
 use vaultquake_test_support::default_server;
 
 /// They need two minutes.
-const WEEKLY: [&str; 3] = [
+const WEEKLY: [&str; 5] = [
+    "links::leader_is_cut_off_from_beside",
+    "strain::is_taken_away_and_given_back",
     "cycles::leave_the_machine_as_it_was",
     "own_engine::restarted_in_the_middle",
     "own_engine::with_a_full_disk",

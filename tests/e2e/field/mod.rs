@@ -23,10 +23,11 @@ pub fn run_all(group: &mut Group) {
         "a_leader_kill_passes_on_consul",
         "a_standby_that_stays_away_does_not_pass",
         "a_removed_member_is_named",
+        "enterprise_is_understood",
     ];
     let trials = vec![
         group.trial("a_leader_kill_passes_on_postgresql", with_postgres, storage::killed_leader),
-        group.trial("enterprise_is_understood", vault, enterprise::is_understood),
+        group.trial(weekly[3], vault, enterprise::is_understood),
         group.trial(weekly[0], with_consul, storage::killed_leader),
         group.trial(weekly[1], with_postgres, storage::standby_stays_away),
         group.trial(weekly[2], vault, storage::removed_member),

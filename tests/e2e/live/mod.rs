@@ -32,8 +32,9 @@ use libtest_mimic::Trial;
 use vaultquake_test_support::default_server;
 
 /// They take long, and others show the main part of the same.
-const WEEKLY: [&str; 18] = [
-    "copied_clients::send_their_requests_as_load",
+const WEEKLY: [&str; 19] = [
+    "copied_clients::learn_what_a_change_does_to_them",
+    "long_run::rotates_and_reports",
     "measurement_accuracy::tells_multiplier_1_from_5",
     "own_data::a_filled_store_is_used_again",
     "long_run::restarts_a_node",
