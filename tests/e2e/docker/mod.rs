@@ -19,7 +19,7 @@ use libtest_mimic::Trial;
 use vaultquake_cluster::server::ServerBinary;
 use vaultquake_test_support::default_server;
 
-/// They need two minutes.
+/// They take long, or others show the main part of the same.
 const WEEKLY: [&str; 5] = [
     "links::leader_is_cut_off_from_beside",
     "strain::is_taken_away_and_given_back",
