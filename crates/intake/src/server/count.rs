@@ -2,7 +2,7 @@
 
 use super::node::Node;
 use crate::Placed;
-use crate::address::Address;
+use vaultquake_configcheck::Address;
 
 /// One file, or one `retry_join`, shows nothing: every node may have it.
 pub fn count_of_files(nodes: &[Node]) -> Option<Placed<u8>> {
@@ -29,10 +29,10 @@ fn count_of_joins(node: &Node) -> Option<Placed<u8>> {
 
 /// The likeliest number where the files show none, and the reason.
 pub fn count_by_default(node: &Node) -> (u8, &'static str) {
-    let is_local = node.option("cluster_addr").is_some_and(|url| Address::of(&url).is_local());
+    let own = node.option("cluster_addr").and_then(|url| Address::parse(&url));
     if !elects_a_leader(node) {
         (1, "this storage elects no leader")
-    } else if is_local && node.joins().is_none() && !node.is_uncertain() {
+    } else if own.is_some_and(|it| it.is_loopback()) && node.joins().is_none() && !node.is_uncertain() {
         (1, "no other machine can reach its `cluster_addr`")
     } else {
         (3, "no file shows it")

@@ -77,6 +77,7 @@ fn a_node_that_no_other_machine_can_reach_is_alone() {
     let on_loopback = |text: String| text.replace("vault-1:8201", "127.0.0.1:8201");
     assert_eq!(nodes(on_loopback(node(1, &[]))), 1);
     assert_eq!((nodes(node(1, &[])), nodes(on_loopback(node(1, &[2])))), (3, 3));
+    assert_eq!(nodes(node(1, &[]).replace("vault-1:8201", "0.0.0.0:8201")), 3);
 }
 
 #[test]
