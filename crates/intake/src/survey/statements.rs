@@ -24,15 +24,11 @@ pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Resul
         let replaced = deployed.configurations.iter().flatten().next().filter(|text| {
             cluster.doubt.is_none() && !text.is_uncertain && !named.contains(&normalised(&text.source.file))
         });
-        deployed.unread.extend(replaced.map(|text| {
-            UnreadFile {
-                path: text.source.file.clone(),
-                why:
-                    "it has a configuration, and `config` names another; if that is the right one, list this \
-                  file under `reviewed`"
-                        .to_owned(),
-            }
-        }));
+        if let Some(text) = replaced {
+            let why = "it has a configuration, and `config` names another; if that is the right one, list \
+                       this file under `reviewed`";
+            deployed.unread.push(UnreadFile { path: text.source.file.clone(), why: why.to_owned() });
+        }
         let mut texts = Vec::new();
         for path in &stated.configuration_files {
             let no_text = || InputError::new(path, "`config` names this file, and it is no configuration");

@@ -92,7 +92,11 @@ pub fn visits<'f>(
             ),
             (
                 "ansible_inventory_sources",
-                inventory.files.iter().map(|own| own.to_string_lossy().into_owned()).collect(),
+                inventory
+                    .files
+                    .iter()
+                    .map(|own| crate::tree::normalised(own).display().to_string())
+                    .collect(),
             ),
             ("ansible_managed", "Ansible managed".into()),
             ("ansible_check_mode", false.into()),
