@@ -290,3 +290,9 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_role_can_be_named_from_the_folder_of_the_inventory() {
+    let play = "- hosts: safes\n  roles: ['{{ ansible_inventory_sources[0] | dirname }}/roles/safe']\n";
+    assert_eq!(one(&[("site.yml", play)]).facts.version.known().unwrap(), "1.0.0");
+}
