@@ -4,15 +4,16 @@ use crate::events::describe;
 use crate::plan::file_name;
 use crate::reading::{Reading, Remedy, Unusable};
 use crate::schedule::{AROUND_THE_FAULT, BusyShare, Places, Step, WINDOW, time_for};
-use crate::variant::Variant;
+use crate::variant::{FailedSetup, Variant};
 use crate::words::duration;
 use std::collections::VecDeque;
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
 use vaultquake_driver::frontend;
 use vaultquake_driver::interrupts::Interrupts;
-use vaultquake_driver::laboratory::Laboratory;
+use vaultquake_driver::laboratory::{Laboratory, LaboratoryOutcome};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_intake::Event;
 use vaultquake_model::counted;
@@ -22,6 +23,7 @@ use vaultquake_run::runner::{ParallelRuns, Stop, StopReason};
 const ATTEMPTS: u8 = 3;
 const OUT_OF_TIME: &str = "the time limit was reached; raise --within";
 const GAVE_WAY: &str = "the machine was full, and it gave way to the others";
+const FILE_FAILS: &str = "a file does not work even without a fault";
 const INTERRUPTED: &str = "the assessment was interrupted";
 
 pub struct Bench {
@@ -105,6 +107,10 @@ impl Bench {
                 if Instant::now() > self.deadline {
                     running.iter().for_each(|it| it.abort(OUT_OF_TIME));
                 }
+                running
+                    .iter()
+                    .filter(|it| it.job.variant.cannot_set_up(it.job.event))
+                    .for_each(|it| it.abort(FILE_FAILS));
                 let ended = Vec::from_iter(running.extract_if(.., |it| it.thread.is_finished()));
                 let rest = running.iter().map(|it| it.job.length().saturating_sub(it.began.elapsed()));
                 let left = time_for(rest.chain(waiting.iter().map(Job::length)), places.now);
@@ -151,7 +157,8 @@ impl Bench {
 
     fn drop_what_cannot_start(&self, waiting: &mut VecDeque<Job>) {
         waiting.retain(|job| {
-            let obstacle = self.obstacle(job.length());
+            let obstacle =
+                job.variant.cannot_set_up(job.event).then_some(FILE_FAILS).or(self.obstacle(job.length()));
             obstacle.inspect(|why| job.variant.record(job.event, Err((*why).to_owned()))).is_none()
         });
     }
@@ -162,15 +169,16 @@ impl Bench {
         siblings: &ParallelRuns,
         stop: &Stop,
     ) -> Result<Reading, Unusable> {
-        let stopped = || match self.obstacle(Duration::ZERO) {
-            Some(why) => Unusable { why: why.to_owned(), remedy: Remedy::None },
-            None => Unusable { why: GAVE_WAY.to_owned(), remedy: Remedy::Later },
-        };
+        let stopped =
+            || match self.obstacle(Duration::ZERO).or(variant.cannot_set_up(event).then_some(FILE_FAILS)) {
+                Some(why) => Unusable { why: why.to_owned(), remedy: Remedy::None },
+                None => Unusable { why: GAVE_WAY.to_owned(), remedy: Remedy::Later },
+            };
         let _registered = self.interrupts.register(stop).ok_or_else(stopped)?;
         let drill = variant.plan.drill(event).ok_or_else(stopped)?;
         let seed = rand::random_range(1..1_000_000);
         let run = self.laboratory.run(&variant.folder.join(file_name(event)), seed, siblings, stop);
-        let is_ours = |why: &str| [GAVE_WAY, OUT_OF_TIME].contains(&why);
+        let is_ours = |why: &str| [GAVE_WAY, OUT_OF_TIME, FILE_FAILS].contains(&why);
         if self.interrupts.caught()
             || matches!(stop.reason(), Some(StopReason::Aborted(why)) if is_ours(&why))
         {
@@ -181,7 +189,23 @@ impl Bench {
             why: in_one_line(&error.to_string()),
             remedy: if attempt == 1 { Remedy::AnotherRun } else { Remedy::None },
         };
-        Reading::new(&run.map_err(unstarted)?, drill, &variant.plan, &variant.deployment)
+        let files = match run.map_err(unstarted)? {
+            LaboratoryOutcome::Judged(run) => {
+                variant.differences.lock().unwrap().extend(run.files.differences.iter().cloned());
+                return Reading::new(&run, drill, &variant.plan, &variant.deployment);
+            }
+            LaboratoryOutcome::FileFailed(files) => files,
+        };
+        variant.differences.lock().unwrap().extend(files.differences);
+        let failure = files.failure.ok_or_else(stopped)?;
+        let (why, run) =
+            (failure.what.clone(), Path::new("runs").join(files.folder.file_name().unwrap_or_default()));
+        variant.failures.lock().unwrap().push(FailedSetup { failure, first_host: drill.first_host, run });
+        Err(if variant.cannot_set_up(event) {
+            stopped()
+        } else {
+            Unusable { why, remedy: Remedy::AnotherRun }
+        })
     }
 }
 

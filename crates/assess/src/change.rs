@@ -2,9 +2,10 @@
 
 use crate::assessment::{Change, Comparison, NotRun, Outcome, Risk, Standing};
 use crate::events::describe;
+use crate::rollout::{self, Rollout};
 use crate::variant::Variant;
 use std::collections::BTreeSet;
-use vaultquake_intake::{Harm, MentioningFile, Server, Source};
+use vaultquake_intake::{Harm, MentioningFile};
 use vaultquake_model::counted;
 
 pub struct Side<'s> {
@@ -70,7 +71,9 @@ pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>
         },
     ));
     undecided.extend(changes_not_understood(&old_files.not_understood, &new_files.not_understood));
-    undecided.extend(changes_of_other_nodes(&old_files.server, &new_files.server));
+    if let Rollout::Undecided(why) = rollout::judge(old.variant, new.variant) {
+        undecided.push(why);
+    }
     undecided.extend(
         new_files.unread.iter().map(|file| format!("{} was not compared: {}", file.path.display(), file.why)),
     );
@@ -126,25 +129,6 @@ fn changes_not_understood(old: &[MentioningFile], new: &[MentioningFile]) -> Vec
     };
     let changed = only_in(new, old);
     if changed.is_empty() { only_in(old, new) } else { changed }
-}
-
-/// Drills run the first node's configuration, so they do not show a change that only another node has.
-fn changes_of_other_nodes(old: &Server, new: &Server) -> Vec<String> {
-    fn lines(server: &Server, node: usize) -> BTreeSet<&str> {
-        let sources = server.configurations.get(node).or(server.configurations.first()).into_iter().flatten();
-        let lines = sources.flat_map(|source| source.text.lines()).map(str::trim);
-        lines.filter(|line| !line.is_empty() && !line.starts_with(['#', '/'])).collect()
-    }
-    let changed = |node| &lines(old, node) ^ &lines(new, node);
-    let others = new.configurations.iter().enumerate().skip(1);
-    let untried = others.filter(|(node, _)| !changed(*node).is_subset(&changed(0)));
-    let sentence = |source: &Source| {
-        format!(
-            "{} has a change that the first node lacks, and drills run only that node's configuration.",
-            source.file.display()
-        )
-    };
-    untried.filter_map(|(_, sources)| sources.first().map(sentence)).collect()
 }
 
 #[cfg(test)]
@@ -228,7 +212,10 @@ mod tests {
     #[test]
     fn a_drill_that_this_machine_cannot_run_is_not_compared() {
         let side = || {
-            let variant = variant_on(Equipment { is_root: false, ..equipped() }, &SOUND);
+            let variant = variant_on(
+                Equipment { is_root: false, lacks_namespaces: Some(String::new()), ..equipped() },
+                &SOUND,
+            );
             variant.events().for_each(|event| variant.record(event, Ok(outage(1.0))));
             variant
         };

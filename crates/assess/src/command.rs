@@ -14,7 +14,7 @@ use crate::risks::{accept, risks};
 use crate::schedule::Places;
 use crate::statements::Statements;
 use crate::variant::Variant;
-use crate::{conclusion, doubts, inputs, page, questions, scope};
+use crate::{conclusion, doubts, inputs, page, questions, rollout, scope};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use vaultquake_driver::accept_file::{AcceptFile, AcceptedFinding};
@@ -26,7 +26,7 @@ use vaultquake_driver::options::CheckFormat;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::traffic::{self, Rates};
 use vaultquake_driver::writable_folders::check_out;
-use vaultquake_intake::{Deployment, Edit, Facts, Place, UnreadFile};
+use vaultquake_intake::{Deployment, Edit, Event, Facts, Place, UnreadFile};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Product, Storage, Verdict, Version};
@@ -195,8 +195,15 @@ impl Session<'_> {
 
         let lock = self.bench.console.lock_machine().map_err(|error| error.why)?;
         let (mut fixes, mut patch, mut change) = (Vec::new(), None, None);
+        let mut of_rollout = None;
         match old {
-            Some(old) => change = Some(self.compare_with(&self.variant(Some("old files"), old)?, &own)),
+            Some(old) => {
+                let mut old = self.variant(Some("old files"), old)?;
+                old.plan.add_rollout(&old.deployment, deployment, &self.setting);
+                old.plan.write(&old.folder)?;
+                change = Some(self.compare_with(&old, &own));
+                of_rollout = rollout::judge(&old, &own).risk();
+            }
             None => {
                 self.run_drills(&own);
                 if !options.no_fixes {
@@ -211,6 +218,7 @@ impl Session<'_> {
         let forecast = forecast(&own, options.slo);
         let mut statements = Statements::new(deployment, &forecast, &restored, self.setting.traffic.as_ref());
         statements.add_calendar(&calendar);
+        statements.risks.extend(of_rollout);
         let mut risks = risks(&own, &forecast, statements.risks);
         for entry in accept(&mut risks, &self.accepted) {
             self.bench.console.line(&entry.stale_remark());
@@ -277,11 +285,19 @@ impl Session<'_> {
     fn compare_with(&self, old: &Variant, new: &Variant) -> Change {
         let differs = !old.plan.has_same_files(&new.plan)
             || old.deployment.facts.unseal.value() != new.deployment.facts.unseal.value();
+        let pairs = new.events().chain(Event::GUARDS).flat_map(|event| [(old, event), (new, event)]);
+        let pairs =
+            pairs.chain([[(old, Event::LeaderLost), (new, Event::LeaderLost)]; PAIRS_MIN - 1].concat());
+        self.bench.run("drills", [(old, Event::Rollout)].into_iter().chain(pairs).filter(|_| differs));
+        rollout::confirm(&self.bench, old);
         let comparisons = differs.then(|| compare_all(&self.bench, "comparing", [old, new], PAIRS_MIN));
         self.run_drills(new);
+        let mut new_risks =
+            Vec::from_iter(rollout::judge(old, new).risk().into_iter().chain(self.risks(new)));
+        accept(&mut new_risks, &self.accepted);
         judge_change(
             &Side { variant: old, risks: &self.risks(old) },
-            &Side { variant: new, risks: &self.risks(new) },
+            &Side { variant: new, risks: &new_risks },
             comparisons,
         )
     }

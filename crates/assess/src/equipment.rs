@@ -17,6 +17,8 @@ pub struct Equipment {
     pub has_nginx: bool,
     pub has_prometheus: bool,
     pub is_root: bool,
+    /// Why the user's files cannot run as they are.
+    pub lacks_namespaces: Option<String>,
     /// Why the power of a disk cannot be cut.
     pub lacks_loop_disks: Option<String>,
 }
@@ -30,6 +32,7 @@ impl Equipment {
             has_nginx: has("nginx"),
             has_prometheus: has("prometheus"),
             is_root: rustix::process::geteuid().is_root(),
+            lacks_namespaces: vaultquake_cluster::hosts::lacks_namespaces(),
             lacks_loop_disks: machine::lacks_loop_disks(),
         }
     }

@@ -29,6 +29,7 @@ pub fn describe(event: Event) -> Description {
         Event::DiskFull => ("Data disk full", "a full data disk", 0.02, None),
         Event::SlowLink => ("Slow link", "a slow link", 1.0, None),
         Event::LeaderSlow => ("Leader slow", "a slow leader", 0.0, None),
+        Event::Rollout => ("Rollout", "the rollout of the new files", 0.0, None),
     };
     Description { title, subject, per_month, lasts_s }
 }

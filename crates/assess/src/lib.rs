@@ -24,6 +24,7 @@ mod questions;
 mod reading;
 mod rehearsals;
 mod risks;
+mod rollout;
 mod schedule;
 mod scope;
 mod statements;

@@ -107,8 +107,12 @@ impl Reading {
             remedy: Remedy::AnotherRun,
         };
         let direct = meter.route("leader").ok_or_else(|| unmeasured("the leader"))?;
-        let entrance =
-            if plan.has_entrance { meter.route(&format!("service:{BALANCER}")) } else { Some(direct) };
+        let has_route = drill.event != Event::Rollout;
+        let entrance = if plan.has_entrance && has_route {
+            meter.route(&format!("service:{BALANCER}"))
+        } else {
+            Some(direct)
+        };
         if drill.event == Event::DiskFull
             && direct.seconds < PAUSE_MIN_MS / 1e3
             && result.failovers.is_empty()
@@ -116,8 +120,11 @@ impl Reading {
             let why = "the leader needed no more room while its disk was full".to_owned();
             return Err(Unusable { why, remedy: Remedy::AnotherRun });
         }
-        let clients =
-            plan.clients.iter().map(|id| client_reading(id, result, &meter).ok_or_else(|| unmeasured(id)));
+        let clients = plan
+            .clients
+            .iter()
+            .filter(|_| has_route)
+            .map(|id| client_reading(id, result, &meter).ok_or_else(|| unmeasured(id)));
         let lost = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverRpo.name());
         let is_lossy = writes.is_some_and(|row| row.verdict == Verdict::Fail);
         Ok(Self {
@@ -238,7 +245,7 @@ impl<'r> Meter<'r> {
     fn new(run: &'r LaboratoryRun, drill: &Drill) -> Self {
         let fault_ms = run.result.faults.first().map_or(0.0, |fault| fault.requested_ms);
         let can_return = describe(drill.event).lasts_s.is_none()
-            && !matches!(drill.event, Event::RollingRestart | Event::LeaderSlow);
+            && !matches!(drill.event, Event::RollingRestart | Event::Rollout | Event::LeaderSlow);
         Self {
             run,
             fault_ms,

@@ -56,8 +56,13 @@ pub fn equipped() -> Equipment {
         has_nginx: true,
         has_prometheus: true,
         is_root: true,
+        lacks_namespaces: None,
         lacks_loop_disks: None,
     }
+}
+
+pub fn setting(deployment: &vaultquake_intake::Deployment) -> Setting {
+    Setting { equipment: equipped(), timing: Timing::longest([deployment]), traffic: None, is_vault: true }
 }
 
 pub fn variant(files: &[(&str, &str)]) -> Variant {
@@ -68,8 +73,7 @@ pub fn variant_on(equipment: Equipment, files: &[(&str, &str)]) -> Variant {
     let folder = tempfile::tempdir().unwrap();
     files.iter().for_each(|(name, text)| std::fs::write(folder.path().join(name), text).unwrap());
     let (deployment, _) = crate::inputs::read(&[folder.path().to_owned()], None, &[]).unwrap();
-    let setting =
-        Setting { equipment, timing: Timing::longest([&deployment]), traffic: None, is_vault: true };
+    let setting = Setting { equipment, ..setting(&deployment) };
     Variant::new(None, deployment, &setting, "drills".into())
 }
 

@@ -3,10 +3,11 @@
 use crate::assessment::{Metric, NotRun, Paged};
 use crate::plan::{Plan, Setting};
 use crate::reading::Reading;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Mutex;
 use vaultquake_intake::{Deployment, Event};
+use vaultquake_model::{FileDifference, FileFailure};
 
 pub struct Variant {
     /// Tells its runs from those of others in the progress. The user's own files have none.
@@ -16,6 +17,18 @@ pub struct Variant {
     /// Where its drills are written.
     pub folder: PathBuf,
     results: Mutex<BTreeMap<Event, Results>>,
+    /// As its runs have reported them.
+    pub differences: Mutex<BTreeSet<FileDifference>>,
+    pub failures: Mutex<Vec<FailedSetup>>,
+}
+
+/// A run in which a file did not work.
+#[derive(Clone)]
+pub struct FailedSetup {
+    pub failure: FileFailure,
+    pub first_host: u8,
+    /// Below the folder of the assessment.
+    pub run: PathBuf,
 }
 
 #[derive(Default)]
@@ -31,7 +44,15 @@ impl Variant {
         setting: &Setting,
         folder: PathBuf,
     ) -> Self {
-        Self { label, plan: Plan::new(&deployment, setting), deployment, folder, results: Mutex::default() }
+        Self {
+            label,
+            plan: Plan::new(&deployment, setting),
+            deployment,
+            folder,
+            results: Mutex::default(),
+            differences: Mutex::default(),
+            failures: Mutex::default(),
+        }
     }
 
     pub fn events(&self) -> impl Iterator<Item = Event> {
@@ -74,17 +95,29 @@ impl Variant {
         self.readings(event).into_iter().filter_map(|it| Some((it.run.clone(), it.value(metric)?))).unzip()
     }
 
+    /// A setup can fail by chance, so a file counts once it has failed twice.
+    pub fn confirmed_failures(&self) -> Vec<FailedSetup> {
+        let all = self.failures.lock().unwrap();
+        let count = |file: &PathBuf| all.iter().filter(|failed| failed.failure.file == *file).count();
+        all.iter().filter(|failed| count(&failed.failure.file) > 1).cloned().collect()
+    }
+
+    /// Whether the files are known not to work while the first node of this drill leads.
+    pub fn cannot_set_up(&self, event: Event) -> bool {
+        let first_host = self.plan.drill(event).map(|drill| drill.first_host);
+        self.confirmed_failures().iter().any(|failed| Some(failed.first_host) == first_host)
+    }
+
+    pub fn why_not_run(&self, event: Event) -> String {
+        let error = self.results.lock().unwrap().get(&event).and_then(|results| results.last_error.clone());
+        error.unwrap_or_else(|| "it was not started".to_owned())
+    }
+
     /// The drills that were not planned, and those that gave no reading.
     pub fn not_run(&self) -> Vec<NotRun> {
-        let results = self.results.lock().unwrap();
-        let without_reading = self.events().filter_map(|event| {
-            let why = match results.get(&event) {
-                Some(results) if !results.readings.is_empty() => return None,
-                Some(Results { last_error: Some(why), .. }) => why.clone(),
-                _ => "it was not started".to_owned(),
-            };
-            Some(NotRun { event, is_needed: true, why })
-        });
+        let unread = self.events().filter(|event| self.readings(*event).is_empty());
+        let without_reading =
+            unread.map(|event| NotRun { event, is_needed: true, why: self.why_not_run(event) });
         without_reading.chain(self.plan.not_run.iter().cloned()).collect()
     }
 }

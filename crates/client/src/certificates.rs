@@ -3,8 +3,8 @@
 
 use crate::fingerprint;
 use rcgen::{
-    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose,
-    date_time_ymd,
+    BasicConstraints, Certificate, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair,
+    KeyUsagePurpose, date_time_ymd,
 };
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -22,6 +22,14 @@ pub struct RunCa {
 pub struct NodeCertificate {
     pub cert_file: PathBuf,
     pub key_file: PathBuf,
+}
+
+/// Each part is in PEM.
+#[derive(Clone)]
+pub struct Identity {
+    pub certificate: String,
+    pub key: String,
+    pub ca: String,
 }
 
 /// Whether a certificate is valid now or has expired.
@@ -76,18 +84,35 @@ impl RunCa {
         validity: Validity,
     ) -> io::Result<String> {
         let names = vec!["localhost".to_owned(), address.to_string(), node.to_owned()];
+        let (certificate, key) = self.sign(node, names, validity)?;
+        put_whole(&files.cert_file, certificate.pem().as_bytes(), 0o644)?;
+        put_whole(&files.key_file, key.serialize_pem().as_bytes(), 0o600)?;
+        Ok(fingerprint(certificate.der()))
+    }
+
+    /// A certificate for these names and addresses, for a server or a client.
+    #[doc(hidden)]
+    pub fn identity(&self, names: &[String]) -> io::Result<Identity> {
+        let subject = names.first().map_or("", String::as_str);
+        let (certificate, key) = self.sign(subject, names.to_vec(), Validity::Now)?;
+        Ok(Identity { certificate: certificate.pem(), key: key.serialize_pem(), ca: self.issuer.pem() })
+    }
+
+    fn sign(
+        &self,
+        subject: &str,
+        names: Vec<String>,
+        validity: Validity,
+    ) -> io::Result<(Certificate, KeyPair)> {
         let mut params = CertificateParams::new(names).map_err(io::Error::other)?;
-        params.distinguished_name.push(DnType::CommonName, node);
+        params.distinguished_name.push(DnType::CommonName, subject);
         if validity == Validity::Over {
             let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_err(io::Error::other)?;
             params.not_after = date_time_ymd(1970, 1, 1) + now - OVER_SINCE;
             params.not_before = params.not_after - A_DAY;
         }
         let key = KeyPair::generate().map_err(io::Error::other)?;
-        let certificate = params.signed_by(&key, &self.issuer).map_err(io::Error::other)?;
-        put_whole(&files.cert_file, certificate.pem().as_bytes(), 0o644)?;
-        put_whole(&files.key_file, key.serialize_pem().as_bytes(), 0o600)?;
-        Ok(fingerprint(certificate.der()))
+        Ok((params.signed_by(&key, &self.issuer).map_err(io::Error::other)?, key))
     }
 }
 

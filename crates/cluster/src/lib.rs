@@ -5,6 +5,7 @@
 pub mod backend;
 pub mod bootstrap;
 pub mod docker;
+pub mod hosts;
 pub mod jwt;
 pub mod launch;
 pub mod machine;

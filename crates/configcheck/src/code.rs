@@ -107,6 +107,8 @@ codes! {
         DiskFull "disk-full",
         BalancerKeepsNode "balancer-keeps-node",
         ClientFails "client-fails",
+        FileDoesNotWork "file-does-not-work",
+        RolloutFails "rollout-fails",
         CostlyEvent "costly-event",
         OutagePagesNobody "outage-pages-nobody",
         BackupDoesNotRestore "backup-does-not-restore",

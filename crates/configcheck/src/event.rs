@@ -21,6 +21,7 @@ pub enum Event {
     DiskFull,
     SlowLink,
     LeaderSlow,
+    Rollout,
 }
 
 impl Event {
@@ -61,6 +62,7 @@ impl Event {
             Self::DiskFull => "disk-full",
             Self::SlowLink => "slow-link",
             Self::LeaderSlow => "leader-slow",
+            Self::Rollout => "rollout",
         }
     }
 }

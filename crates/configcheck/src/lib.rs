@@ -6,6 +6,7 @@
 
 mod checked;
 mod code;
+mod edited;
 mod event;
 mod finding;
 mod harm;
@@ -14,6 +15,7 @@ pub mod options;
 pub mod place;
 mod release;
 mod rules;
+mod secrets;
 mod stanza;
 mod surroundings;
 mod syntax;
@@ -22,12 +24,14 @@ mod trial;
 
 pub use checked::{Checked, Doubt, Place, Unverified};
 pub use code::Code;
+pub use edited::EditedFile;
 pub use event::Event;
 pub use finding::{Finding, Severity, Subject};
 pub use harm::Harm;
 pub use mend::{Change, Edit, Mend};
 pub use release::Release;
 pub use rules::Address;
+pub use secrets::{STAND_IN_SECRET, replace_hcl_secrets};
 pub use stanza::{Config, Setting, Stanza, nearest};
 pub use surroundings::Surroundings;
 pub use trial::{Trial, host};

@@ -3,6 +3,7 @@
 use crate::attach::load_the_balancer;
 use crate::cpu_throttling::Throttling;
 use crate::exit::Exit;
+use crate::file_records::FileRecords;
 use crate::frontend::{errln, outln};
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, KubeOptions, RunOptions, command_line};
@@ -19,9 +20,11 @@ use std::time::Instant;
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_cluster::services::find_prometheus;
+use vaultquake_model::Placement;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{FaultKind, RunResult, Scenario};
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
+use vaultquake_run::site::choose_placement;
 use vaultquake_scenario::{as_typed, describe_config, overrides, with_faults_drawn};
 
 /// The outcome of one run.
@@ -37,6 +40,8 @@ pub enum RunOutcome {
     /// The keys do not open the snapshot. The reason is already on the terminal.
     WrongKeys(String),
     Unsupported(String),
+    /// The setup failed, because a file of the user does not work. The reason is already on the terminal.
+    FileFailed(String, Box<FileRecords>),
 }
 
 /// With `snapshot`, the run is on a copy of it.
@@ -69,7 +74,6 @@ pub fn execute_run(
         Err(error) => return harness_error(error.to_string()),
     };
     terminal.line(&format!("{scenario}: {} (seed {seed})", planned.scenario.summary));
-    describe_config(&planned.scenario).iter().for_each(|line| lines.line(line));
     if !planned.stretched.is_empty() {
         planned.stretched.iter().for_each(|line| lines.line(line));
         let shown = shell_quote(&folder.root().to_string_lossy());
@@ -79,6 +83,12 @@ pub fn execute_run(
     if options.backend == Backend::Attach {
         drawn.keep_documented_nodes();
     }
+    choose_placement(
+        &mut drawn,
+        snapshot.is_none() && matches!(target.backend, BackendChoice::Process { .. }),
+    );
+    describe_config(&drawn).iter().for_each(|line| lines.line(line));
+    let has_hosts = drawn.deployment.hosts.are_used();
     let mut request =
         RunRequest { siblings: siblings.clone(), ..request(options, planned, drawn, seed, target) };
     if let BackendChoice::Attach { file, .. } = &target.backend
@@ -119,13 +129,40 @@ pub fn execute_run(
     if let Some((before, now)) = throttling.zip(Throttling::of_runner_pod()) {
         before.record_until(now, &folder).inspect(|remark| lines.line(remark));
     }
+    let records =
+        if has_hosts && setup_error.is_some() { FileRecords::read(&folder) } else { FileRecords::default() };
+    if let Some(failure) = records.failure.as_ref().filter(|failure| failure.may_be_ours) {
+        let why = format!("in the sandbox, {}: {}", failure.what, failure.cause);
+        let mut planned = planned.clone();
+        planned.scenario.deployment.hosts.placement =
+            Placement::Rewritten(why.trim_end_matches([':', ' ']).into());
+        lines.finish();
+        if std::env::var_os("VQ_KEEP").is_none() {
+            let _ = std::fs::remove_dir_all(folder.root());
+        }
+        return execute_run(
+            options,
+            &Job { planned: &planned, ..*job },
+            target,
+            snapshot,
+            terminal,
+            siblings,
+            stop,
+        );
+    }
     let judged = judge_and_report(&folder);
     if let Some(error) = setup_error {
         if !error.last_lines().is_empty() {
             lines.last(|| errln!("the last lines of the hook:\n  {}", error.last_lines().join("\n  ")));
         }
         // Nothing was measured. The reports say so, and the terminal shows only the reason.
-        return harness_error(format!("{error}\n  files of the run: {}", folder.root().display()));
+        let text = format!("{error}\n  files of the run: {}", folder.root().display());
+        let outcome = harness_error(text.clone());
+        return if records.failure.is_some() {
+            RunOutcome::FileFailed(text, records.into())
+        } else {
+            outcome
+        };
     }
     let judged = match judged {
         Ok(judged) => judged,
@@ -146,6 +183,7 @@ fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, sto
     if judged.exit() == Exit::Pass {
         // Raft data and raw audit files are kept as evidence of a failure. After a pass they would only use up disk space.
         let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
+        let _ = std::fs::remove_dir_all(folder.private().join("hosts"));
     }
     // The journal may lack the reason for the stop, for example if the disk was full.
     let error = match stop.reason() {

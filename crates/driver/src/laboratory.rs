@@ -3,6 +3,7 @@
 use crate::client_programs::find_programs;
 use crate::error::CommandError;
 use crate::execute_run::{RunOutcome, execute_run};
+use crate::file_records::FileRecords;
 use crate::load_scenarios::load_scenarios;
 use crate::options::{RunOptions, ServerChoice};
 use crate::parallel_jobs::Job;
@@ -31,6 +32,13 @@ pub struct LaboratoryRun {
     /// Why the run itself cannot pass.
     pub doubts: Vec<Reason>,
     pub overload: Option<String>,
+    pub files: FileRecords,
+}
+
+pub enum LaboratoryOutcome {
+    Judged(Box<LaboratoryRun>),
+    /// The setup failed, because a file of the user does not work.
+    FileFailed(Box<FileRecords>),
 }
 
 impl Laboratory {
@@ -55,7 +63,13 @@ impl Laboratory {
 
     /// # Errors
     /// Why the scenario could not be run or judged. That says nothing about the server.
-    pub fn run(&self, file: &Path, seed: u64, siblings: &ParallelRuns, stop: &Stop) -> Result<LaboratoryRun> {
+    pub fn run(
+        &self,
+        file: &Path,
+        seed: u64,
+        siblings: &ParallelRuns,
+        stop: &Stop,
+    ) -> Result<LaboratoryOutcome> {
         let Some(mut planned) = load_scenarios(&[file.to_owned()], None)?.pop() else {
             bail!("{} is no scenario", file.display());
         };
@@ -67,10 +81,20 @@ impl Laboratory {
             | RunOutcome::HarnessError(why)
             | RunOutcome::WrongKeys(why)
             | RunOutcome::Unsupported(why) => Err(why.into()),
+            RunOutcome::FileFailed(_, records) => Ok(LaboratoryOutcome::FileFailed(records)),
             RunOutcome::Judged { result, folder, .. } => {
                 let judge = write_reports::read(&RunFolder::at(&folder))?;
                 let (doubts, overload) = judge.validity();
-                Ok(LaboratoryRun { folder, result: *result, charts: judge.picture(), doubts, overload })
+                let files = FileRecords::read(&RunFolder::at(&folder));
+                let run = LaboratoryRun {
+                    folder,
+                    result: *result,
+                    charts: judge.picture(),
+                    doubts,
+                    overload,
+                    files,
+                };
+                Ok(LaboratoryOutcome::Judged(run.into()))
             }
         }
     }

@@ -15,6 +15,7 @@ pub mod error;
 mod execute_run;
 pub mod exit;
 pub mod extract_builtin;
+pub mod file_records;
 pub mod frontend;
 pub mod interrupts;
 pub mod laboratory;

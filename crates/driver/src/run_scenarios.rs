@@ -229,7 +229,7 @@ fn run_rounds(
                     &stop,
                 ) {
                     RunOutcome::Judged { result, exit, .. } => Some((Some(*result), exit)),
-                    RunOutcome::HarnessError(_) => Some((None, Exit::Trouble)),
+                    RunOutcome::HarnessError(_) | RunOutcome::FileFailed(..) => Some((None, Exit::Trouble)),
                     RunOutcome::WrongKeys(_) => Some((None, Exit::Usage)),
                     // The backend does not support the scenario. This affects no exit code and is the same for every seed.
                     RunOutcome::Unsupported(why) => {

@@ -85,11 +85,9 @@ pub struct UnreadFile {
 
 #[derive(Clone)]
 pub struct Server {
-    /// The files of each node that has its own, in the order in which it reads them. Drills use the first node's.
+    /// The files of each node that has its own, in the order in which it reads them.
     pub configurations: Vec<Vec<Source>>,
-    /// The first node's files as a drill gets them: the same meaning for `run --config`, and no secret.
-    pub for_drills: Vec<String>,
-    /// What `run --config` makes of them.
+    /// What `run --config` makes of the first node's.
     pub config: ServerConfig,
     /// The stanzas `storage` and `seal`.
     pub storage_place: Place,

@@ -138,6 +138,7 @@ fn check(
     let mut extras = extras.unwrap_or_default();
     let alerts = alert::of_scenario(checker, raw.alerts.as_ref(), rules, blueprint.as_mut(), &mut extras);
     let sealed = seal::put_in_place(checker, raw.seal.as_ref(), blueprint.as_mut());
+    let has_given_config = config.is_some();
     let config = server_config::put_in_place(checker, raw, config, blueprint.as_mut());
     let sealed = sealed.filter(|()| config.is_some());
     let audited = audit::put_in_place(checker, raw.audit.as_ref(), blueprint.as_mut());
@@ -219,6 +220,10 @@ fn check(
         crate::validate::token_ttl::applied_to(scenario.blueprint.approle.clone(), &scenario);
     storage::put_in_place(checker, raw, &mut scenario)?;
     server_config::tune(&mut scenario, config?);
+    scenario.deployment.hosts = server_config::hosts(checker, raw, scenario.blueprint.nodes)?;
+    if has_given_config {
+        scenario.deployment.hosts.listed.clear();
+    }
     storage::fits(checker, raw, raw_steps(raw), &scenario);
     check_size(checker, raw, &scenario);
     Some(scenario)

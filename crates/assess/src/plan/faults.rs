@@ -102,7 +102,10 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
     // Otherwise every run would meet the balancer's checks at the same moment.
     let jitter_s = (balancer_s / 4).clamp(1, JITTER_MAX_S);
     let failover = |step: &str| held(&format!("{step}, jitter: {jitter_s}s"), failover_s);
-    let needs_root = || Impossible(format!("it needs root, to mount a small disk; {OR_LEAVE_OUT}"));
+    let lacks_hosts = setting.equipment.lacks_namespaces.as_ref();
+    let no_small_disk = lacks_hosts
+        .filter(|_| !setting.equipment.is_root)
+        .map(|why| format!("it needs root or hosts of its own, and {why}; {OR_LEAVE_OUT}"));
 
     Choice::Run(match event {
         _ if deployment.promises.events_per_month.get(&event) == Some(&0.0) => {
@@ -126,7 +129,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
             held("seal: follower", (balancer_s + 10).max(if has_rules { FOR_SEALED_ALERTS_S } else { 0 }))
         }
         Event::AllRestart => held("kill: all", client_patience_s + 10),
-        Event::RollingRestart => {
+        Event::RollingRestart | Event::Rollout => {
             let step = format!(
                 "{{ at: 0s, restart: {}, heal_after: 1s }}",
                 if is_single { "leader" } else { "each" }
@@ -150,12 +153,16 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         // A storage that acknowledges too early loses only the writes of its last moment.
         Event::StorageAway => Fault { load: Some((Workload::Kv2Write, 20.0)), ..held("kill: storage", 20) },
         Event::PowerLoss => match &setting.equipment.lacks_loop_disks {
-            Some(why) => return Impossible(format!("{why}; {OR_LEAVE_OUT}")),
-            None => held(if is_raft { "power-loss: all" } else { "power-loss: storage" }, 0),
+            Some(why) if lacks_hosts.is_some() || !is_raft => {
+                return Impossible(format!("{why}; {OR_LEAVE_OUT}"));
+            }
+            _ => held(if is_raft { "power-loss: all" } else { "power-loss: storage" }, 0),
         },
         Event::DiskFull if !keeps_data => return NotNeeded("the nodes keep no data"),
-        Event::DiskFull if !setting.equipment.is_root => return needs_root(),
-        Event::DiskFull => held("fill-data: leader", failover_s),
+        Event::DiskFull => match no_small_disk {
+            Some(why) => return Impossible(why),
+            None => held("fill-data: leader", failover_s),
+        },
         Event::SlowLink => {
             let target = if is_raft { "leader" } else { "storage" };
             held(&format!("degrade: {target}, delay: {}", if is_raft { "100ms" } else { "10ms" }), 0)
@@ -185,8 +192,8 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
                     Fault { load: Some((Workload::ApproleLogin, 15.0)), ..held("pause: collector", 30) }
                 }
                 _ if share_a_folder(devices) => {
-                    if !setting.equipment.is_root {
-                        return needs_root();
+                    if let Some(why) = no_small_disk {
+                        return Impossible(why);
                     }
                     held("fill-audit: leader", failover_s.min(30))
                 }

@@ -1,11 +1,13 @@
 //! Chooses the drills that a deployment can suffer, and writes them as ordinary scenarios.
 
 mod faults;
+mod given;
 mod route;
 mod stand_in;
 mod text;
 
 pub use faults::Timing;
+pub use given::GivenFile;
 
 use crate::assessment::NotRun;
 use crate::equipment::Equipment;
@@ -44,7 +46,8 @@ pub struct Plan {
     pub assumptions: Vec<String>,
     /// A drill takes as much of the machine as this many servers.
     pub weight: u32,
-    /// The scenarios and all that they name, by their paths in the folder of the drills.
+    pub given: Vec<GivenFile>,
+    /// The scenarios and the other files that Vaultquake writes, by their paths in the folder of the drills.
     files: Vec<(String, String)>,
 }
 
@@ -52,6 +55,8 @@ pub struct Drill {
     pub event: Event,
     /// How long its fault lasts.
     pub hold: Span,
+    /// The node that leads first, counted from 1. Drills take turns, so that each node is seen to lead.
+    pub first_host: u8,
 }
 
 /// What a plan is made from, beside the deployment.
@@ -73,11 +78,14 @@ impl Plan {
         }
         let writer = text::Writer { deployment, setting, route: &route, rules };
         let (mut drills, mut not_run, mut files) = (Vec::new(), Vec::new(), writer.shared_files());
+        let mut turns = (0..deployment.facts.node_count()).cycle();
         for event in Event::ALL {
             match faults::choose(event, deployment, setting) {
                 Choice::Run(fault) => {
-                    files.push((file_name(event), writer.scenario(event, &fault)));
-                    drills.push(Drill { event, hold: fault.hold });
+                    // What can lose data is tried even if only the first node can lead.
+                    let turn = if event == Event::PowerLoss { 0 } else { turns.next().unwrap_or(0) };
+                    files.push((file_name(event), writer.scenario(event, &fault, turn + 1, &[])));
+                    drills.push(Drill { event, hold: fault.hold, first_host: turn + 1 });
                 }
                 Choice::NotNeeded(why) => {
                     not_run.push(NotRun { event, is_needed: false, why: why.to_owned() })
@@ -88,8 +96,8 @@ impl Plan {
         let mut guards = Vec::new();
         for event in Event::GUARDS {
             if let Choice::Run(fault) = faults::choose(event, deployment, setting) {
-                files.push((file_name(event), writer.scenario(event, &fault)));
-                guards.push(Drill { event, hold: fault.hold });
+                files.push((file_name(event), writer.scenario(event, &fault, 1, &[])));
+                guards.push(Drill { event, hold: fault.hold, first_host: 1 });
             }
         }
         let listeners = route.clients.iter().filter(|(client, _)| client.has_listener).count() as u32;
@@ -111,8 +119,36 @@ impl Plan {
             gaps,
             assumptions,
             weight,
+            given: [given::server_files(deployment, "server").concat(), route.given].concat(),
             files,
         }
+    }
+
+    /// Adds the drill in which a cluster of these files gets those of `new`, unless the servers' files are the same.
+    pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &Setting) {
+        let (event, next) = (Event::Rollout, given::server_files(new, "next"));
+        let meaning = |files: &[Vec<GivenFile>]| {
+            Vec::from_iter(
+                files.iter().flatten().flat_map(|file| file.edited.text.split_whitespace().map(String::from)),
+            )
+        };
+        let Choice::Run(fault) = faults::choose(event, deployment, setting) else { return };
+        if meaning(&next) != meaning(&given::server_files(deployment, "server")) {
+            let writer = text::Writer { deployment, setting, route: &ClientRoute::default(), rules: None };
+            self.files.push((file_name(event), writer.scenario(event, &fault, 1, &next)));
+            self.guards.push(Drill { event, hold: fault.hold, first_host: 1 });
+            self.given.extend(next.concat());
+        }
+    }
+
+    /// `path` is one that a run has reported.
+    pub fn given_file(&self, path: &Path) -> Option<&GivenFile> {
+        self.given.iter().find(|file| path.ends_with(&file.name))
+    }
+
+    fn texts(&self) -> impl Iterator<Item = (&String, &String)> {
+        let given = self.given.iter().map(|file| (&file.name, &file.edited.text));
+        self.files.iter().map(|(name, text)| (name, text)).chain(given)
     }
 
     pub fn drill(&self, event: Event) -> Option<&Drill> {
@@ -121,14 +157,14 @@ impl Plan {
 
     /// Whether no difference between the two deployments reaches a drill.
     pub fn has_same_files(&self, other: &Self) -> bool {
-        self.files == other.files
+        self.texts().eq(other.texts())
     }
 
     pub fn write(&self, folder: &Path) -> Result<()> {
         let cannot = |path: &Path| format!("cannot write {}", path.display());
         let inner = folder.join("files");
         std::fs::create_dir_all(&inner).context(&cannot(&inner))?;
-        self.files.iter().try_for_each(|(name, text)| {
+        self.texts().try_for_each(|(name, text)| {
             let path = folder.join(name);
             std::fs::write(&path, text).context(&cannot(&path))
         })

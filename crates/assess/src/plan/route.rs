@@ -20,6 +20,7 @@ pub struct ClientRoute<'d> {
     /// Each with its entry of `clients`.
     pub clients: Vec<(&'d Client, String)>,
     pub files: Vec<(String, String)>,
+    pub given: Vec<super::given::GivenFile>,
     pub gaps: Vec<String>,
     pub assumptions: Vec<String>,
 }

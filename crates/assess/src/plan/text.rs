@@ -1,6 +1,7 @@
 //! The text of the drills and of their blueprint.
 
 use super::faults::Fault;
+use super::given::{GivenFile, server_key};
 use super::route::ClientRoute;
 use super::{BALANCER, Setting, storage};
 use crate::events::{FAILOVERS, describe};
@@ -28,21 +29,8 @@ pub struct Writer<'w> {
 impl Writer<'_> {
     pub fn shared_files(&self) -> Vec<(String, String)> {
         let mut files = vec![("blueprint.yaml".to_owned(), self.blueprint())];
-        files.extend(self.server_files());
         files.extend(self.route.files.iter().cloned());
         files.extend(self.rules.map(|rules| ("files/rules.yml".to_owned(), rules.for_drills.clone())));
-        files
-    }
-
-    fn server_files(&self) -> Vec<(String, String)> {
-        let texts = (1..).zip(&self.deployment.server.for_drills);
-        let mut files =
-            Vec::from_iter(texts.map(|(number, text)| (format!("files/server-{number}.hcl"), text.clone())));
-        if self.setting.is_vault {
-            let text =
-                "# Many nodes share this machine, so none may lock its memory.\ndisable_mlock = true\n";
-            files.push(("files/no-mlock.hcl".to_owned(), text.to_owned()));
-        }
         files
     }
 
@@ -85,16 +73,15 @@ assumed_failures_per_month: 1
         )
     }
 
-    pub fn scenario(&self, event: Event, fault: &Fault) -> String {
+    /// `next` are the files that a rollout installs.
+    pub fn scenario(&self, event: Event, fault: &Fault, first_host: u8, next: &[Vec<GivenFile>]) -> String {
         let summary = format!(
             "{} loses no acknowledged write, and the cluster recovers.",
             capitalised(describe(event).subject)
         );
-        let configs = Vec::from_iter(self.server_files().into_iter().map(|(name, _)| name)).join(", ");
-        let mut text = format!(
-            "name: {}\nsummary: {summary}\nblueprint: ./blueprint.yaml\nserver: {{ config: [{configs}] }}\n",
-            event.name()
-        );
+        let server = server_key(self.deployment, first_host, next);
+        let mut text =
+            format!("name: {}\nsummary: {summary}\nblueprint: ./blueprint.yaml\n{server}", event.name());
         let synchronous = self.deployment.operations.synchronous_commit.as_ref();
         if storage(self.deployment) == Storage::Postgresql && synchronous.is_some_and(|it| !it.value) {
             text += "storage: postgresql\npostgresql: { synchronous_commit: off }\n";
@@ -120,10 +107,9 @@ assumed_failures_per_month: 1
         text += &entries("load", self.load(fault));
         text += "warm_up: 2s\nsteady: 5s\n";
         text += &entries("timeline", fault.steps.clone());
-        if let Some(rules) = self
-            .rules
-            .filter(|_| !matches!(event, Event::RollingRestart | Event::SlowLink | Event::LeaderSlow))
-        {
+        if let Some(rules) = self.rules.filter(|_| {
+            !matches!(event, Event::RollingRestart | Event::Rollout | Event::SlowLink | Event::LeaderSlow)
+        }) {
             text += &alerts(rules);
         }
         let (within, expected) = (self.setting.timing.recovery(), expected.join(", "));

@@ -3,6 +3,7 @@
 //! A risk is a cause, so several drills can show the same one. The order depends on the kind of harm, and then on the outage
 //! in a month. A person's time outweighs what differs between two runs, so the same files give the same order.
 
+mod failed_files;
 mod measured;
 
 use crate::assessment::{Forecast, Risk};
@@ -22,6 +23,7 @@ pub fn client_risk(id: &str) -> String {
 /// `others` are those of the backup, of growth and of the calendar.
 pub fn risks(variant: &Variant, forecast: &Forecast, others: Vec<Risk>) -> Vec<Risk> {
     let mut risks = measured::risks(variant, forecast);
+    risks.extend(failed_files::risks(variant));
     let measured = risks.len();
     for finding in &variant.deployment.findings {
         let has_run = forecast.events.iter().any(|cost| Some(cost.event) == finding.shown_by);

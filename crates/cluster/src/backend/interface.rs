@@ -286,6 +286,12 @@ pub trait Cluster: Send + Sync {
         None
     }
 
+    /// The host in the sandbox on which a node runs.
+    #[doc(hidden)]
+    fn host(&self, _node: &NodeId) -> Option<Arc<crate::hosts::Host>> {
+        None
+    }
+
     /// The CA that signed every node's certificate. A joining node needs its text.
     fn ca_file(&self) -> Option<&Path> {
         None

@@ -49,6 +49,11 @@ pub fn audit_option(device: &AuditDevice, collector: Option<SocketAddr>) -> Opti
     }
 }
 
+pub fn audit_stanza(device: &AuditDevice, collector: Option<SocketAddr>) -> Option<String> {
+    let ((option, value), kind, name) = (audit_option(device, collector)?, device.kind.name(), &device.name);
+    Some(format!("audit \"{kind}\" \"{name}\" {{\n  options {{\n    {option} = \"{value}\"\n  }}\n}}\n"))
+}
+
 /// Vault does not start with integrated storage unless this option is set. OpenBao reports that it no longer needs
 /// it.
 pub const MLOCK: &str = "disable_mlock = true";
@@ -134,10 +139,8 @@ fn render_ours(ServerSettings { blueprint, tuning, deployment }: ServerSettings,
         line(format_args!("{seal}"));
     }
     let declared = if tuning.audit_by_api { &[][..] } else { &blueprint.audit };
-    for device in declared {
-        let Some((option, value)) = audit_option(device, node.collector) else { continue };
-        line(format_args!("audit \"{}\" \"{}\" {{", device.kind.name(), device.name));
-        line(format_args!("  options {{\n    {option} = \"{value}\"\n  }}\n}}"));
+    for stanza in declared.iter().filter_map(|device| audit_stanza(device, node.collector)) {
+        line(format_args!("{}", stanza.trim_end()));
     }
     let retention = tuning.metrics_retention.unwrap_or(METRICS_RETENTION);
     line(format_args!(

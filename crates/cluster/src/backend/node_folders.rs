@@ -54,9 +54,9 @@ pub struct NodeFolder {
     /// The address at which other nodes reach this node's Raft port, as `host:port`.
     raft_addr: String,
     /// One for each audit device that writes a file.
-    audit_files: Vec<PathBuf>,
+    pub audit_files: Vec<PathBuf>,
     /// The disks that are separate from the machine's own.
-    disks: Vec<(Disk, Arc<MountedDisk>)>,
+    pub disks: Vec<(Disk, Arc<MountedDisk>)>,
 }
 
 impl NodeFolder {

@@ -33,7 +33,7 @@ pub use deployment::{
 };
 pub use identities::{Identities, remove_identities};
 pub use node_health::{HEALTH_CHECK, NodeHealth, wait_for_redundancy, wait_until_healthy};
-pub use raft_init::{Formed, form, form_running, join, join_within, joins_by_itself};
+pub use raft_init::{Formed, activate, form, form_running, initialise, join, join_within, joins_by_itself};
 pub use resource_log::{CreatedResource, ResourceLog, find_ours, is_ours, made_file, prefix_of, remove};
 pub use store_cache::SavedState;
 pub use unseal::unseal;

@@ -183,16 +183,7 @@ async fn join_all(
 ) -> Result<Formed, BootstrapError> {
     let (first, others) = nodes.split_first().ok_or_else(no_node)?;
     let first_addr = first_addr.unwrap_or(&first.endpoint.url);
-    let leader = Client::new(&first.endpoint)?;
-    let began = Instant::now();
-    tracing::info!("unsealing {}", first.id);
-    unseal(&leader, &access, INIT_WITHIN.max(at_least)).await?;
-    let operator = leader.with_token(&access.root_token);
-    wait_until_active(&operator, INIT_WITHIN.max(at_least)).await?;
-    // This setting is not from the blueprint's document. It only lets joined nodes become voters sooner.
-    let speed_up = json!({ "server_stabilization_time": "1s" });
-    operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
-    progress.step(&format!("unseal {}", first.id), began.elapsed());
+    let operator = activate(first, &access, at_least, progress).await?;
 
     let began = Instant::now();
     let ca_text = match ca_file {
@@ -214,7 +205,27 @@ async fn join_all(
     Ok(Formed { access, joins, ready_at: Instant::now(), reused_state: false })
 }
 
-async fn initialise(
+/// Unseals the first node of a Raft cluster, and returns its client with the root token.
+pub async fn activate(
+    first: &Node,
+    access: &Credentials,
+    at_least: Duration,
+    progress: &dyn Progress,
+) -> Result<Client, BootstrapError> {
+    let leader = Client::new(&first.endpoint)?;
+    let began = Instant::now();
+    tracing::info!("unsealing {}", first.id);
+    unseal(&leader, access, INIT_WITHIN.max(at_least)).await?;
+    let operator = leader.with_token(&access.root_token);
+    wait_until_active(&operator, INIT_WITHIN.max(at_least)).await?;
+    // This setting is not from the blueprint's document. It only lets joined nodes become voters sooner.
+    let speed_up = json!({ "server_stabilization_time": "1s" });
+    operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
+    progress.step(&format!("unseal {}", first.id), began.elapsed());
+    Ok(operator)
+}
+
+pub async fn initialise(
     first: &Node,
     seal: &Seal,
     progress: &dyn Progress,

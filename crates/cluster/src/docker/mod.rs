@@ -39,6 +39,7 @@ pub use error::DockerError;
 pub use image::{Image, ImageSource, image_name};
 pub use leftovers::LabelledObject;
 pub use limits::CpuUse;
+pub(crate) use linked_files::linked_files;
 pub use owner_labels::{Owner, OwnerState};
 pub use resource_log::{CreatedObject, MadeList, made_file};
 pub use sidecar::{Sidecar, SidecarPlan};

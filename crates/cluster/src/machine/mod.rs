@@ -45,6 +45,7 @@ pub use current_exe::{OWN_PROGRAM, own_program};
 pub use disk_throttle::DiskThrottle;
 pub use file_lock::{FileLock, LockError};
 pub use loop_disk::lacks_loop_disks;
+pub(crate) use mounted_disk::mount_small_disk;
 pub use mounted_disk::{MountedDisk, cut_power, unmount_left};
 pub use process_start::started_ticks;
 pub use run_id::random_run_id;

@@ -33,14 +33,22 @@ pub struct MountedDisk {
 impl MountedDisk {
     /// Mounts a disk on the folder `at`, which must exist and be empty. The path must be absolute.
     pub fn mount(at: &Path) -> io::Result<Self> {
-        let options = format!("size={SIZE_BYTES},mode=0700");
-        let options = std::ffi::CString::new(options).expect("has no zero byte");
-        let flags = MountFlags::NODEV | MountFlags::NOSUID | MountFlags::NOEXEC;
-        mount(SOURCE, at, "tmpfs", flags, Some(options.as_c_str()))?;
+        mount_small_disk(at)?;
         Ok(Self { at: at.to_owned(), is_mounted: AtomicBool::new(true), device: None })
     }
 
-    /// The same for a disk that can fail and lose power. It is small if it will also be filled.
+    /// A disk of another mount namespace, to which `at` becomes a link.
+    pub(crate) fn linked(at: &Path, disk: &Path) -> io::Result<Self> {
+        std::os::unix::fs::symlink(disk, at)?;
+        Ok(Self { at: at.to_owned(), is_mounted: AtomicBool::new(true), device: None })
+    }
+
+    #[doc(hidden)]
+    pub fn can_fail(&self) -> bool {
+        self.device.is_some()
+    }
+
+    /// A disk that can fail and lose power. It is small if it will also be filled.
     pub(crate) fn on_device(at: &Path, is_filled: bool) -> io::Result<Self> {
         let device = LoopDisk::mount(at, if is_filled { SIZE_BYTES } else { LARGE_SIZE_BYTES })?;
         let disk = Self { at: at.to_owned(), is_mounted: AtomicBool::new(true), device: Some(device.into()) };
@@ -124,12 +132,21 @@ impl MountedDisk {
         let _ = remove_if_there(&self.at.join(BALLAST));
         let kept = self.at.with_extension("kept");
         let copied = recovered.and_then(|()| copy_below(&self.at, &kept));
-        // A detached mount disappears from the folder at once, even if a process still has a file open.
-        unmount(&self.at, UnmountFlags::DETACH)?;
+        if self.at.is_symlink() {
+            fs::remove_file(&self.at)?;
+        } else {
+            // A detached mount disappears from the folder at once, even if a process still has a file open.
+            unmount(&self.at, UnmountFlags::DETACH)?;
+        }
         copied?;
-        fs::remove_dir(&self.at)?;
         fs::rename(&kept, &self.at)
     }
+}
+
+/// Allocates nothing for a `CStr`. The size is [`SIZE_BYTES`].
+pub(crate) fn mount_small_disk(at: impl rustix::path::Arg) -> io::Result<()> {
+    let flags = MountFlags::NODEV | MountFlags::NOSUID | MountFlags::NOEXEC;
+    Ok(mount(SOURCE, at, "tmpfs", flags, c"size=128m,mode=0700")?)
 }
 
 impl Drop for MountedDisk {

@@ -71,7 +71,10 @@ pub async fn try_agent(exe: &Path) -> Result<Result<String, String>, String> {
 }
 
 /// Starts `exe link-agent`. `enter` is called in the child and must neither allocate memory nor block.
-fn start(exe: &Path, enter: impl Fn() -> rustix::io::Result<()> + Send + Sync + 'static) -> Result<Pipe> {
+pub(crate) fn start(
+    exe: &Path,
+    enter: impl Fn() -> rustix::io::Result<()> + Send + Sync + 'static,
+) -> Result<Pipe> {
     let mut command = Command::new(exe);
     command.arg("link-agent").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     // A signal from the terminal to us must not end the agent, because we have to heal first.

@@ -5,7 +5,7 @@
 
 use super::delay_queue::{DelayQueue, Verdict};
 use super::monotonic_clock::now_ns;
-use super::nfqueue_netlink::{ACK, Messages, REQUEST, Received, Socket, attribute, attributes};
+use super::netlink::{ACK, Messages, REQUEST, Received, Socket, attribute, attributes};
 use super::nfqueue_rule::QUEUE;
 use super::node_impairments::Part;
 use rand::RngExt;

@@ -1,6 +1,6 @@
 //! The rule in the chain `hold` that hands packets to us. Depending on the kernel, it has one of two forms.
 
-use super::nfqueue_netlink::{ACK, APPEND, CREATE, Messages, REQUEST, Socket, attribute, nest, text};
+use super::netlink::{ACK, APPEND, CREATE, Messages, REQUEST, Socket, attribute, nest, text};
 use super::nft_command;
 use super::nft_rules::{HOLD, TABLE};
 use std::io;

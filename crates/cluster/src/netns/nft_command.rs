@@ -1,6 +1,7 @@
 //! `nft`: applies rules as one transaction and reads them back.
 
 use super::nft_rules::TABLE;
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
@@ -25,8 +26,15 @@ pub async fn show() -> Result<String> {
     Ok(rules.map(|line| format!("{line}\n")).collect())
 }
 
+/// The `PATH` of an ordinary user may lack its folder.
+pub fn find_nft() -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let folders = std::env::split_paths(&path).chain(["/usr/sbin", "/sbin"].map(PathBuf::from));
+    folders.map(|folder| folder.join("nft")).find(|program| program.is_file())
+}
+
 async fn nft(words: &[&str], script: &str) -> Result<String> {
-    let mut child = Command::new("nft")
+    let mut child = Command::new(find_nft().unwrap_or_else(|| "nft".into()))
         .args(words)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -4,7 +4,7 @@ use rustix::net::{AddressFamily, SocketFlags, SocketType, socket_with};
 use std::io;
 use std::os::fd::AsRawFd;
 
-pub(super) fn switch_on() -> io::Result<()> {
+pub(crate) fn switch_on() -> io::Result<()> {
     let socket = socket_with(AddressFamily::INET, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
     // SAFETY: this structure consists of numbers, for which zeroes are valid.
     let mut request: libc::ifreq = unsafe { std::mem::zeroed() };

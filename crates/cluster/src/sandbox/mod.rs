@@ -20,7 +20,7 @@ mod error;
 mod interfaces;
 mod kms_tunnel;
 mod local_kms;
-mod loopback;
+pub(crate) mod loopback;
 mod no_network;
 mod rootfs;
 mod syslog_sink;

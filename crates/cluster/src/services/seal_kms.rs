@@ -97,6 +97,13 @@ impl SealKms {
         }
     }
 
+    /// Creates a key of a user's seal, and a token with this id. Returns the address of the KMS.
+    #[doc(hidden)]
+    pub async fn add_key(&self, mount: &str, key: &str, token: &str) -> Done<SocketAddr> {
+        self.sealable()?.add_key(mount, key, token).await?;
+        Ok(self.front()?.listen)
+    }
+
     /// For how long the key has been usable; `None` while it is not.
     pub fn available_for(&self) -> Option<Duration> {
         self.there_since.lock().unwrap().map(|since| since.elapsed())

@@ -183,6 +183,13 @@ impl TransitServer {
         Ok(())
     }
 
+    pub async fn add_key(&self, mount: &str, key: &str, token: &str) -> Done<()> {
+        let mount = mount.trim_matches('/');
+        let _ = self.ask(Method::POST, &format!("sys/mounts/{mount}"), json!({ "type": "transit" })).await;
+        let _ = self.ask(Method::POST, "auth/token/create", json!({ "id": token })).await;
+        self.ask(Method::POST, &format!("{mount}/keys/{key}"), json!({})).await.map(drop)
+    }
+
     /// Sends a request as the server's operator.
     async fn ask(&self, method: Method, path: &str, body: Value) -> Done<Response> {
         let operator = self.client.with_token(&self.root_token);

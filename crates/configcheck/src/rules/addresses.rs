@@ -36,7 +36,12 @@ impl Address {
         self.host == "localhost" || self.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
     }
 
-    fn is_unspecified(&self) -> bool {
+    /// Without a port, that of its scheme.
+    pub fn port_or_default(&self) -> u16 {
+        self.port.unwrap_or(if self.scheme.as_deref() == Some("https") { 443 } else { 80 })
+    }
+
+    pub fn is_unspecified(&self) -> bool {
         self.host.is_empty() || self.host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified())
     }
 

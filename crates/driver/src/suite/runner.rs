@@ -204,7 +204,9 @@ impl<'a> SuiteRunner<'a> {
         }
         match done {
             RunOutcome::Unsupported(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why),
-            RunOutcome::HarnessError(why) => self.ended(entry, Exit::Trouble, None, why, None, took_ms),
+            RunOutcome::HarnessError(why) | RunOutcome::FileFailed(why, _) => {
+                self.ended(entry, Exit::Trouble, None, why, None, took_ms)
+            }
             RunOutcome::WrongKeys(why) => self.ended(entry, Exit::Usage, None, why, None, took_ms),
             RunOutcome::Judged { result, exit, folder, harness_failed } => {
                 let verdict = harness_failed.is_none().then_some(result.verdict);

@@ -1,15 +1,13 @@
-//! The configuration of the servers: what is one, what drills get of it, and what is wrong with it.
+//! The configuration of the servers: what is one, and what is wrong with it.
 
 mod count;
 mod data;
 mod findings;
-mod for_drills;
 mod node;
 mod text;
 
 pub(crate) use count::count;
 pub(crate) use data::{of_data, of_facts};
 pub(crate) use findings::findings;
-pub(crate) use for_drills::for_drills;
 pub(crate) use node::Node;
 pub(crate) use text::{ServerText, Shape, mentions_stanza, shape};

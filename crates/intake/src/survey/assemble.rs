@@ -110,7 +110,6 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
         assumptions: of_templates.chain(deployed.assumptions).collect(),
         server: Server {
             configurations: nodes.iter().map(sources).collect(),
-            for_drills: vec![server::for_drills(node)],
             config: node.config.clone(),
             storage_place: node.storage.place.clone(),
             seal_place: node.seal_place(),

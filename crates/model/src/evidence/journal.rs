@@ -573,4 +573,6 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worked: Option<bool>,
     },
+    FileDiffers(Box<crate::FileDifference>),
+    FileFailed(Box<crate::FileFailure>),
 }

@@ -20,6 +20,12 @@ pub struct ConfigText {
     pub has_byte_order_mark: bool,
 }
 
+impl From<ConfigText> for crate::ConfigFile {
+    fn from(ConfigText { path, text, .. }: ConfigText) -> Self {
+        Self { path: std::path::absolute(&path).unwrap_or(path), text }
+    }
+}
+
 /// Reads and parses the files, in the order of `paths`. Of a folder, the files that end in `.hcl` or `.json` are read
 /// by name, as the servers document it, and no subfolder. A file that is named twice is read once.
 ///

@@ -83,6 +83,14 @@ impl Hcl {
         !self.bodies().is_empty()
     }
 
+    /// The attributes at any depth, in the order of the text.
+    pub fn descendants(&self) -> Vec<&Attribute> {
+        self.entries()
+            .into_iter()
+            .flat_map(|entry| [vec![entry], entry.value.descendants()].concat())
+            .collect()
+    }
+
     /// The number of keys at any depth.
     pub fn count_keys(&self) -> usize {
         self.entries().iter().map(|entry| 1 + entry.value.count_keys()).sum()

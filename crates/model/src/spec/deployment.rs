@@ -3,7 +3,7 @@
 //! It is stored in `run.json` and must hold no secret.
 //! A field that serde skips must be added to `rehearsal::sandbox::whole_scenario`, or it would not reach the sandbox.
 
-use crate::{ClientPath, Fill, LoadOptions, Membership, RuleExtras, ServerConfig, Span, Storage};
+use crate::{ClientPath, Fill, LoadOptions, Membership, NodeHosts, RuleExtras, ServerConfig, Span, Storage};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -13,6 +13,8 @@ pub struct Deployment {
     /// The user's own configuration of the servers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<ServerConfig>,
+    #[serde(skip_serializing_if = "NodeHosts::is_empty")]
+    pub hosts: NodeHosts,
     /// The run is on the copy of a snapshot, in the sandbox.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub from_snapshot: bool,

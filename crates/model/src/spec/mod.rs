@@ -11,6 +11,7 @@ mod borrowed_blueprint;
 pub(crate) mod client_path;
 pub(crate) mod deployment;
 pub(crate) mod fill;
+pub(crate) mod hosts;
 pub(crate) mod membership;
 pub(crate) mod objective;
 pub(crate) mod phase;

@@ -1,6 +1,7 @@
 //! A program that runs beside the cluster until the run ends, with its log and its ports.
 
 use crate::action::Redactor;
+use crate::log_errors::last_errors;
 use rustix::process::Signal;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
@@ -80,46 +81,5 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         self.child.destroy_group();
-    }
-}
-
-/// The last two different errors, in the order of the log. The server's reasons are lines that begin with `* `.
-pub(super) fn last_errors(log: &str) -> String {
-    const MARKS: [&str; 4] = ["[ERROR]", "[ALERT]", "[emerg]", "Error "];
-    let mut errors = Vec::new();
-    for line in log.lines().rev().map(|line| line.trim_start_matches([' ', '\t', '|'])) {
-        let marked = MARKS.iter().find_map(|mark| Some(&line[line.find(mark)?..]));
-        let error = line.strip_prefix("* ").or(marked).map(without_retry);
-        let says_nothing = |error: &&str| error.ends_with(':') || error.contains("Error making API request");
-        if let Some(error) = error.filter(|error| !says_nothing(error) && !errors.contains(error)) {
-            errors.insert(0, error);
-        }
-        if errors.len() == 2 {
-            break;
-        }
-    }
-    errors.join("; ")
-}
-
-fn without_retry(error: &str) -> &str {
-    let end = [" backoff=", " (retry attempt"].iter().filter_map(|mark| error.find(mark)).min();
-    &error[..end.unwrap_or(error.len())]
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_reasons_of_the_server_are_taken_from_the_log() {
-        let refused = |why: &str| {
-            format!(
-                "12:00 [ERROR] auth: error authenticating:\n  error=\n  | Error making API request.\n  | * {why}\n"
-            )
-        };
-        let log =
-            ["sealed", "permission denied", "invalid secret id", "invalid secret id"].map(refused).concat();
-        assert_eq!(last_errors(&log), "permission denied; invalid secret id");
-        assert_eq!(last_errors("12:00 [INFO] rendered\n"), "");
     }
 }

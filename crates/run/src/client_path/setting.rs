@@ -27,6 +27,8 @@ pub struct Setting<'a> {
     /// Lists what has to be removed from an attached cluster.
     pub about_to_make: &'a (dyn Fn(&CreatedResource) -> Result<(), RecordError> + Sync),
     pub ca_file: Option<&'a Path>,
+    pub hosted: Option<&'a crate::site::HostedNodes>,
+    pub account: &'a crate::site::Account,
     pub view: &'a Arc<ClusterView>,
     pub access: &'a Credentials,
     pub keys: &'a Arc<Keyspace>,

@@ -23,13 +23,30 @@ impl NodeFault for PowerLoss {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        let disks = [disk(context, node, Disk::Data)?, disk(context, node, Disk::Audit)?];
-        let (killed, lost) = cut_power(&disks, context.signal(node, Signal::Kill)).await?;
-        Ok(Applied { evidence: format!("{}; {lost}", killed.evidence), ..killed })
+        let (killed, disks) = (context.signal(node, Signal::Kill), failing_disks(context, node));
+        let host = context.cluster.host(node);
+        if disks.is_empty() && host.is_none() {
+            return Err(FaultError::NotApplicable(format!("{node} has no disk of its own")));
+        }
+        let (mut applied, lost) = cut_power(&disks, killed).await?;
+        if !disks.is_empty() {
+            applied.evidence += &format!("; {lost}");
+        }
+        for folder in host
+            .map(|host| host.files.lose_memory())
+            .transpose()
+            .context("cannot empty its memory")?
+            .into_iter()
+            .flatten()
+        {
+            applied.evidence +=
+                &format!("; {} is not kept when a host restarts, and is empty", folder.display());
+        }
+        Ok(applied)
     }
 
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
-        remount(context, node, &Disk::ALL).await?;
+        remount(context, node).await?;
         context.start_and_unseal(node).await
     }
 }
@@ -94,7 +111,7 @@ impl NodeFault for DiskErrors {
             Err(FaultError::NotApplicable(why)) => why,
             Err(error) => return Err(error),
         };
-        remount(context, node, &[Disk::Data]).await?;
+        remount(context, node).await?;
         Ok(format!("{ended}; its disk is mounted again; {}", context.start_and_unseal(node).await?))
     }
 }
@@ -104,10 +121,18 @@ fn disk(context: &FaultContext, node: &NodeId, disk: Disk) -> Result<Arc<Mounted
     context.cluster.disk(node, disk).ok_or_else(none)
 }
 
+/// A node on a host has none if Vaultquake is not root.
+fn failing_disks(context: &FaultContext, node: &NodeId) -> Vec<Arc<MountedDisk>> {
+    Disk::ALL
+        .into_iter()
+        .filter_map(|kind| context.cluster.disk(node, kind))
+        .filter(|disk| disk.can_fail())
+        .collect()
+}
+
 /// A server is never started without its disks, or our failure to mount them would look like its own.
-async fn remount(context: &FaultContext, node: &NodeId, kinds: &[Disk]) -> Result<(), FaultError> {
-    for kind in kinds {
-        let disk = disk(context, node, *kind)?;
+async fn remount(context: &FaultContext, node: &NodeId) -> Result<(), FaultError> {
+    for disk in failing_disks(context, node) {
         blocking(move || disk.recover()).await.context("cannot mount the disk again")?;
     }
     Ok(())

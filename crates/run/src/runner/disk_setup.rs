@@ -5,9 +5,13 @@ use super::storage_setup::Nodes;
 use crate::fault::disk_needs;
 use vaultquake_cluster::backend::{Cluster, DiskNeeds};
 use vaultquake_cluster::machine::{blocking, lacks_loop_disks};
-use vaultquake_model::{Disk, Scenario, Step};
+use vaultquake_model::{Disk, Scenario};
 
-pub(super) fn own_disks(timeline: &[Step]) -> DiskNeeds {
+pub(super) fn own_disks(scenario: &Scenario) -> DiskNeeds {
+    if scenario.deployment.hosts.are_used() && lacks_loop_disks().is_some() {
+        return DiskNeeds::default();
+    }
+    let timeline = &scenario.timeline;
     let of_nodes = timeline.iter().filter(|step| !step.disturbs_storage());
     let failing = of_nodes.flat_map(|step| step.fault.failing_disks()).copied().collect();
     DiskNeeds { filled: disk_needs(timeline), failing }
@@ -18,6 +22,7 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, nodes: Nodes) -> Result<()
         return Ok(());
     };
     let (backend, why) = match nodes {
+        _ if scenario.deployment.hosts.are_used() && !step.disturbs_storage() => return Ok(()),
         Nodes::Processes | Nodes::Copies => ("process", lacks_loop_disks()),
         Nodes::Containers => ("docker", lacks_loop_disks()),
         Nodes::Attached => (

@@ -14,6 +14,7 @@ use super::{
 use crate::client_path::pod_command;
 use crate::fault::of_step;
 use crate::observe::RunFiles;
+use crate::site::Account;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::Cluster;
@@ -98,7 +99,10 @@ async fn set_up_and_run(
     progress.phase(Phase::Setup, None);
     let run_id = random_run_id();
     check_client_path(scenario, &request.backend)?;
-    let mut testbed = Testbed::prepare(&request.backend, &request.server, scenario, folder, &run_id).await?;
+    let account = Account::default();
+    let prepared =
+        Testbed::prepare_with(&request.backend, &request.server, scenario, folder, &run_id, &account).await;
+    let mut testbed = prepared.inspect_err(|_| account.write_to(journal))?;
     // A run that measures the start of a cluster must not use a saved store.
     if let Some(root) = &request.saved_states
         && !scenario.expects(FROM_NOTHING)
@@ -127,6 +131,7 @@ async fn set_up_and_run(
         removed: &removed,
     };
     let result = noting_quotas(progress.as_ref(), nodes, run_on_testbed(&run, run_id)).await;
+    account.write_to(journal);
     let looked = inspect_copy_after_run(&run).await;
     let remains = file_scan::remains(&testbed, scenario);
     let torn_down = looked.and(noting_quotas(progress.as_ref(), nodes, testbed.tear_down()).await);

@@ -121,6 +121,7 @@ impl Restoring<'_> {
             (seal.shares, seal.threshold) = (threshold, threshold);
         }
         scenario.server.performance_multiplier = Some(1);
+        scenario.deployment.hosts = Default::default();
         scenario.timeline.clear();
         scenario
     }

@@ -1,6 +1,7 @@
 //! What the caller of a run decides.
 
-use super::testbed::{BackendChoice, Testbed};
+use super::backend_choice::BackendChoice;
+use super::testbed::Testbed;
 use std::path::PathBuf;
 use vaultquake_cluster::backend::ParallelRuns;
 use vaultquake_cluster::services::Installation;

@@ -1,15 +1,17 @@
 //! The testbed of a run: a cluster on any backend that is running, set up and healthy.
 
 use super::attached_testbed::Attached;
+use super::backend_choice::BackendChoice;
 use super::disk_setup::{self, own_disks};
+use super::host_setup;
 use super::run_error::setup_failed;
 use super::seal_setup::SealSetup;
 use super::storage_setup::{self, Nodes};
 use super::{Progress, RunError, membership, other_cluster};
 use crate::fault::{OtherCluster, link_needs};
 use crate::journalled_steps::JournalledSteps;
+use crate::site::{Account, HostedNodes, Services};
 use crate::watchdog::active_node;
-use futures_util::future::BoxFuture;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,8 +27,7 @@ use vaultquake_cluster::services::{Collector, Database, Installation, SealKms, S
 use vaultquake_load::Mounts;
 use vaultquake_model::record::{Journal, RecordError, RunFolder};
 use vaultquake_model::{
-    AttachFile, Blueprint, Deployment, Event, FaultKind, Scenario, Seal, SealKind, Server, ServerTuning,
-    Workload,
+    Blueprint, Deployment, Event, FaultKind, Scenario, Seal, SealKind, Server, ServerTuning, Workload,
 };
 use vaultquake_rehearsal::copy::CopiedCluster;
 
@@ -34,81 +35,6 @@ use vaultquake_rehearsal::copy::CopiedCluster;
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 /// The same for the copy of another cluster, which may be large. No client waits for it.
 const COPY_LED_WITHIN: Duration = Duration::from_secs(5 * 60);
-
-#[derive(Clone)]
-pub enum BackendChoice {
-    /// Child processes of this server binary. `upgrade_to` is the binary for upgraded nodes.
-    Process { binary: PathBuf, upgrade_to: Option<PathBuf> },
-    /// Containers of this image (name or id), in which `program` is the server. `upgrade_to` is the image and
-    /// the program for upgraded nodes. `here` is the binary of the same server on this machine, if there is
-    /// one. Services use it.
-    Docker { image: String, program: String, upgrade_to: Option<(String, String)>, here: Option<PathBuf> },
-    /// An attached cluster. `exe` is this program, which is started again as the watchdog. Hooks that upgrade
-    /// a node get `upgrade_to`.
-    Attach { file: Box<AttachFile>, exe: PathBuf, upgrade_to: Option<String> },
-    /// Child processes, whose store is the copy of another cluster.
-    Copied { binary: PathBuf, upgrade_to: Option<PathBuf>, copied: Arc<CopiedCluster> },
-    /// Another backend, with `front` between the harness and its nodes.
-    Behind { backend: Box<BackendChoice>, front: Front },
-}
-
-impl BackendChoice {
-    /// What tells the saved stores of this server from those of others; `None` if the store is that of another cluster.
-    pub(super) fn store_key(&self, server: &Server) -> Option<String> {
-        // A replaced binary counts as another server, whatever version it reports.
-        let program = match self {
-            Self::Process { binary, .. } => {
-                let about = std::fs::metadata(binary).ok();
-                let about = about.and_then(|about| Some((about.len(), about.modified().ok()?)));
-                format!("{} {about:?}", binary.display())
-            }
-            Self::Docker { image, .. } => image.clone(),
-            Self::Behind { backend, .. } => return backend.store_key(server),
-            Self::Attach { .. } | Self::Copied { .. } => return None,
-        };
-        Some(format!("{} {} {program}", server.product, server.version))
-    }
-
-    fn nodes(&self) -> Nodes {
-        match self {
-            Self::Process { .. } => Nodes::Processes,
-            Self::Copied { .. } => Nodes::Copies,
-            Self::Docker { .. } => Nodes::Containers,
-            Self::Attach { .. } => Nodes::Attached,
-            Self::Behind { backend, .. } => backend.nodes(),
-        }
-    }
-
-    /// The same backend with the version that nodes have after the upgrade. An earlier version need not
-    /// understand the latest data.
-    pub fn after_upgrades(&self) -> Self {
-        match self {
-            Self::Process { upgrade_to: Some(binary), .. } => {
-                Self::Process { binary: binary.clone(), upgrade_to: None }
-            }
-            Self::Docker { upgrade_to: Some((image, program)), here, .. } => Self::Docker {
-                image: image.clone(),
-                program: program.clone(),
-                upgrade_to: None,
-                here: here.clone(),
-            },
-            Self::Copied { upgrade_to: Some(binary), copied, .. } => {
-                Self::Copied { binary: binary.clone(), upgrade_to: None, copied: copied.clone() }
-            }
-            Self::Behind { backend, front } => {
-                Self::Behind { backend: Box::new(backend.after_upgrades()), front: front.clone() }
-            }
-            Self::Process { .. } | Self::Docker { .. } | Self::Attach { .. } | Self::Copied { .. } => {
-                self.clone()
-            }
-        }
-    }
-}
-
-/// Puts something, such as proxies, in front of a cluster's nodes. The run sees only the cluster that this
-/// returns. Called once for each cluster that the run starts.
-pub type Front =
-    Arc<dyn Fn(Arc<dyn Cluster>) -> BoxFuture<'static, Result<Arc<dyn Cluster>, String>> + Send + Sync>;
 
 /// Holds the reserved ports for as long as the cluster may need them.
 #[derive(Clone)]
@@ -121,6 +47,9 @@ pub struct Testbed {
     pub kms: Option<Arc<SealKms>>,
     /// Present when an audit device sends entries to a collector.
     pub collector: Option<Arc<Collector>>,
+    /// Present when the nodes run the files of the user as they are.
+    pub(super) hosted: Option<Arc<HostedNodes>>,
+    pub(super) account: Account,
     attached: Option<Arc<Attached>>,
     /// Present when the cluster is a copy of another one.
     pub(super) copied: Option<Arc<CopiedCluster>>,
@@ -147,6 +76,17 @@ impl Testbed {
         scenario: &Scenario,
         folder: &RunFolder,
         run_id: &str,
+    ) -> Result<Self, RunError> {
+        Self::prepare_with(choice, server, scenario, folder, run_id, &Account::default()).await
+    }
+
+    pub(super) async fn prepare_with(
+        choice: &BackendChoice,
+        server: &Server,
+        scenario: &Scenario,
+        folder: &RunFolder,
+        run_id: &str,
+        account: &Account,
     ) -> Result<Self, RunError> {
         storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
         disk_setup::refuse_unsupported(scenario, choice.nodes())?;
@@ -192,13 +132,14 @@ impl Testbed {
             }
             BackendChoice::Process { binary, upgrade_to } => {
                 let program = (binary.as_path(), upgrade_to.as_deref());
-                Self::of_processes(program, server, scenario, folder, &tuning, None).await
+                Self::of_processes(program, server, scenario, folder, &tuning, None, account).await
             }
             BackendChoice::Copied { binary, upgrade_to, copied } => {
                 let program = (binary.as_path(), upgrade_to.as_deref());
                 let tuning = copied.tuned(tuning);
                 let testbed =
-                    Self::of_processes(program, server, scenario, folder, &tuning, Some(copied)).await?;
+                    Self::of_processes(program, server, scenario, folder, &tuning, Some(copied), account)
+                        .await?;
                 Ok(Self { prefix: bootstrap::prefix_of(run_id), copied: Some(copied.clone()), ..testbed })
             }
         }
@@ -211,6 +152,8 @@ impl Testbed {
             prefix: String::new(),
             kms: None,
             collector: None,
+            hosted: None,
+            account: Account::default(),
             attached: None,
             copied: None,
             other_cluster: None,
@@ -233,7 +176,7 @@ impl Testbed {
         let collector = reserve_collector(&scenario.blueprint)?;
         let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
         let setup = NodeSetup {
-            disks: own_disks(&scenario.timeline),
+            disks: own_disks(scenario),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
             ..NodeSetup::new(&scenario.blueprint, tuning, with_spare_nodes(scenario), &private, &logs)
@@ -263,6 +206,7 @@ impl Testbed {
         folder: &RunFolder,
         tuning: &ServerTuning,
         copied: Option<&Arc<CopiedCluster>>,
+        account: &Account,
     ) -> Result<Self, RunError> {
         let seal = SealSetup::start(scenario, "process", server, Some(binary), folder).await?;
         let collector = reserve_collector(&scenario.blueprint)?;
@@ -271,13 +215,14 @@ impl Testbed {
         let storage_addresses = storage.as_ref().map(StorageServer::addresses).unwrap_or_default();
         let tuning = &ServerTuning { storage_addresses, ..tuning.clone() };
         let setup = NodeSetup {
-            disks: own_disks(&scenario.timeline),
+            disks: own_disks(scenario),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
             ..NodeSetup::new(&scenario.blueprint, tuning, with_spare_nodes(scenario), &private, &logs)
         };
-        let (cluster, ports) =
-            setup.processes(binary, upgrade_to, link_needs(&scenario.timeline)).map_err(setup_failed)?;
+        let has_hosts = scenario.deployment.hosts.are_used();
+        let proxies = if has_hosts { Default::default() } else { link_needs(&scenario.timeline) };
+        let (cluster, ports) = setup.processes(binary, upgrade_to, proxies).map_err(setup_failed)?;
         let cluster = cluster.stored_in(storage);
         let mut cluster = match copied {
             Some(copied) => copied.confine(cluster).map_err(setup_failed)?,
@@ -297,7 +242,17 @@ impl Testbed {
             }
         };
         let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
+        let mut hosted = None;
+        if has_hosts {
+            let collector =
+                collector.as_ref().map(|collector| (Ipv4Addr::LOCALHOST, collector.port()).into());
+            let services = Services { kms: kms.clone(), collector };
+            let placed = host_setup::place(&mut cluster, scenario, server, services, &private, account).await;
+            hosted = Some(placed.map_err(setup_failed)?.into());
+        }
         Ok(Self {
+            hosted,
+            account: account.clone(),
             kms,
             collector,
             other_cluster,
@@ -390,7 +345,14 @@ impl Testbed {
                     self.collector.as_ref().map(|collector| SocketAddr::from((host, collector.port())));
                 let options =
                     StartOptions { saved: self.saved.as_ref(), collector, on_formed: Some(&on_formed) };
-                launch::start(self.cluster.as_ref(), blueprint, options, steps).await?
+                match &self.hosted {
+                    Some(hosted) => {
+                        host_setup::start(hosted, self.cluster.as_ref(), scenario, options, steps)
+                            .await
+                            .map_err(setup_failed)?
+                    }
+                    None => launch::start(self.cluster.as_ref(), blueprint, options, steps).await?,
+                }
             }
         };
         bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
@@ -462,7 +424,10 @@ impl Testbed {
     /// The CA by which clients trust the nodes, and the files by which nodes recognise a client.
     pub fn trust(&self) -> (Option<PathBuf>, Option<(PathBuf, PathBuf)>) {
         match &self.attached {
-            None => (self.ca_file.clone(), None),
+            None => (
+                self.ca_file.clone(),
+                self.hosted.as_ref().and_then(|hosted| hosted.client_certificate.clone()),
+            ),
             Some(attached) => attached.trust(),
         }
     }
@@ -523,6 +488,7 @@ impl Testbed {
 }
 
 fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), RunError> {
+    host_setup::refuse_unsupported(scenario)?;
     let backend = match nodes {
         Nodes::Processes | Nodes::Copies => return Ok(()),
         Nodes::Containers => "docker",

@@ -8,10 +8,15 @@ pub(crate) mod blueprint;
 pub(crate) mod client_path;
 pub(crate) mod expectation;
 pub(crate) mod fill;
+mod hosts;
+mod paths;
 pub(crate) mod rules;
 pub(crate) mod shared_keys;
 pub(crate) mod step;
 pub(crate) mod suite;
+
+pub(crate) use hosts::RawHost;
+pub(crate) use paths::RawPaths;
 
 use crate::schema_values::*;
 use crate::spanned::Spanned;
@@ -131,6 +136,13 @@ pub(super) struct RawServer {
     /// Your own server configuration, as the server gets it with `-config`: a file, a folder, or a list of them, relative to
     /// this file. It decides timing, limits, TLS, the seal and the storage. `--config` replaces it.
     pub config: Option<Spanned<RawPaths>>,
+    /// The host of each node, where nodes have files, names or variables of their own. `--config` replaces it.
+    pub hosts: Option<Spanned<Vec<RawHost>>>,
+    /// The number of the host that is initialised, counted from 1. Its node is `n1`, and leads first. Defaults to 1.
+    #[schemars(with = "Option<u8>", range(min = 1))]
+    pub first_host: Option<Text>,
+    /// `true`: the addresses and paths of `config` are replaced, even where the files could run as they are.
+    pub rewrite: Option<bool>,
     /// Multiplier for Raft's timeouts, 1 to 10. With the server's default of 5, writes stop for about 11 s after the leader
     /// is killed.
     #[schemars(with = "Option<u8>", range(min = 1, max = 10))]
@@ -142,24 +154,6 @@ pub(super) struct RawServer {
     /// `true`: nodes serve metrics without a token (`unauthenticated_metrics_access`), even while they are sealed. By
     /// default a token is required, and a sealed node cannot check it.
     pub open_metrics: Option<bool>,
-}
-
-/// One path or several.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(untagged, expecting = "expected a path such as `./vault.hcl`, or a list of paths")]
-#[schemars(rename = "paths")]
-pub(super) enum RawPaths {
-    One(String),
-    Several(Vec<String>),
-}
-
-impl RawPaths {
-    pub fn paths(&self) -> &[String] {
-        match self {
-            Self::One(path) => std::slice::from_ref(path),
-            Self::Several(paths) => paths,
-        }
-    }
 }
 
 /// Settings of PostgreSQL as the storage.

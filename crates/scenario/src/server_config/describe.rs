@@ -1,6 +1,6 @@
 //! Says what nodes get of a configuration, and what they do not get.
 
-use vaultquake_model::{ConfigChange, ConfigOption, ConfigValue, Scenario};
+use vaultquake_model::{ConfigChange, ConfigOption, ConfigValue, Placement, Scenario};
 
 /// Lines for the terminal and for reports; empty without a configuration. They show the values that were kept, so runs with
 /// different configurations have different lines.
@@ -8,9 +8,14 @@ pub fn describe_config(scenario: &Scenario) -> Vec<String> {
     let Some(config) = &scenario.deployment.config else { return Vec::new() };
     let kept = kept("", &config.options);
     let kept = if kept.is_empty() { "only its defaults".to_owned() } else { kept.join(", ") };
+    let first = match &scenario.deployment.hosts.placement {
+        Placement::OnHosts => return vec![format!("configuration, run as it is, with: {kept}")],
+        Placement::Rewritten(why) => Some(format!("configuration, rewritten because {why}")),
+        Placement::Unset => None,
+    };
     let change = |ConfigChange { kind, option, why }| format!("configuration, {kind}: {option} ({why})");
     let changes = config.changes_by_reason().into_iter().map(change);
-    [format!("configuration, kept: {kept}")].into_iter().chain(changes).collect()
+    first.into_iter().chain([format!("configuration, kept: {kept}")]).chain(changes).collect()
 }
 
 fn kept(stanza: &str, options: &[ConfigOption]) -> Vec<String> {

@@ -10,6 +10,7 @@
 mod describe;
 mod filter;
 mod fit_scenario;
+mod hosts;
 mod merge_files;
 mod read;
 #[cfg(test)]
@@ -18,4 +19,5 @@ mod tests;
 pub use describe::describe_config;
 pub use fit_scenario::fit_config_to_copy;
 pub(crate) use fit_scenario::{put_in_place, seal_kind, tune};
+pub(crate) use hosts::hosts;
 pub use read::{ConfigError, adapt as adapt_config, read_config};

@@ -3,7 +3,8 @@
 use super::filter::{filter, shown};
 use super::merge_files::merge;
 use crate::error_collector::ErrorCollector;
-use crate::raw::RawScenario;
+use crate::raw::{RawPaths, RawScenario};
+use crate::spanned::Spanned;
 use std::path::PathBuf;
 use vaultquake_configcheck::options::{CERTIFICATES, all_types};
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Replaced};
@@ -48,6 +49,13 @@ pub(super) fn of_scenario(checker: &mut ErrorCollector, raw: &RawScenario) -> Op
     let Some(named) = raw.server.as_ref().and_then(|server| server.config.as_ref()) else {
         return Some(None);
     };
+    let read = read_config(&paths_of(checker, named)?);
+    let refused =
+        |error: ConfigError| checker.error(named, "this configuration cannot be used", error.to_string());
+    read.map(Some).map_err(refused).ok()
+}
+
+pub(super) fn paths_of(checker: &mut ErrorCollector, named: &Spanned<RawPaths>) -> Option<Vec<PathBuf>> {
     let folder = &checker.folder;
     let path = |text: &String| folder.join(at_home(text.into()).unwrap_or_else(|_| text.into()));
     let paths: Vec<PathBuf> = named.value.paths().iter().map(path).collect();
@@ -55,10 +63,7 @@ pub(super) fn of_scenario(checker: &mut ErrorCollector, raw: &RawScenario) -> Op
         checker.error(named, "`config` is empty", "name a file or a folder, such as `./vault.hcl`");
         return None;
     }
-    let read = read_config(&paths);
-    let refused =
-        |error: ConfigError| checker.error(named, "this configuration cannot be used", error.to_string());
-    read.map(Some).map_err(refused).ok()
+    Some(paths)
 }
 
 /// Like [`read_config`], for files that are parsed already.

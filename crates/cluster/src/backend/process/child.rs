@@ -19,14 +19,12 @@ pub fn spawn_server(binary: &Path, config: &Path, log: &Path) -> io::Result<Chil
 
 /// The same for a node, whose clock may be off. A piped log can be replaced while the server runs.
 pub(super) fn spawn_node(
-    binary: &Path,
-    config: &Path,
+    mut command: Command,
     log: &Path,
     pipes_log: bool,
     clock_offset_s: i64,
 ) -> Result<(ChildProcess, Option<PipedLog>)> {
     let (piped, out) = pipes_log.then(|| PipedLog::start(log)).transpose()?.unzip();
-    let mut command = as_server(Command::new(binary), config, log)?;
     if let Some(out) = out {
         command.stdout(out.try_clone()?).stderr(out);
     }
@@ -55,7 +53,7 @@ pub fn spawn_server_with_run(
     ChildProcess::spawn(as_server(command, config, log)?, Signal::KILL)
 }
 
-fn as_server(mut command: Command, config: &Path, log: &Path) -> io::Result<Command> {
+pub(super) fn as_server(mut command: Command, config: &Path, log: &Path) -> io::Result<Command> {
     let out = OpenOptions::new().create(true).append(true).open(log)?;
     let folder = config.parent().unwrap_or(Path::new("/"));
     command

@@ -1,22 +1,23 @@
 //! The cluster of child processes: creates their folders, reserves ports, sends signals and collects evidence.
 
-use super::child::spawn_node;
 use super::link_proxies::{FrontPorts, NodeLinks};
+use super::on_host::HostedNode;
+use super::slot::{KILL_WITHIN, Slot};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
-use crate::backend::log_file::PipedLog;
 use crate::backend::node_config::{NodeAddresses, ServerSettings};
 use crate::backend::node_folders::{self, DiskNeeds, NodeFolder, NodeServices, PreparedNodes};
 use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, NewSeal, Node, NodeFiles,
     NodeSeals, SealStanza, SharedStorage, Signal, UnexpectedExit, capabilities,
 };
-use crate::machine::{ChildProcess, MountedDisk, describe, poll_until, process_clock};
+use crate::hosts::Host;
+use crate::machine::{MountedDisk, poll_until, process_clock};
+use crate::netns::{Controller, Member};
 use async_trait::async_trait;
 use rustix::process::Signal as Posix;
 use std::fs::File;
 use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr};
-use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -24,6 +25,7 @@ use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 use vaultquake_client::certificates::{RunCa, Validity};
 use vaultquake_client::{Client, wait_until};
+use vaultquake_model::error::Result;
 use vaultquake_model::{Blueprint, Deployment, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
 
 pub struct ProcessOptions<'a> {
@@ -57,8 +59,10 @@ pub struct ProcessCluster {
     pipes_logs: bool,
     slots: Arc<Vec<Slot>>,
     links: Option<NodeLinks>,
+    /// For nodes on hosts, in place of `links`.
+    packet_rules: Option<Controller>,
     ca_file: Option<PathBuf>,
-    ca: Option<RunCa>,
+    ca: Option<Arc<RunCa>>,
     binary: PathBuf,
     upgrade_to: Option<PathBuf>,
     guard: Option<StartGuard>,
@@ -66,24 +70,11 @@ pub struct ProcessCluster {
     seals: Option<NodeSeals>,
 }
 
-struct Slot {
-    /// Declared before `folder`, so that the process ends before its disks are unmounted.
-    process: Mutex<Option<ChildProcess>>,
-    /// Whether the process was asked to end. Only changed together with `process`.
-    exit_expected: AtomicBool,
-    folder: NodeFolder,
-    /// The program that the next start runs.
-    binary: Mutex<PathBuf>,
-    piped_log: Mutex<Option<PipedLog>>,
-    /// Only changed while `process` is locked.
-    clock_offset_s: AtomicI64,
-}
-
+const HAS_PROXIES: &str = "nodes behind proxies cannot move to hosts";
 /// The server normally listens after 0.4 s, but may take long on a loaded machine.
 const LISTEN_WITHIN: Duration = Duration::from_secs(30);
 /// During a clean stop the node hands over its leadership and closes its storage.
 const STOP_WITHIN: Duration = Duration::from_secs(20);
-const KILL_WITHIN: Duration = Duration::from_secs(5);
 /// For the start and the clean stop of a guarded node, which may have a store of many GB.
 const GUARDED_WITHIN: Duration = Duration::from_secs(5 * 60);
 
@@ -121,6 +112,7 @@ impl ProcessCluster {
             binary: Mutex::new(options.binary.clone()),
             piped_log: Mutex::new(None),
             clock_offset_s: AtomicI64::new(0),
+            hosted: None,
         });
         let slots: Arc<Vec<_>> = Arc::new(slots.collect());
         let ids: Vec<_> = nodes.iter().map(|node| node.id.clone()).collect();
@@ -139,13 +131,44 @@ impl ProcessCluster {
             slots,
             links,
             ca_file,
-            ca,
+            ca: ca.map(Arc::new),
+            packet_rules: None,
             binary,
             upgrade_to,
             guard: None,
             storage: None,
             seals: None,
         })
+    }
+
+    #[doc(hidden)]
+    pub fn ca(&self) -> Option<Arc<RunCa>> {
+        self.ca.clone()
+    }
+
+    /// For the changes that a node needs on a host. The cluster must have no proxies.
+    #[doc(hidden)]
+    pub fn unstarted_node(&mut self, index: usize) -> Result<(&mut Node, &mut NodeFolder)> {
+        Ok((&mut self.nodes[index], &mut Arc::get_mut(&mut self.slots).ok_or(HAS_PROXIES)?[index].folder))
+    }
+
+    #[doc(hidden)]
+    pub fn move_to_host(&mut self, index: usize, hosted: Arc<HostedNode>) -> Result<()> {
+        Arc::get_mut(&mut self.slots).ok_or(HAS_PROXIES)?[index].hosted = Some(hosted);
+        Ok(())
+    }
+
+    /// Starts a link agent on the host of each node.
+    #[doc(hidden)]
+    pub async fn start_link_agents(&mut self) -> Result<&Controller, ClusterError> {
+        let hosts = self.nodes.iter().filter_map(|node| Some((node.id.clone(), self.host(&node.id)?)));
+        let hosts = Vec::from_iter(hosts);
+        let controller =
+            Controller::new(hosts.iter().map(|(id, host)| Member { id: id.clone(), address: host.address }));
+        for (id, host) in hosts {
+            controller.attend(&id, host).await?;
+        }
+        Ok(self.packet_rules.insert(controller))
     }
 
     pub fn guarded_by(self, guard: StartGuard) -> Self {
@@ -208,61 +231,6 @@ impl ProcessCluster {
     }
 }
 
-impl Slot {
-    /// Runs `f` on the process of a node. If there is none, or it has ended, the error is `NotApplicable`.
-    fn with_running<T>(
-        &self,
-        id: &NodeId,
-        f: impl FnOnce(&mut ChildProcess) -> Result<T, ClusterError>,
-    ) -> Result<T, ClusterError> {
-        let mut guard = self.process.lock().unwrap();
-        match guard.as_mut() {
-            None => Err(ClusterError::NotApplicable(format!("{id} has no process"))),
-            Some(process) => match process.ended() {
-                Some(status) => Err(ClusterError::NotApplicable(format!(
-                    "{id} is already down: its process {} ended with {}",
-                    process.pid(),
-                    describe(status)
-                ))),
-                None => f(process),
-            },
-        }
-    }
-
-    /// The process id, while the process runs.
-    fn pid(&self) -> Option<u32> {
-        let mut guard = self.process.lock().unwrap();
-        guard.as_mut().and_then(|process| process.ended().is_none().then(|| process.pid()))
-    }
-
-    fn ended(&self) -> Option<String> {
-        let mut guard = self.process.lock().unwrap();
-        guard.as_mut().and_then(|process| {
-            process.ended().map(|status| format!("process {} ended with {}", process.pid(), describe(status)))
-        })
-    }
-
-    /// How the process ended, if it was not asked to.
-    fn ended_by_itself(&self) -> Option<UnexpectedExit> {
-        let mut guard = self.process.lock().unwrap();
-        let process = guard.as_mut().filter(|_| !self.exit_expected.load(Ordering::Relaxed))?;
-        let status = process.ended()?;
-        let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();
-        let how = format!("process {} ended with {}", process.pid(), describe(status));
-        Some(UnexpectedExit::of_code(how, code))
-    }
-
-    /// Waits until the last words of a process that has ended are in its log.
-    async fn complete_log(&self) {
-        poll_until(KILL_WITHIN, || self.piped_log.lock().unwrap().as_ref().is_none_or(PipedLog::is_complete))
-            .await;
-    }
-
-    fn state(&self) -> Option<char> {
-        self.process.lock().unwrap().as_ref().and_then(ChildProcess::state)
-    }
-}
-
 fn cannot(id: &NodeId, strain: &ResourceFault) -> ClusterError {
     ClusterError::NotApplicable(format!("{id} is a child process, which cannot be given {}", strain.words()))
 }
@@ -291,6 +259,7 @@ impl Cluster for ProcessCluster {
     fn lacks(&self, ability: Ability) -> Option<String> {
         let lies_between = |disturbs: fn(&NodeLinks) -> bool, whom: &str| match &self.links {
             Some(links) if disturbs(links) => None,
+            None if self.packet_rules.is_some() => None,
             _ => Some(format!("there is no proxy between these nodes and {whom}")),
         };
         match ability {
@@ -298,6 +267,8 @@ impl Cluster for ProcessCluster {
                 lies_between(NodeLinks::disturbs_peers, "their peers")
             }
             Ability::CutClients => lies_between(NodeLinks::disturbs_clients, "their clients"),
+            Ability::LosePackets if self.packet_rules.is_some() => None,
+            Ability::FillDisk if self.slots.iter().all(|slot| slot.hosted.is_some()) => None,
             Ability::ShiftClock => process_clock::unsupported(),
             _ => capabilities::of_process(ability).lacks(),
         }
@@ -309,6 +280,10 @@ impl Cluster for ProcessCluster {
 
     fn disk(&self, id: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>> {
         self.slot(id).ok()?.1.folder.disk(disk).ok()
+    }
+
+    fn host(&self, id: &NodeId) -> Option<Arc<Host>> {
+        Some(self.slot(id).ok()?.1.hosted.as_ref()?.host.clone())
     }
 
     fn store(&self, id: &NodeId) -> Option<DataDir> {
@@ -372,7 +347,8 @@ impl Cluster for ProcessCluster {
     }
 
     fn links(&self) -> Option<&dyn Links> {
-        self.links.as_ref().map(|links| links as &dyn Links)
+        let proxies = self.links.as_ref().map(|links| links as &dyn Links);
+        proxies.or(self.packet_rules.as_ref().map(|rules| rules as &dyn Links))
     }
 
     async fn signal(&self, id: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
@@ -423,6 +399,9 @@ impl Cluster for ProcessCluster {
                 if let Some(links) = &self.links {
                     links.went_down(id).await;
                 }
+                if let Some(hosted) = &slot.hosted {
+                    hosted.close_port();
+                }
                 let ended = slot.ended().unwrap_or_default();
                 let port = if refuses_connections(node).await { "refuses" } else { "still accepts" };
                 format!(
@@ -451,7 +430,7 @@ impl Cluster for ProcessCluster {
 
     async fn certify(&self, id: &NodeId, validity: Validity) -> Result<String, ClusterError> {
         let (node, slot) = self.slot(id)?;
-        slot.folder.certify(self.ca.as_ref(), node, validity)
+        slot.folder.certify(self.ca.as_deref(), node, validity)
     }
 
     async fn start(&self, id: &NodeId) -> Result<String, ClusterError> {
@@ -474,13 +453,9 @@ impl Cluster for ProcessCluster {
                 links.open(id)?;
             }
             let binary = slot.binary.lock().unwrap().clone();
-            let (config, log) = (slot.folder.config(), &slot.folder.log);
-            let clock_offset_s = slot.clock_offset_s.load(Ordering::Relaxed);
-            let (process, piped) = spawn_node(&binary, &config, log, self.pipes_logs, clock_offset_s)
-                .map_err(|error| {
-                    ClusterError::Failed(format!("cannot start {}: {error}", binary.display()))
-                })?;
-            *slot.piped_log.lock().unwrap() = piped;
+            let process = slot.spawn(&binary, node.endpoint.address, self.pipes_logs).map_err(|error| {
+                ClusterError::Failed(format!("cannot start {}: {error}", binary.display()))
+            })?;
             let pid = process.pid();
             *guard = Some(process);
             slot.exit_expected.store(false, Ordering::Relaxed);
@@ -488,7 +463,7 @@ impl Cluster for ProcessCluster {
         };
         let client = Client::new(&node.endpoint)?;
         let (what, within) = (format!("{id} answers"), self.patience(LISTEN_WITHIN));
-        let listening = wait_until(&what, within, Duration::from_millis(10), || async {
+        let listening = wait_until(&what, within, Duration::from_millis(25), || async {
             if let Some(how) = slot.ended() {
                 slot.complete_log().await;
                 return Ok(Err(ClusterError::Ended {
@@ -526,6 +501,9 @@ impl Cluster for ProcessCluster {
         }
         if let Some(links) = &self.links {
             links.shut_down().await;
+        }
+        if let Some(rules) = &self.packet_rules {
+            rules.leave().await;
         }
         if let Some(storage) = &self.storage {
             storage.shut_down().await;

@@ -1,5 +1,5 @@
-//! The part of netfilter's netlink protocol that is needed to hold packets back: messages, their attributes, and the
-//! responses.
+//! The part of the netlink protocol that is needed to hold packets back and to create interfaces: messages, their
+//! attributes, and the responses.
 //!
 //! This is our own code for two reasons. No crate can wait for packets and for a timeout at once and also respond to
 //! packets in any order. And none can write the one rule that some kernels need (see `nfqueue_rule`).
@@ -26,15 +26,18 @@ pub struct Messages(Vec<u8>);
 
 impl Messages {
     /// `kind` is 256 times the number of the subsystem, plus the number of the message.
-    pub fn add(mut self, kind: u16, flags: u16, family: u8, resource: u16, attributes: &[u8]) -> Self {
-        let length = (HEADER + GENERIC + attributes.len()) as u32;
+    pub fn add(self, kind: u16, flags: u16, family: u8, resource: u16, attributes: &[u8]) -> Self {
+        self.add_body(kind, flags, &[&[family, 0], &resource.to_be_bytes(), attributes].concat())
+    }
+
+    /// A message of any protocol.
+    pub fn add_body(mut self, kind: u16, flags: u16, body: &[u8]) -> Self {
+        let length = (HEADER + body.len()) as u32;
         self.0.extend(length.to_ne_bytes());
         self.0.extend(kind.to_ne_bytes());
         self.0.extend(flags.to_ne_bytes());
         self.0.extend([0; 8]);
-        self.0.extend([family, 0]);
-        self.0.extend(resource.to_be_bytes());
-        self.0.extend(attributes);
+        self.0.extend(body);
         self
     }
 }
@@ -138,6 +141,12 @@ impl Socket {
             }
         }
         Ok(true)
+    }
+}
+
+impl From<OwnedFd> for Socket {
+    fn from(socket: OwnedFd) -> Self {
+        Self(socket)
     }
 }
 

@@ -1,0 +1,90 @@
+//! Lets a change meet the old state: a cluster of the old files gets the new ones node by node, under load.
+
+use crate::assessment::Risk;
+use crate::experiments::RunsDrills;
+use crate::reading::Reading;
+use crate::variant::Variant;
+use crate::words::capitalised;
+use vaultquake_intake::{Code, Event, Harm};
+
+pub enum Rollout {
+    /// Also if the servers' files are the same.
+    Harmless,
+    Harmful(Box<Risk>),
+    Undecided(String),
+}
+
+impl Rollout {
+    pub fn risk(self) -> Option<Risk> {
+        if let Self::Harmful(risk) = self { Some(*risk) } else { None }
+    }
+}
+
+/// The drill belongs to the old files, because the cluster starts with them. A harmful run is repeated.
+pub fn confirm(bench: &impl RunsDrills, old: &Variant) {
+    if old.readings(Event::Rollout).iter().any(|reading| harm(reading).is_some()) {
+        bench.run("confirming the rollout", vec![(old, Event::Rollout)]);
+    }
+}
+
+pub fn judge(old: &Variant, new: &Variant) -> Rollout {
+    let undecided =
+        |why: &str| Rollout::Undecided(format!("The rollout of the new files is not decided: {why}."));
+    let readings = old.readings(Event::Rollout);
+    let harms = Vec::from_iter(readings.iter().filter_map(harm));
+    let fails_anyway = old.readings(Event::RollingRestart).iter().any(|reading| harm(reading).is_some());
+    match &harms[..] {
+        [] if old.deployment.facts.node_count() != new.deployment.facts.node_count() => {
+            undecided("no drill adds or removes nodes")
+        }
+        [] if readings.is_empty() && old.plan.drill(Event::Rollout).is_some() => {
+            undecided(old.why_not_run(Event::Rollout).trim_end_matches('.'))
+        }
+        [] => Rollout::Harmless,
+        _ if fails_anyway => undecided("a rolling restart fails with the old files too"),
+        [once] => undecided(&format!("only one run showed that {once}")),
+        [cause, ..] => {
+            let what = "The new files cannot be rolled out over a cluster that has run with the old ones.";
+            let harm = if readings[0].lost_writes > 0 { Harm::LosesData } else { Harm::DoesNotStart };
+            let place = new.deployment.server.configurations[0].first().map(|source| source.place(1));
+            Rollout::Harmful(Box::new(Risk {
+                causes: vec![format!("{}.", capitalised(cause.trim_end_matches('.')))],
+                evidence: readings.iter().map(|reading| reading.run.join("report.html")).collect(),
+                ..Risk::new(Code::RolloutFails, harm, what.to_owned()).at(place)
+            }))
+        }
+    }
+}
+
+fn harm(reading: &Reading) -> Option<String> {
+    let lost = (reading.lost_writes > 0).then(|| "acknowledged writes were lost".to_owned());
+    let lasting = (reading.direct.lasting_share > 0.0).then(|| "the service did not return".to_owned());
+    reading.breakdown.clone().or(lost).or(lasting)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{SOUND, outage, setting, variant};
+
+    fn judged(readings: &[(Event, &Reading)]) -> Rollout {
+        let new = variant(&[SOUND[0], (SOUND[1].0, &SOUND[1].1.replace("\"k\"", "\"other\"")), SOUND[2]]);
+        let mut old = variant(&SOUND);
+        old.plan.add_rollout(&old.deployment, &new.deployment, &setting(&old.deployment));
+        readings.iter().for_each(|(event, reading)| old.record(*event, Ok((*reading).clone())));
+        judge(&old, &new)
+    }
+
+    #[test]
+    fn harm_must_be_seen_twice_and_only_with_the_new_files() {
+        let broken = Reading { breakdown: Some("n2 stays sealed".into()), ..outage(1.0) };
+        let (good, bad) = ((Event::Rollout, &outage(1.0)), (Event::Rollout, &broken));
+        assert!(matches!(judged(&[good]), Rollout::Harmless));
+        assert!(
+            matches!(judged(&[bad, bad]), Rollout::Harmful(risk) if risk.causes[0].contains("stays sealed"))
+        );
+        for readings in [&[][..], &[bad, good], &[bad, bad, (Event::RollingRestart, &broken)]] {
+            assert!(matches!(judged(readings), Rollout::Undecided(_)));
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! A node that runs on a host of the sandbox, with the user's own files.
+
+use crate::backend::licence::{Licence, licence};
+use crate::hosts::{Host, Relay};
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Arc, Mutex};
+use tokio::io::AsyncWriteExt;
+
+const LICENCE: &str = "/.sandbox/licence";
+
+pub struct HostedNode {
+    pub host: Arc<Host>,
+    /// What its next start uses.
+    pub launch: Mutex<Launch>,
+    /// Leads from the node's port on this machine to its listener.
+    relay: Mutex<Option<Relay>>,
+}
+
+#[derive(Clone)]
+pub struct Launch {
+    /// On the host.
+    pub configs: Vec<PathBuf>,
+    pub environment: BTreeMap<String, String>,
+    /// The host from which Vaultquake's requests come.
+    pub client: Arc<Host>,
+    pub api: SocketAddr,
+    /// Whether the listener expects the header of the PROXY protocol.
+    pub expects_proxy: bool,
+}
+
+impl HostedNode {
+    pub fn new(host: Arc<Host>, launch: Launch) -> Self {
+        Self { host, launch: launch.into(), relay: Mutex::default() }
+    }
+
+    pub(super) fn command(&self, binary: &Path, log: &Path) -> io::Result<Command> {
+        let Launch { configs, mut environment, .. } = self.launch.lock().unwrap().clone();
+        let licence = match licence() {
+            Some(Licence::Text(text)) => Some((Licence::TEXT, text)),
+            Some(Licence::File(path)) => {
+                self.host.files.bind_read_only(&path, LICENCE);
+                environment.insert(Licence::FILE.into(), LICENCE.into());
+                None
+            }
+            None => None,
+        };
+        let mut command = self.host.command(binary, log)?;
+        command.arg("server").args(configs.iter().map(|path| format!("-config={}", path.display())));
+        command.envs(environment).envs(licence);
+        Ok(command)
+    }
+
+    pub(super) fn open_port(&self, port: SocketAddr) -> io::Result<()> {
+        self.close_port();
+        let Launch { client, api, expects_proxy, .. } = self.launch.lock().unwrap().clone();
+        let connect = move || {
+            let client = client.clone();
+            async move {
+                let mut stream = client.connect(api).await?;
+                if expects_proxy {
+                    let (from, family) = (stream.local_addr()?, if api.is_ipv4() { "TCP4" } else { "TCP6" });
+                    let header = format!(
+                        "PROXY {family} {} {} {} {}\r\n",
+                        from.ip(),
+                        api.ip(),
+                        from.port(),
+                        api.port()
+                    );
+                    stream.write_all(header.as_bytes()).await?;
+                }
+                Ok(stream)
+            }
+        };
+        *self.relay.lock().unwrap() = Some(Relay::new(TcpListener::bind(port)?, connect)?);
+        Ok(())
+    }
+
+    /// Clients are then refused, as the node itself would refuse them.
+    pub(super) fn close_port(&self) {
+        self.relay.lock().unwrap().take();
+    }
+}

@@ -1,0 +1,101 @@
+//! The process of one node, across its restarts.
+
+use super::child::{as_server, spawn_node};
+use super::on_host::HostedNode;
+use crate::backend::log_file::PipedLog;
+use crate::backend::node_folders::NodeFolder;
+use crate::backend::{ClusterError, UnexpectedExit};
+use crate::machine::{ChildProcess, describe, poll_until};
+use std::net::SocketAddr;
+use std::os::unix::process::ExitStatusExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use vaultquake_model::NodeId;
+use vaultquake_model::error::Result;
+
+pub(super) const KILL_WITHIN: Duration = Duration::from_secs(5);
+
+pub(super) struct Slot {
+    /// Declared before `folder`, so that the process ends before its disks are unmounted.
+    pub process: Mutex<Option<ChildProcess>>,
+    /// Whether the process was asked to end. Only changed together with `process`.
+    pub exit_expected: AtomicBool,
+    pub folder: NodeFolder,
+    /// The program that the next start runs.
+    pub binary: Mutex<PathBuf>,
+    pub piped_log: Mutex<Option<PipedLog>>,
+    /// Only changed while `process` is locked.
+    pub clock_offset_s: AtomicI64,
+    pub hosted: Option<Arc<HostedNode>>,
+}
+
+impl Slot {
+    /// `port` is the node's address on this machine.
+    pub fn spawn(&self, binary: &Path, port: SocketAddr, pipes_log: bool) -> Result<ChildProcess> {
+        let log = &self.folder.log;
+        let command = match &self.hosted {
+            Some(hosted) => hosted.open_port(port).and_then(|()| hosted.command(binary, log))?,
+            None => as_server(Command::new(binary), &self.folder.config(), log)?,
+        };
+        let (process, piped) =
+            spawn_node(command, log, pipes_log, self.clock_offset_s.load(Ordering::Relaxed))?;
+        *self.piped_log.lock().unwrap() = piped;
+        Ok(process)
+    }
+
+    /// Runs `f` on the process of a node. If there is none, or it has ended, the error is `NotApplicable`.
+    pub fn with_running<T>(
+        &self,
+        id: &NodeId,
+        f: impl FnOnce(&mut ChildProcess) -> Result<T, ClusterError>,
+    ) -> Result<T, ClusterError> {
+        let mut guard = self.process.lock().unwrap();
+        match guard.as_mut() {
+            None => Err(ClusterError::NotApplicable(format!("{id} has no process"))),
+            Some(process) => match process.ended() {
+                Some(status) => Err(ClusterError::NotApplicable(format!(
+                    "{id} is already down: its process {} ended with {}",
+                    process.pid(),
+                    describe(status)
+                ))),
+                None => f(process),
+            },
+        }
+    }
+
+    /// The process id, while the process runs.
+    pub fn pid(&self) -> Option<u32> {
+        let mut guard = self.process.lock().unwrap();
+        guard.as_mut().and_then(|process| process.ended().is_none().then(|| process.pid()))
+    }
+
+    pub fn ended(&self) -> Option<String> {
+        let mut guard = self.process.lock().unwrap();
+        guard.as_mut().and_then(|process| {
+            process.ended().map(|status| format!("process {} ended with {}", process.pid(), describe(status)))
+        })
+    }
+
+    /// How the process ended, if it was not asked to.
+    pub fn ended_by_itself(&self) -> Option<UnexpectedExit> {
+        let mut guard = self.process.lock().unwrap();
+        let process = guard.as_mut().filter(|_| !self.exit_expected.load(Ordering::Relaxed))?;
+        let status = process.ended()?;
+        let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();
+        let how = format!("process {} ended with {}", process.pid(), describe(status));
+        Some(UnexpectedExit::of_code(how, code))
+    }
+
+    /// Waits until the last words of a process that has ended are in its log.
+    pub async fn complete_log(&self) {
+        poll_until(KILL_WITHIN, || self.piped_log.lock().unwrap().as_ref().is_none_or(PipedLog::is_complete))
+            .await;
+    }
+
+    pub fn state(&self) -> Option<char> {
+        self.process.lock().unwrap().as_ref().and_then(ChildProcess::state)
+    }
+}

@@ -1,0 +1,86 @@
+//! Serves the connections of one port, usually by joining each with one on the other side of the sandbox.
+
+use crate::machine::priority;
+use std::io;
+use std::net::{SocketAddr, TcpListener};
+use std::sync::LazyLock;
+use tokio::io::{AsyncRead, AsyncWrite, copy_bidirectional};
+use tokio::net::TcpStream;
+use tokio::runtime::{Builder, Runtime};
+use tokio::task::JoinHandle;
+
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
+
+/// Requests must not wait for a thread that has other work.
+static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
+    let mut builder = Builder::new_multi_thread();
+    builder.worker_threads(1).thread_name("relay").enable_all().on_thread_start(|| {
+        priority::raise_thread_priority();
+    });
+    builder.build().expect("a thread can be started")
+});
+
+/// Dropping it refuses new connections. Open ones continue.
+pub struct Relay {
+    listener: TcpListener,
+    accepting: JoinHandle<()>,
+}
+
+impl Relay {
+    pub fn serving<F>(
+        listener: TcpListener,
+        serve: impl Fn(TcpStream) -> F + Send + 'static,
+    ) -> io::Result<Self>
+    where
+        F: Future<Output = io::Result<()>> + Send + 'static,
+    {
+        listener.set_nonblocking(true)?;
+        let _entered = RUNTIME.enter();
+        let waiting = tokio::net::TcpListener::from_std(listener.try_clone()?)?;
+        let accepting = tokio::spawn(async move {
+            loop {
+                match waiting.accept().await {
+                    Ok((stream, _)) => {
+                        let _ = stream.set_nodelay(true);
+                        tokio::spawn(serve(stream));
+                    }
+                    Err(_) => tokio::time::sleep(std::time::Duration::from_millis(5)).await,
+                }
+            }
+        });
+        Ok(Self { listener, accepting })
+    }
+
+    /// A connection is reset if the one that `connect` opens for it fails.
+    pub fn new<F, S>(listener: TcpListener, connect: impl Fn() -> F + Send + 'static) -> io::Result<Self>
+    where
+        F: Future<Output = io::Result<S>> + Send + 'static,
+        S: Stream,
+    {
+        Self::serving(listener, move |mut accepted| {
+            let connecting = connect();
+            async move {
+                let copied = async { copy_bidirectional(&mut accepted, &mut connecting.await?).await }.await;
+                copied.map(drop).or_else(|_| accepted.set_zero_linger())
+            }
+        })
+    }
+
+    /// To a service that the run has started on this machine.
+    pub fn outward(listener: TcpListener, to: SocketAddr) -> io::Result<Self> {
+        Self::new(listener, move || async move {
+            let stream = TcpStream::connect(to).await?;
+            stream.set_nodelay(true).map(|()| stream)
+        })
+    }
+}
+
+impl Drop for Relay {
+    fn drop(&mut self) {
+        self.accepting.abort();
+        // A child that was just forked may still hold the socket.
+        let _ = rustix::net::shutdown(&self.listener, rustix::net::Shutdown::Both);
+    }
+}

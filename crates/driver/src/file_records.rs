@@ -1,0 +1,31 @@
+//! Reads from a journal how the user's files fared, also if the setup failed.
+
+use std::fs::File;
+use std::io::{BufRead, BufReader};
+use std::path::PathBuf;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Entry, Event, FileDifference, FileFailure};
+
+#[derive(Default)]
+pub struct FileRecords {
+    pub folder: PathBuf,
+    pub differences: Vec<FileDifference>,
+    pub failure: Option<FileFailure>,
+}
+
+impl FileRecords {
+    pub(crate) fn read(folder: &RunFolder) -> Self {
+        let mut records = Self { folder: folder.root().to_owned(), ..Self::default() };
+        let lines = File::open(folder.journal())
+            .into_iter()
+            .flat_map(|file| BufReader::new(file).lines().map_while(Result::ok));
+        for entry in lines.filter_map(|line| serde_json::from_str::<Entry>(&line).ok()) {
+            match entry.event {
+                Event::FileDiffers(difference) => records.differences.push(*difference),
+                Event::FileFailed(failure) => records.failure = Some(*failure),
+                _ => {}
+            }
+        }
+        records
+    }
+}

@@ -1,0 +1,82 @@
+//! Moves the nodes of a run to hosts of their own, where they run the user's files.
+
+use super::RunError;
+use crate::fault::link_needs;
+use crate::site::{Account, HostedNodes, Services, Site};
+use std::path::Path;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::process::ProcessCluster;
+use vaultquake_cluster::backend::{Ability, Cluster, Credentials, LinkNeeds};
+use vaultquake_cluster::bootstrap::{self, Progress};
+use vaultquake_cluster::launch::StartOptions;
+use vaultquake_cluster::machine::lacks_loop_disks;
+use vaultquake_model::error::Result;
+use vaultquake_model::{FaultKind, FileDifference, ObjectiveId, Placement, Scenario, Server};
+
+pub(super) async fn place(
+    cluster: &mut ProcessCluster,
+    scenario: &Scenario,
+    server: &Server,
+    services: Services,
+    private: &Path,
+    account: &Account,
+) -> Result<HostedNodes> {
+    let mut small_disks = Vec::new();
+    if let Some(why) = lacks_loop_disks() {
+        small_disks = crate::fault::disk_needs(&scenario.timeline);
+        account.note(scenario.has_fault(FaultKind::PowerLoss).then(|| {
+            let done = format!("The power loss ended the servers and emptied their memory, but did not reach the disks: {why}.");
+            FileDifference::minor(done, "whether the server syncs its writes, which no option of Raft changes")
+        }));
+    }
+    let placing = async {
+        let site = Site::start(private, cluster.ca(), account.clone())?.into();
+        let nodes =
+            HostedNodes::place(cluster, site, scenario, services, &small_disks, server.is_vault()).await?;
+        if link_needs(&scenario.timeline) != LinkNeeds::default() {
+            let controller = cluster.start_link_agents().await?;
+            if scenario
+                .timeline
+                .iter()
+                .any(|step| crate::fault::of_step(step).needs().contains(&Ability::SlowPeers))
+            {
+                controller.holds().await?;
+            }
+        }
+        Ok(nodes)
+    };
+    let file = &scenario.deployment.hosts.listed[0].config[0].path;
+    placing.await.map_err(|why| account.cannot_host(file, &why))
+}
+
+/// Without hosts, the nodes would restart with their old files.
+pub(super) fn refuse_unsupported(scenario: &Scenario) -> Result<(), RunError> {
+    let why = match &scenario.deployment.hosts.placement {
+        _ if !scenario.deployment.hosts.has_next_config() => return Ok(()),
+        Placement::OnHosts => return Ok(()),
+        Placement::Rewritten(why) => why,
+        Placement::Unset => "only `vaultquake run` starts them",
+    };
+    Err(RunError::Unsupported { backend: "process", what: format!("`next_config` needs hosts, and {why}") })
+}
+
+/// Does for nodes on hosts what [`vaultquake_cluster::launch::start`] does for others.
+pub(super) async fn start(
+    hosted: &HostedNodes,
+    cluster: &dyn Cluster,
+    scenario: &Scenario,
+    options: StartOptions<'_>,
+    progress: &dyn Progress,
+) -> Result<(Credentials, Client)> {
+    let (blueprint, is_measured) = (&scenario.blueprint, scenario.expects(ObjectiveId::ClusterInit.name()));
+    let formed = crate::site::form(hosted, cluster, &blueprint.seal, is_measured, progress).await?;
+    options.on_formed.inspect(|on_formed| on_formed(&formed));
+    let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&formed.access.root_token);
+    if hosted.is_vault {
+        bootstrap::enable_audit(&operator, blueprint, options.collector, progress).await?;
+    }
+    if scenario.deployment.hosts.has_next_config() {
+        hosted.install_next(scenario).await?;
+    }
+    Ok((formed.access, operator))
+}

@@ -1,0 +1,57 @@
+//! Collects how a run differs from the user's files, and which file did not work.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use vaultquake_model::error::Error;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, FileDifference, FileFailure};
+
+/// What programs report when their host lacks something that production may have.
+const MISSING: [&str; 10] = [
+    "no such file",
+    "no such host",
+    "no route to host",
+    ":53",
+    "not found in $path",
+    "not permitted",
+    "read-only file system",
+    "credential",
+    "too many open files",
+    "no space left",
+];
+
+#[derive(Clone, Default)]
+pub struct Account {
+    differences: Arc<Mutex<BTreeSet<FileDifference>>>,
+    failure: Arc<Mutex<Option<FileFailure>>>,
+}
+
+impl Account {
+    pub fn note(&self, differences: impl IntoIterator<Item = FileDifference>) {
+        self.differences.lock().unwrap().extend(differences);
+    }
+
+    /// Records the first failure, and returns it as the error of the setup. `what` is a clause.
+    pub fn fail(&self, file: &Path, what: &str, cause: &str) -> Error {
+        let lower = cause.to_lowercase();
+        let may_be_ours = cause.is_empty() || MISSING.iter().any(|words| lower.contains(words));
+        let failure = FileFailure { file: file.into(), what: what.into(), cause: cause.into(), may_be_ours };
+        self.failure.lock().unwrap().get_or_insert(failure);
+        format!("{}: {what}: {cause}", file.display()).trim_end_matches([':', ' ']).into()
+    }
+
+    /// The site cannot be built as a file needs it.
+    pub fn cannot_host(&self, file: &Path, why: &Error) -> Error {
+        self.fail(file, &why.to_string(), "")
+    }
+
+    pub fn write_to(&self, journal: &Journal) {
+        for difference in std::mem::take(&mut *self.differences.lock().unwrap()) {
+            journal.write(Event::FileDiffers(difference.into()));
+        }
+        if let Some(failure) = self.failure.lock().unwrap().take() {
+            journal.write(Event::FileFailed(failure.into()));
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Gives the audit devices of a node their folders and receivers.
+//!
+//! A scenario disturbs and reads the devices of its blueprint. A device of the same kind that the files declare takes the place of
+//! each. The others are added: in a file of their own for OpenBao, and through the API for Vault.
+
+use super::config::{NodeConfig, address};
+use super::surroundings::Site;
+use std::net::SocketAddr;
+use std::os::unix::net::UnixDatagram;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use vaultquake_cluster::backend::node_config::{audit_file, audit_stanza};
+use vaultquake_cluster::hosts::{Host, Relay, inside};
+use vaultquake_model::error::Result;
+use vaultquake_model::{AuditDevice, AuditKind, Disk, FileDifference, bail};
+
+#[derive(Default)]
+pub struct AuditSetup {
+    /// The files of the blueprint's devices, on this machine.
+    pub files: Vec<PathBuf>,
+    /// The stanzas of the devices that the files lack.
+    pub added: String,
+}
+
+pub struct Audit<'a> {
+    pub site: &'a Site,
+    pub devices: &'a [AuditDevice],
+    pub collector: Option<SocketAddr>,
+    /// Vault ignores the stanza `audit`.
+    pub is_by_api: bool,
+}
+
+impl Audit<'_> {
+    /// The folder of the first declared file is the one that a fault fills.
+    pub fn mount(&self, host: &Host, config: &NodeConfig, disk: &Path) {
+        host.files.bind(disk, Disk::Audit.folder());
+        let first = self.declared(config).into_iter().find(|device| device.kind == "file");
+        let folder = first.and_then(|device| Some(inside(device.target).parent()?.to_owned()));
+        if let Some(folder) = folder.filter(|folder| !Path::new("/dev").starts_with(folder)) {
+            host.files.bind(disk, folder);
+        }
+    }
+
+    pub fn provide(&self, host: &Arc<Host>, config: &NodeConfig) -> Result<AuditSetup> {
+        let mut declared = self.declared(config);
+        for Declared { kind, target, .. } in &declared {
+            match (kind.as_str(), address(target), self.collector) {
+                ("file", ..) => host.files.create_parent(target)?,
+                ("syslog", ..) => discard_syslog(host)?,
+                ("socket", Some(at), Some(collector)) if at.port.is_some() => {
+                    self.site.forward(host, &at, &[], collector)?
+                }
+                ("socket", Some(at), None) if at.port.is_some() => {
+                    self.site.serve(host, &at, |listener| {
+                        Ok(Relay::serving(listener, |mut stream| async move {
+                            tokio::io::copy(&mut stream, &mut tokio::io::sink()).await.map(drop)
+                        })?)
+                    })?
+                }
+                _ => bail!("the sandbox has no receiver for one of its audit devices"),
+            }
+        }
+        if let Some((collector, at)) = self.collector.and_then(|own| Some((own, address(&own.to_string())?)))
+        {
+            self.site.forward(host, &at, &[], collector)?;
+        }
+        let mut setup = AuditSetup::default();
+        for device in self.devices {
+            let fitting = declared.iter().position(|own| own.is_plain && own.kind == device.kind.name());
+            let target = fitting.map(|index| declared.remove(index).target).unwrap_or_else(|| {
+                let done = format!("A {} audit device of the scenario was added.", device.kind.name());
+                self.site
+                    .account
+                    .note([FileDifference::minor(done, "the options of devices that no stanza declares")]);
+                setup.added.extend(audit_stanza(device, self.collector).filter(|_| !self.is_by_api));
+                audit_file(device)
+            });
+            setup.files.extend((device.kind == AuditKind::File).then(|| host.files.outside(target)));
+        }
+        Ok(setup)
+    }
+
+    fn declared(&self, config: &NodeConfig) -> Vec<Declared> {
+        let stanzas = config.stanzas("audit").into_iter().filter(|_| !self.is_by_api);
+        let devices = stanzas.map(|stanza| {
+            let text = |key| stanza.body.get("options")?.get(key)?.text();
+            let is_tcp = text("socket_type").is_none_or(|kind| kind == "tcp");
+            let target =
+                text("file_path").or(text("path")).or(text("address").filter(|_| is_tcp)).unwrap_or_default();
+            Declared { is_plain: text("prefix").is_none(), target, kind: stanza.kind }
+        });
+        let is_no_file = |target: &str| {
+            matches!(target.trim_start_matches("/dev/"), "stdout" | "stderr" | "discard" | "null")
+        };
+        devices.filter(|device| !is_no_file(&device.target)).collect()
+    }
+}
+
+struct Declared {
+    kind: String,
+    /// Its file or its TCP address.
+    target: String,
+    /// Whether each line is only JSON.
+    is_plain: bool,
+}
+
+fn discard_syslog(host: &Arc<Host>) -> Result<()> {
+    use std::os::fd::AsRawFd;
+    if host.files.outside("/dev/log").exists() {
+        return Ok(());
+    }
+    // The path of a socket has at most 107 bytes.
+    let folder = std::fs::File::open(host.files.outside("/dev"))?;
+    let socket = UnixDatagram::bind(format!("/proc/self/fd/{}/log", folder.as_raw_fd()))?;
+    socket.set_nonblocking(true)?;
+    let socket = tokio::net::UnixDatagram::from_std(socket)?;
+    tokio::spawn(async move { while socket.recv(&mut [0]).await.is_ok() {} });
+    Ok(())
+}

@@ -1,0 +1,213 @@
+//! Forms the cluster as its operators would: they initialise one node, and the others join by their own `retry_join`.
+
+use super::nodes::{HostedNodes, SiteNode, scheme};
+use crate::log_errors::last_errors;
+use futures_util::future::try_join_all;
+use serde_json::json;
+use std::time::{Duration, Instant};
+use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Signal};
+use vaultquake_cluster::bootstrap::{self, BootstrapError, Formed, Progress, unseal};
+use vaultquake_model::error::{Error, Result};
+use vaultquake_model::input::Attribute;
+use vaultquake_model::{FileDifference, Seal, exit_reason};
+
+/// A node tries every two seconds.
+const JOINS_WITHIN: Duration = Duration::from_secs(25);
+/// By default autopilot promotes nodes every ten seconds.
+const VOTERS_WITHIN: Duration = Duration::from_secs(45);
+const EVERY: Duration = Duration::from_millis(200);
+
+struct Forming<'f> {
+    hosted: &'f HostedNodes,
+    cluster: &'f dyn Cluster,
+}
+
+/// With `is_measured`, the first election takes as long as the files say.
+pub async fn form(
+    hosted: &HostedNodes,
+    cluster: &dyn Cluster,
+    seal: &Seal,
+    is_measured: bool,
+    progress: &dyn Progress,
+) -> Result<Formed> {
+    let forming = Forming { hosted, cluster };
+    if cluster.storage().is_some() {
+        let formed = bootstrap::form(cluster, seal, None, None, progress).await;
+        return formed.map_err(|error| forming.failed(0, "does not form a cluster with the others", error));
+    }
+    let formed = forming.initialise(seal, is_measured, progress).await;
+    let formed = formed.map_err(|error| forming.failed(0, "does not begin to serve", error))?;
+    let (began, count) = (Instant::now(), cluster.nodes().len());
+    let (forming, access) = (&forming, &formed.access);
+    let joins = (1..count).map(|index| async move {
+        let what = format!("cannot join the cluster while {} leads", hosted.nodes[0].process.host.name);
+        forming.join(index, access).await.map_err(|error| forming.failed(index, &what, error))
+    });
+    try_join_all(joins).await?;
+    forming.wait_for_voters(access).await?;
+    progress.step(&format!("join {} nodes as voters", count - 1), began.elapsed());
+    let joins = cluster.nodes()[1..].iter().map(|node| (node.id.clone(), began, Instant::now())).collect();
+    Ok(Formed { joins, ready_at: Instant::now(), ..formed })
+}
+
+impl Forming<'_> {
+    fn client(&self, index: usize) -> Result<Client, BootstrapError> {
+        Ok(Client::new(&self.cluster.nodes()[index].endpoint)?)
+    }
+
+    /// A new node waits for one election timeout, but a lone voter that restarts leads at once.
+    async fn initialise(
+        &self,
+        seal: &Seal,
+        is_measured: bool,
+        progress: &dyn Progress,
+    ) -> Result<Formed, BootstrapError> {
+        let (first, node) = (&self.cluster.nodes()[..1], &self.hosted.nodes[0]);
+        let given = node.process.launch.lock().unwrap().clone();
+        let is_quick = !is_measured && use_quick_timing(node).is_some();
+        let started = self.cluster.start(&first[0].id).await;
+        *node.process.launch.lock().unwrap() = given;
+        started?;
+        let access = bootstrap::initialise(&first[0], seal, progress).await?;
+        if is_quick {
+            self.cluster.signal(&first[0].id, Signal::Kill).await?;
+            self.cluster.start(&first[0].id).await?;
+        }
+        self.hosted.site.account.note([FileDifference::minor(
+            "The first election and the promotion of new voters were sped up.",
+            "how long a new cluster takes to form",
+        )]);
+        bootstrap::activate(&first[0], &access, Duration::ZERO, progress).await?;
+        Ok(Formed { access, joins: Vec::new(), ready_at: Instant::now(), reused_state: false })
+    }
+
+    async fn join(&self, index: usize, access: &Credentials) -> Result<(), BootstrapError> {
+        self.cluster.start(&self.cluster.nodes()[index].id).await?;
+        let (leader, node, client) = (&self.hosted.nodes[0], &self.hosted.nodes[index], self.client(index)?);
+        let names = leader.process.host.names();
+        if !node.config.peers().iter().any(|peer| names.contains(peer)) {
+            let done = "A node was joined as with `operator raft join`, because no `leader_api_addr` leads to the first node.";
+            let difference = FileDifference::minor(done, "whether a new node finds the cluster by itself");
+            self.hosted.site.account.note([difference.in_file(node.config.path())]);
+            let port = leader.process.launch.lock().unwrap().api.port();
+            let at = std::net::SocketAddr::new(leader.process.host.address, port);
+            let scheme = leader.config.api_listener().map_or("https", |listener| scheme(listener.body));
+            let mut body = json!({ "leader_api_addr": format!("{scheme}://{at}") });
+            if let Some((certificate, key)) = &self.hosted.client_certificate {
+                let ca = &self.hosted.site.ca.ca_file();
+                for (name, file) in
+                    [("leader_client_cert", certificate), ("leader_client_key", key), ("leader_ca_cert", ca)]
+                {
+                    body[name] = std::fs::read_to_string(file).ok().into();
+                }
+            }
+            let request =
+                || async { client.post("sys/storage/raft/join", body.clone()).await.map_err(String::from) };
+            wait_until("it is allowed to join", JOINS_WITHIN, EVERY, request).await?;
+        }
+        unseal(&client, access, JOINS_WITHIN).await
+    }
+
+    async fn wait_for_voters(&self, access: &Credentials) -> Result<()> {
+        let count = self.cluster.nodes().len();
+        let clients = (0..count).map(|index| self.client(index)).collect::<Result<Vec<_>, _>>()?;
+        let operator = clients[0].with_token(&access.root_token);
+        // The leader hears from a follower once the follower has looked for it, which this request makes it do.
+        futures_util::future::join_all(clients.iter().map(|client| client.get("sys/leader"))).await;
+        let Err(error) = bootstrap::wait_for_redundancy(&operator, count, VOTERS_WITHIN).await else {
+            return Ok(());
+        };
+        let Ok(state) = operator.get("sys/storage/raft/autopilot/state").await else {
+            return Err(self.failed(0, "stops leading when the others join", error));
+        };
+        let servers = state.body["data"]["servers"].as_object().cloned().unwrap_or_default();
+        let is_voter = |node: &SiteNode| {
+            let is_own = |name: String| node.process.host.names().contains(&name);
+            let mut voters = servers
+                .values()
+                .filter(|server| server["healthy"] == true && server["status"] != "non-voter");
+            voters.any(|server| {
+                server["address"].as_str().and_then(super::config::host_name).is_some_and(is_own)
+            })
+        };
+        let node = self.hosted.nodes.iter().find(|node| !is_voter(node)).ok_or(error)?;
+        let members = servers.iter().map(|(id, server)| {
+            let [address, status] = ["address", "status"].map(|key| server[key].as_str().unwrap_or_default());
+            format!(
+                "{id} at {address} ({status}{})",
+                if server["healthy"] == true { "" } else { ", unhealthy" }
+            )
+        });
+        let what = format!("the node {} does not become a healthy voter", node.process.host.name);
+        let cause = format!("Raft has the members {}", Vec::from_iter(members).join(", "));
+        Err(self.hosted.site.account.fail(node.config.path(), &what, &cause))
+    }
+
+    fn failed(&self, index: usize, what: &str, error: impl Into<BootstrapError>) -> Error {
+        let error = error.into();
+        let (index, what, cause) = match &error {
+            BootstrapError::Cluster(ClusterError::Ended { node, said, .. }) => {
+                let index = self.cluster.nodes().iter().position(|other| other.id == *node).unwrap_or(index);
+                (
+                    index,
+                    "does not start",
+                    exit_reason(said).map(|reason| reason.to_string()).unwrap_or_default(),
+                )
+            }
+            BootstrapError::Cluster(ClusterError::Failed(_)) => (index, what, String::new()),
+            _ => (index, what, self.logged_cause(index)),
+        };
+        let node = &self.hosted.nodes[index];
+        let what = format!("the node {} {what}", node.process.host.name);
+        self.hosted.site.account.fail(node.config.path(), &what, &cause);
+        format!("{}: {what}: {error}", node.config.path().display()).into()
+    }
+
+    /// What the node says about the leader, or else the leader about the node. Errors about nodes that are not up yet are normal.
+    fn logged_cause(&self, index: usize) -> String {
+        let about = |writer: usize, words: &[String]| {
+            let log =
+                std::fs::read_to_string(self.cluster.files(&self.cluster.nodes()[writer].id).log?).ok()?;
+            // An entry goes on in lines that are indented.
+            let entries = log.replace("\n  |", "").replace("\n  ", " ");
+            let entry = entries
+                .lines()
+                .rfind(|entry| entry.contains("[ERROR]") && words.iter().any(|word| entry.contains(word)))?;
+            Some(last_errors(&entry.replace("Error making API request.", "")))
+        };
+        let names = |index: usize| self.hosted.nodes[index].process.host.names();
+        let any = ["raft answer", "seal", "decrypt", "heartbeat"].map(String::from);
+        about(index, &names(0))
+            .or_else(|| about(0, &names(index)))
+            .or_else(|| about(0, &any[3..]))
+            .or_else(|| about(index, &any))
+            .unwrap_or_default()
+    }
+}
+
+/// Lets the next start use `performance_multiplier = 1`. `None` if the files have it anyway.
+fn use_quick_timing(node: &SiteNode) -> Option<()> {
+    let is_storage = |entry: &&Attribute| entry.name() == "storage";
+    let storages = node.config.parsed.iter().enumerate();
+    let (index, storage) = storages
+        .rev()
+        .find_map(|(index, hcl)| Some((index, hcl.entries().into_iter().rfind(is_storage)?)))?;
+    let (options, mut text) = (storage.blocks().pop()?.body.entries(), node.config.files[index].text.clone());
+    match options.iter().rfind(|option| option.key == "performance_multiplier") {
+        Some(option) if option.value.text()? == "1" => return None,
+        Some(option) => text.replace_range(option.value_span.clone(), "1"),
+        None => {
+            let sign = if text.trim_start().starts_with('{') { ':' } else { '=' };
+            text.insert_str(
+                options.first()?.key_span.start,
+                &format!("\"performance_multiplier\" {sign} 1, "),
+            );
+        }
+    }
+    let path = &mut node.process.launch.lock().unwrap().configs[index];
+    let quick = std::path::Path::new("/.sandbox/first").join(path.file_name()?);
+    node.process.host.files.write(&quick, text).ok()?;
+    *path = quick;
+    Some(())
+}

@@ -1,0 +1,247 @@
+//! Gives each node a host, and installs its files there.
+
+use super::audit::Audit;
+use super::certificates::{certificate_paths, provide};
+use super::config::{NodeConfig, host_name};
+use super::layout::{Layout, NodeLayout};
+use super::services::Services;
+use super::surroundings::Site;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use vaultquake_client::{DefaultHeaders, Endpoint, TlsMaterial};
+use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::backend::process::{HostedNode, Launch, ProcessCluster};
+use vaultquake_cluster::hosts::Host;
+use vaultquake_model::error::Result;
+use vaultquake_model::input::Hcl;
+use vaultquake_model::{AuditDevice, Disk, FileDifference, Scenario};
+
+/// The options that name a folder, and those that name a file that the server creates.
+const FOLDERS: [&str; 2] = ["plugin_directory", "plugin_tmpdir"];
+const CREATED: [&str; 2] = ["pid_file", "log_file"];
+const TRUSTED: [&str; 2] = ["proxy_protocol_authorized_addrs", "x_forwarded_for_authorized_addrs"];
+
+pub struct HostedNodes {
+    pub site: Arc<Site>,
+    /// In the order of the cluster, which begins with the node that is initialised.
+    pub nodes: Vec<SiteNode>,
+    /// The host of the balancer. It has the names of the whole cluster, and an address that the listeners trust.
+    pub front: Arc<Host>,
+    /// The files with which Vaultquake identifies itself to listeners that require it.
+    pub client_certificate: Option<(PathBuf, PathBuf)>,
+    services: Services,
+    audit_devices: Vec<AuditDevice>,
+    pub is_vault: bool,
+}
+
+pub struct SiteNode {
+    pub process: Arc<HostedNode>,
+    pub config: NodeConfig,
+}
+
+impl HostedNodes {
+    /// `small_disks` are those that a fault fills, and that the cluster could not mount itself.
+    pub async fn place(
+        cluster: &mut ProcessCluster,
+        site: Arc<Site>,
+        scenario: &Scenario,
+        services: Services,
+        small_disks: &[Disk],
+        is_vault: bool,
+    ) -> Result<Self> {
+        let mut layout = layout(scenario, |host| &host.config)?;
+        site.account.note(layout.assumptions.drain(..));
+        let add_host =
+            |node: &NodeLayout| site.network.add_host_with_interface(&node.names, &interface(&node.config));
+        let hosts = layout.nodes.iter().map(add_host).collect::<std::io::Result<Vec<_>>>()?;
+        let front = add_front(&site, &layout, scenario)?;
+        let own = site.ca.issue("client", Ipv4Addr::LOCALHOST.into())?;
+        let is_required =
+            |node: &NodeLayout| !node.config.texts("tls_require_and_verify_client_cert").is_empty();
+        let client_certificate =
+            layout.nodes.iter().any(is_required).then_some((own.cert_file, own.key_file));
+        let audit_devices = scenario.blueprint.audit.clone();
+        let mut placed =
+            Self { site, nodes: Vec::new(), front, client_certificate, services, audit_devices, is_vault };
+        for (index, (host, NodeLayout { mut config, .. })) in hosts.into_iter().zip(layout.nodes).enumerate()
+        {
+            let (node, folder) = cluster.unstarted_node(index)?;
+            for disk in small_disks {
+                folder.disks.push((*disk, placed.site.network.mount_small_disk(&folder.on(*disk))?.into()));
+            }
+            placed.audit().mount(&host, &config, &folder.on(Disk::Audit));
+            if let Some(path) = store_path(&config) {
+                host.files.bind(&folder.on(Disk::Data), path);
+            }
+            let (launch, audit_files) = placed.install(&host, &mut config, "present").await?;
+            folder.audit_files = audit_files;
+            node.endpoint = placed.endpoint(node, &config)?;
+            let process = Arc::new(HostedNode::new(host, launch));
+            cluster.move_to_host(index, process.clone())?;
+            placed.nodes.push(SiteNode { process, config });
+        }
+        Ok(placed)
+    }
+
+    /// Puts the next files in place, as a deployment tool does before it restarts the nodes.
+    pub async fn install_next(&self, scenario: &Scenario) -> Result<()> {
+        let layout = layout(scenario, |host| &host.next_config)?;
+        self.site.account.note(layout.assumptions);
+        for (node, NodeLayout { names, mut config, .. }) in self.nodes.iter().zip(layout.nodes) {
+            let host = &node.process.host;
+            for name in names.iter().filter(|name| self.site.network.find(name).is_none()) {
+                self.site.network.add_name(host, name)?;
+                let done = format!("{name} is new, and was taken to be a name of {}.", host.name);
+                self.site
+                    .account
+                    .note([FileDifference::decisive(done, "whether it is").in_file(config.path())]);
+            }
+            let (launch, _) = self.install(host, &mut config, "next").await?;
+            *node.process.launch.lock().unwrap() = launch;
+        }
+        Ok(())
+    }
+
+    fn audit(&self) -> Audit<'_> {
+        let (devices, collector) = (&self.audit_devices, self.services.collector);
+        Audit { site: &self.site, devices, collector, is_by_api: self.is_vault }
+    }
+
+    /// Also returns the files of the blueprint's audit devices.
+    async fn install(
+        &self,
+        host: &Arc<Host>,
+        config: &mut NodeConfig,
+        edition: &str,
+    ) -> Result<(Launch, Vec<PathBuf>)> {
+        self.services.provide(&self.site, host, config).await?;
+        self.add_missing_addresses(host, config);
+        self.certify(host, config)?;
+        for folder in FOLDERS.iter().flat_map(|key| config.texts(key)).chain(store_path(config)) {
+            host.files.create_folder(folder)?;
+        }
+        let sockets = config.stanzas("listener").into_iter().filter(|listener| listener.kind == "unix");
+        for file in CREATED
+            .iter()
+            .flat_map(|key| config.texts(key))
+            .chain(sockets.filter_map(|socket| socket.text("address")))
+        {
+            if file.ends_with('/') {
+                host.files.create_folder(file)
+            } else {
+                host.files.create_parent(file)
+            }?;
+        }
+        let audit = self.audit().provide(host, config)?;
+        let (folder, mut configs) = (Path::new("/.sandbox").join(edition), Vec::new());
+        for (number, file) in (1..).zip(&config.files) {
+            let path = folder.join(format!("{number}")).join(file.given.path.file_name().unwrap_or_default());
+            self.site.install(host, &path, file)?;
+            configs.push(path);
+        }
+        if !audit.added.is_empty() {
+            configs.push(folder.join("audit.hcl"));
+            host.files.write(folder.join("audit.hcl"), audit.added)?;
+        }
+        let listener = config.api_listener().ok_or("no listener serves clients")?;
+        let at = listener.address().ok_or("its listener has no address")?;
+        let by_name = if at.is_loopback() { Ipv4Addr::LOCALHOST.into() } else { host.address };
+        let address =
+            at.host.parse().ok().filter(|address: &IpAddr| !address.is_unspecified()).unwrap_or(by_name);
+        let is_local = address.is_ipv4() != self.front.address.is_ipv4() || at.is_loopback();
+        let launch = Launch {
+            configs,
+            environment: config.environment.clone(),
+            client: if is_local { host.clone() } else { self.front.clone() },
+            api: SocketAddr::new(address, at.port.unwrap_or(8200)),
+            expects_proxy: listener.text("proxy_protocol_behavior").is_some(),
+        };
+        Ok((launch, audit.files))
+    }
+
+    /// A node's certificate is for its own names, those of the cluster and those that its peers expect.
+    pub fn certify(&self, host: &Host, config: &NodeConfig) -> Result<()> {
+        let mut expected = config.texts("leader_tls_servername");
+        expected.retain(|name| self.site.network.find(name).is_none());
+        let local = ["localhost", "127.0.0.1"].map(String::from).into();
+        let identity =
+            self.site.ca.identity(&[host.names(), self.front.names(), expected, local].concat())?;
+        Ok(provide(host, &identity, &certificate_paths(&config.options()))?)
+    }
+
+    /// Servers often get these from a unit or a script that the run does not have.
+    fn add_missing_addresses(&self, host: &Host, config: &mut NodeConfig) {
+        let Some(listener) = config.api_listener() else { return };
+        let port = listener.address().and_then(|at| at.port).unwrap_or(8200);
+        let at = |port| SocketAddr::new(host.address, port);
+        let api = format!("{}://{}", scheme(listener.body), at(port));
+        let cluster = format!("https://{}", at(port.wrapping_add(1)));
+        let lacks_cluster_addr = config.cluster_addr().is_none() && config.raft().is_some();
+        for (name, value, is_missing) in [
+            ("VAULT_API_ADDR", api, config.api_addr().is_none()),
+            ("VAULT_CLUSTER_ADDR", cluster, lacks_cluster_addr),
+        ] {
+            if is_missing {
+                let done = format!("{name} was set, because the files have no such address.");
+                let untested = "whether your servers get it";
+                self.site.account.note([FileDifference::decisive(done, untested).in_file(config.path())]);
+                config.environment.insert(name.to_owned(), value);
+            }
+        }
+    }
+
+    fn endpoint(&self, node: &Node, config: &NodeConfig) -> Result<Endpoint> {
+        let listener = config.api_listener().ok_or("no listener serves clients")?;
+        let client = self.client_certificate.as_ref().map(|(certificate, key)| (&**certificate, &**key));
+        let tls = TlsMaterial::from_files(&self.site.ca.ca_file(), client)?;
+        let endpoint =
+            Endpoint::new(&format!("{}://{}", scheme(listener.body), node.endpoint.address), Some(&tls))?;
+        let forwarded = listener.body.get(TRUSTED[1]).map(|_| ("x-forwarded-for", "127.0.0.1"));
+        Ok(endpoint.carrying(DefaultHeaders::new(None, forwarded)?.into()))
+    }
+}
+
+fn layout(
+    scenario: &Scenario,
+    files: fn(&vaultquake_model::NodeHost) -> &[vaultquake_model::ConfigFile],
+) -> Result<Layout> {
+    let (hosts, count) = (&scenario.deployment.hosts, scenario.blueprint.nodes.into());
+    let mut layout = Layout::new(&hosts.listed, count, files)?;
+    layout.nodes.rotate_left(hosts.first % count);
+    Ok(layout)
+}
+
+pub fn scheme(listener: &Hcl) -> &'static str {
+    if listener.is_on("tls_disable") { "http" } else { "https" }
+}
+
+fn store_path(config: &NodeConfig) -> Option<String> {
+    config.variable("RAFT_PATH").or_else(|| config.raft()?.text("path"))
+}
+
+/// The one that a template such as `{{ GetInterfaceIP "ens5" }}` names.
+fn interface(config: &NodeConfig) -> String {
+    let named = config.options().into_iter().find_map(|option| {
+        Some(option.value.text()?.split_once("GetInterfaceIP")?.1.split(['"', '`']).nth(1)?.to_owned())
+    });
+    named.unwrap_or_else(|| "eth0".to_owned())
+}
+
+fn add_front(site: &Site, layout: &Layout, scenario: &Scenario) -> Result<Arc<Host>> {
+    let is_free = |name: &String| site.network.find(name).is_none();
+    let options = layout.nodes[0].config.options();
+    let trusted = options.iter().filter(|option| TRUSTED.contains(&&*option.name()));
+    let trusted = trusted.flat_map(|option| option.value.scalars()).filter_map(|value| value.as_str());
+    let trusted = trusted.flat_map(|list| list.split(',')).find_map(|network| {
+        let (address, bits) = network.trim().split_once('/').unwrap_or((network.trim(), "32"));
+        let network = ipnet::Ipv4Net::new(address.parse().ok()?, bits.parse().ok()?).ok()?;
+        let is_usable = network.prefix_len() > 0 && !network.addr().is_loopback();
+        is_usable.then(|| network.hosts().rev().map(|address| address.to_string()).find(is_free))?
+    });
+    let clients = scenario.deployment.client_path.clients.iter().filter_map(|client| {
+        host_name(&Hcl::parse(&client.config.as_ref()?.text).ok()?.get("vault")?.get("address")?.text()?)
+    });
+    let names = ["front".to_owned()].into_iter().chain(trusted).chain(layout.shared.clone()).chain(clients);
+    Ok(site.network.add_host(&Vec::from_iter(names.filter(is_free)))?)
+}

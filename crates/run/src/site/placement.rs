@@ -1,0 +1,131 @@
+//! Chooses whether the user's files run as they are, or rewritten.
+
+use super::config::{NodeConfig, address, host_name};
+use super::layout::Layout;
+use crate::fault::link_needs;
+use vaultquake_cluster::backend::LinkNeeds;
+use vaultquake_cluster::hosts::lacks_namespaces;
+use vaultquake_cluster::netns::find_nft;
+use vaultquake_model::error::Result;
+use vaultquake_model::input::read_server_config_texts;
+use vaultquake_model::{ConfigFile, FaultKind, NodeHost, Placement, Scenario, SealKind, bail};
+
+/// These faults write a node's configuration or certificate, or know the nodes by Vaultquake's ids.
+const NEED_REWRITING: [FaultKind; 9] = {
+    use FaultKind::*;
+    [
+        Lose,
+        Join,
+        RemovePeer,
+        RenewCertificate,
+        ExpireCertificate,
+        FailDisk,
+        Corrupt,
+        MigrateSeal,
+        ForceRestore,
+    ]
+};
+
+/// These options need a program, a licence or an authority that the sandbox lacks.
+const NEED_OUTSIDE: [&str; 7] =
+    ["plugin", "initialize", "entropy", "kms_library", "license_path", "tls_acme_domains", "ha_storage"];
+
+/// `has_processes` tells whether the run starts new nodes as child processes.
+pub fn choose_placement(scenario: &mut Scenario, has_processes: bool) {
+    if scenario.deployment.config.is_none() {
+        return;
+    }
+    let is_listed = !scenario.deployment.hosts.listed.is_empty();
+    let checked = read_first_host(scenario).and_then(|()| match has_processes {
+        true => check_scenario(scenario).and_then(|()| check_files(scenario, is_listed)),
+        false => bail!("only new nodes of the process backend get hosts of their own"),
+    });
+    let placement = &mut scenario.deployment.hosts.placement;
+    if *placement == Placement::Unset {
+        *placement = checked
+            .err()
+            .map(String::from)
+            .or_else(lacks_namespaces)
+            .map_or(Placement::OnHosts, Placement::Rewritten);
+    }
+}
+
+fn read_first_host(scenario: &mut Scenario) -> Result<()> {
+    let listed = &mut scenario.deployment.hosts.listed;
+    if listed.is_empty() {
+        listed.push(NodeHost::default());
+    }
+    if let Some(config) = scenario.deployment.config.as_ref().filter(|_| listed[0].config.is_empty()) {
+        listed[0].config =
+            read_server_config_texts(&config.paths)?.into_iter().map(ConfigFile::from).collect();
+    }
+    Ok(())
+}
+
+fn check_scenario(scenario: &Scenario) -> Result<()> {
+    let Some(config) = &scenario.deployment.config else { return Ok(()) };
+    if let Some(fault) = NEED_REWRITING.into_iter().find(|fault| scenario.has_fault(*fault)) {
+        bail!("the fault `{fault}` needs files that Vaultquake has written");
+    }
+    if let Some(storage) = &config.untested_storage {
+        bail!("Vaultquake cannot start {storage}");
+    }
+    let own_seal = config.seal.as_deref().map_or(SealKind::Shamir, |kind| match kind {
+        "static" => SealKind::Static,
+        _ => SealKind::Transit,
+    });
+    let reaches_out =
+        scenario.uses_a_database() || !scenario.actions.is_empty() || scenario.requests().next().is_some();
+    for (applies, why) in [
+        (scenario.blueprint.seal.kind != own_seal, "the scenario names another seal"),
+        (scenario.server.trailing_logs.is_some(), "the scenario shortens Raft's log"),
+        (scenario.deployment.fill.is_some(), "the filled store has Vaultquake's addresses"),
+        (scenario.changes_members(), "the scenario follows the members by Vaultquake's ids"),
+        (scenario.stretched_to().is_some(), "a long run rotates only the files that it has chosen"),
+        (reaches_out, "the scenario's requests may need services outside the sandbox"),
+        (
+            link_needs(&scenario.timeline) != LinkNeeds::default() && find_nft().is_none(),
+            "network faults between hosts need `nft`; install nftables",
+        ),
+    ] {
+        if applies {
+            bail!("{why}");
+        }
+    }
+    Ok(())
+}
+
+fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
+    let layout =
+        Layout::new(&scenario.deployment.hosts.listed, scenario.blueprint.nodes.into(), |host| &host.config)?;
+    let configs = Vec::from_iter(layout.nodes.iter().map(|node| &node.config));
+    for option in configs.iter().flat_map(|config| config.options()) {
+        if let Some(name) = NEED_OUTSIDE.iter().find(|name| **name == option.name()) {
+            bail!("`{name}` needs something outside the sandbox");
+        }
+        let is_evaluated = option.value.text().is_some_and(|text| text.replace(' ', "").contains("{{Get"));
+        if option.value.is_template() && !is_evaluated && !option.name().starts_with("tls_cipher") {
+            bail!("line {} has a placeholder; name the file that a server gets", option.line);
+        }
+    }
+    // One file that was written for a single machine says nothing about three hosts.
+    let is_local = |config: &NodeConfig| {
+        let is_loopback = |text: &String| address(text).is_some_and(|at| at.is_loopback());
+        config.api_listener().and_then(|listener| listener.address()).is_none_or(|at| at.is_loopback())
+            || config.cluster_addr().iter().chain(&config.api_addr()).any(is_loopback)
+    };
+    let sockets = Vec::from_iter(configs.iter().filter_map(|config| {
+        Some((
+            host_name(&config.cluster_addr().or(config.api_addr())?),
+            config.api_listener()?.address()?.port,
+        ))
+    }));
+    let share_a_host =
+        sockets.iter().any(|(host, port)| sockets.iter().any(|other| other.0 == *host && other.1 != *port));
+    let joins_locally = configs[0].peers().is_empty() && configs[0].texts("leader_api_addr").len() > 1;
+    if share_a_host || is_local(configs[0]) && (joins_locally || !is_listed && configs[0].peers().is_empty())
+    {
+        bail!("the files put several nodes on one machine");
+    }
+    Ok(())
+}

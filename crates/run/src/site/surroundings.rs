@@ -1,0 +1,111 @@
+//! What all programs of a site share: its network, its CA and the services that respond in it.
+
+use super::account::Account;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsAcceptor;
+use vaultquake_client::certificates::RunCa;
+use vaultquake_cluster::hosts::{Host, Network, Relay};
+use vaultquake_configcheck::{Address, EditedFile};
+use vaultquake_model::FileDifference;
+use vaultquake_model::error::Result;
+
+const SYSTEM_CA: &str = "/etc/ssl/certs/ca-certificates.crt";
+
+pub struct Site {
+    pub network: Network,
+    pub ca: Arc<RunCa>,
+    pub account: Account,
+    /// The addresses of the hosts that only services use.
+    service_hosts: Mutex<Vec<IpAddr>>,
+    /// By the address of their host, and their port.
+    services: Mutex<BTreeMap<SocketAddr, Relay>>,
+}
+
+impl Site {
+    pub fn start(private: &Path, ca: Option<Arc<RunCa>>, account: Account) -> Result<Self> {
+        let folder = private.join("hosts");
+        let ca = ca.map_or_else(|| RunCa::create(&folder).map(Arc::new), Ok)?;
+        account.note([FileDifference::minor(
+            "The names, folders and certificates that the files expect were created, and every host trusts their CA.",
+            "your DNS, firewalls, file permissions and real certificates",
+        )]);
+        let (service_hosts, services) = Default::default();
+        Ok(Self { network: Network::start(&folder)?, ca, account, service_hosts, services })
+    }
+
+    /// Writes a user's file on a host, and accounts for what the host then has.
+    pub fn install(&self, host: &Host, path: &Path, file: &EditedFile) -> Result<()> {
+        host.files.write(SYSTEM_CA, std::fs::read(self.ca.ca_file())?)?;
+        host.files.write(path, &file.text)?;
+        self.account.note(file.differences(&std::fs::read_to_string(host.files.outside(path))?));
+        Ok(())
+    }
+
+    /// The host of a service. `None` if the name is that of a node or of the balancer.
+    pub fn service_host(&self, name: &str) -> Result<Option<Arc<Host>>> {
+        let mut known = self.service_hosts.lock().unwrap();
+        if let Some(host) = self.network.find(name) {
+            return Ok(known.contains(&host.address).then_some(host));
+        }
+        let host = self.network.add_host(&[name])?;
+        known.push(host.address);
+        Ok(Some(host))
+    }
+
+    /// Lets a service respond at an address that a program on `user` connects to, unless something else is there.
+    pub fn serve(
+        &self,
+        user: &Arc<Host>,
+        at: &Address,
+        start: impl FnOnce(TcpListener) -> Result<Relay>,
+    ) -> Result<()> {
+        let host = if at.is_loopback() { Some(user.clone()) } else { self.service_host(&at.host)? };
+        let (Some(host), mut services) = (host, self.services.lock().unwrap()) else { return Ok(()) };
+        let key = SocketAddr::new(host.address, at.port_or_default());
+        let by_name = if at.is_loopback() { Ipv4Addr::LOCALHOST.into() } else { host.address };
+        if let std::collections::btree_map::Entry::Vacant(free) = services.entry(key) {
+            free.insert(start(
+                host.listen(SocketAddr::new(at.host.parse().unwrap_or(by_name), key.port()))?,
+            )?);
+        }
+        Ok(())
+    }
+
+    /// The same for a service of the run that listens on this machine. With `https`, it gets a certificate for `names`.
+    pub fn forward(&self, user: &Arc<Host>, at: &Address, names: &[String], to: SocketAddr) -> Result<()> {
+        self.serve(user, at, |listener| {
+            if at.scheme.as_deref() != Some("https") {
+                return Ok(Relay::outward(listener, to)?);
+            }
+            let acceptor = self.tls_acceptor(&[std::slice::from_ref(&at.host), names].concat())?;
+            Ok(Relay::serving(listener, move |stream| {
+                let accepting = acceptor.accept(stream);
+                async move {
+                    let mut service = TcpStream::connect(to).await?;
+                    service.set_nodelay(true)?;
+                    tokio::io::copy_bidirectional(&mut accepting.await?, &mut service).await.map(drop)
+                }
+            })?)
+        })
+    }
+
+    pub fn tls_acceptor(&self, names: &[String]) -> Result<TlsAcceptor> {
+        let identity = self.ca.identity(names)?;
+        let certificate = CertificateDer::from_pem_slice(identity.certificate.as_bytes())?;
+        let config =
+            rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
+                .with_safe_default_protocol_versions()?
+                .with_no_client_auth()
+                .with_single_cert(
+                    vec![certificate],
+                    PrivateKeyDer::from_pem_slice(identity.key.as_bytes())?,
+                )?;
+        Ok(Arc::new(config).into())
+    }
+}
