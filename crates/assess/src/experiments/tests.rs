@@ -24,7 +24,11 @@ impl RunsDrills for Scripted {
                 event,
                 turn: variant.readings(event).len(),
                 has_quick_checks: deployment.balancer.as_ref().unwrap().for_drills.contains("fastinter"),
-                has_quick_election: deployment.server.for_drills.concat().contains("performance_multiplier"),
+                has_quick_election: variant
+                    .plan
+                    .given
+                    .iter()
+                    .any(|file| file.edited.text.contains("performance_multiplier")),
             };
             variant.record(event, self.0(&run).ok_or_else(|| "the time limit was reached".to_owned()));
         }

@@ -43,7 +43,13 @@ fn what_no_drill_can_stop_is_not_called_needless() {
 
 #[test]
 fn what_the_machine_cannot_test_is_named() {
-    let bare = Equipment { has_haproxy: false, has_prometheus: false, is_root: false, ..equipped() };
+    let bare = Equipment {
+        has_haproxy: false,
+        has_prometheus: false,
+        is_root: false,
+        lacks_namespaces: Some(String::new()),
+        ..equipped()
+    };
     let plan = variant_on(bare, &[RAFT, HAPROXY, AGENT, RULES]).plan;
     assert_eq!(plan.gaps.len(), 3, "{:?}", plan.gaps);
     assert!(plan.not_run.iter().any(|it| it.event == Event::DiskFull && it.is_needed));
@@ -67,7 +73,7 @@ fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
     for files in deployments {
         let (plan, folder) = (variant(files).plan, tempfile::tempdir().unwrap());
         plan.write(folder.path()).unwrap();
-        assert!(plan.files.iter().all(|(_, text)| !text.contains("CANARY")));
+        assert!(plan.texts().all(|(_, text)| !text.contains("CANARY")));
         match load_scenarios(&[folder.path().to_owned()], None) {
             Ok(loaded) => {
                 assert_eq!(loaded.len(), plan.drills.len() + plan.guards.len());

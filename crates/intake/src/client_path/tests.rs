@@ -54,7 +54,6 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
         server: Server {
             storage_place: server.place(1),
             configurations: vec![vec![server]],
-            for_drills: Vec::new(),
             config: ServerConfig { paths, options, changes, seal, has_seal_plugin, untested_storage },
             seal_place: None,
         },

@@ -67,7 +67,10 @@ fn a_lone_configuration_is_enough_however_it_is_saved() {
     ] {
         let found = survey(&[folder(&[("any name", bytes)]).path().into()], &[]).unwrap();
         assert_eq!(codes(&found.deployments[0]), expected);
-        assert_eq!(found.deployments[0].server.for_drills, one(&[("vault.hcl", &text)]).server.for_drills);
+        assert_eq!(
+            found.deployments[0].server.config.options,
+            one(&[("vault.hcl", &text)]).server.config.options
+        );
     }
 }
 

@@ -52,12 +52,15 @@ pub fn copy(first: &NodeConfig, pairs: &[(String, String)], node_id: &str) -> Re
             Some((span, new.clone()))
         });
         let swapped = swapped.collect();
-        file.replace(swapped, reason.clone());
+        file.replace_in_copy(swapped, reason.clone());
     })?;
     config.edit(|file, hcl| {
         let ids = hcl.descendants().into_iter().filter(|option| option.key == "node_id");
         let quoted = serde_json::Value::from(node_id).to_string();
-        file.replace(ids.map(|option| (option.value_span.clone(), quoted.clone())).collect(), reason.clone());
+        file.replace_in_copy(
+            ids.map(|option| (option.value_span.clone(), quoted.clone())).collect(),
+            reason.clone(),
+        );
     })?;
     Ok(config)
 }

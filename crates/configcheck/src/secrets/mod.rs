@@ -1,0 +1,125 @@
+//! Replaces the secrets in a file before it is stored or run, because a program may log what it reads.
+//!
+//! Keys, types and the values that are known to be public stay, so that a mistake in them still fails.
+
+mod names;
+#[cfg(test)]
+mod tests;
+mod values;
+
+pub use values::STAND_IN_SECRET;
+
+use crate::EditedFile;
+use names::Secrecy;
+use std::ops::Range;
+use vaultquake_model::FileDifference;
+use vaultquake_model::input::{Attribute, Hcl};
+
+/// For servers and Agents, in HCL or JSON. It also removes comments. An Agent's templates and commands stay.
+pub fn replace_hcl_secrets(file: &mut EditedFile) {
+    if Hcl::parse(&file.text).is_err() {
+        let done = "The text was withheld, because its syntax error hides which parts are secret.";
+        let whole = vec![(0..file.text.len(), STAND_IN_SECRET.to_owned())];
+        return file.replace(whole, FileDifference::decisive(done, "the whole file"));
+    }
+    file.remove_comments(Spans::find(&file.text).comments);
+    let secrets = FileDifference::minor("Secrets were replaced.", "whether they are valid");
+    let unknown = FileDifference::minor(
+        "The values of headers and of unknown options were replaced, because they may be secrets.",
+        "these values",
+    );
+    for (of_unknown, reason) in [(false, secrets), (true, unknown)] {
+        let Ok(hcl) = Hcl::parse(&file.text) else { return };
+        let strings = Spans::find(&file.text).strings;
+        let mut options = with_secrecy(&hcl, &[]);
+        options.retain(|(_, secrecy)| (*secrecy == Secrecy::Unknown) == of_unknown);
+        let parts = options.into_iter().flat_map(|(option, secrecy)| replacements(option, secrecy, &strings));
+        file.replace(parts.collect(), reason);
+    }
+}
+
+/// The options at any depth. `outer` are the names of the blocks around `block`.
+fn with_secrecy<'h>(block: &'h Hcl, outer: &[String]) -> Vec<(&'h Attribute, Secrecy)> {
+    let is_in_template =
+        outer.first().is_some_and(|top| matches!(top.as_str(), "template" | "env_template" | "exec"));
+    let mut found = Vec::new();
+    for option in block.entries() {
+        let name = option.name();
+        if !(is_in_template && matches!(name.as_str(), "contents" | "command")) {
+            found.push((option, names::secrecy(outer, &name)));
+            found.extend(with_secrecy(&option.value, &[outer, &[name]].concat()));
+        }
+    }
+    found
+}
+
+/// `strings` are all those of the text.
+fn replacements(
+    option: &Attribute,
+    secrecy: Secrecy,
+    strings: &[Range<usize>],
+) -> Vec<(Range<usize>, String)> {
+    let (name, span) = (option.name(), &option.value_span);
+    let replaced = |(value, span): (&serde_json::Value, &Range<usize>)| {
+        let new = values::without_secrets(&name, secrecy, value);
+        (new != *value).then(|| (span.clone(), new.to_string()))
+    };
+    if let Hcl::Scalar(value) = &option.value {
+        return Vec::from_iter(replaced((value, span)));
+    }
+    let inner = option.value.entries();
+    let is_item = |string: &&Range<usize>| {
+        span.contains(&string.start)
+            && !inner.iter().any(|entry| (entry.key_span.start..entry.value_span.end).contains(&string.start))
+    };
+    let items = option.value.scalars().into_iter().filter(|value| value.is_string());
+    items.zip(strings.iter().filter(is_item)).filter_map(replaced).collect()
+}
+
+/// What the parser does not keep of a valid text.
+#[derive(Default)]
+struct Spans {
+    comments: Vec<Range<usize>>,
+    /// With their quotes, or the markers of their heredoc.
+    strings: Vec<Range<usize>>,
+}
+
+impl Spans {
+    fn find(text: &str) -> Self {
+        let is_json = text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
+        let (mut spans, mut end) = (Self::default(), 0);
+        while let Some(start) = text[end..].find(['"', '<', '#', '/']).map(|skipped| end + skipped) {
+            let rest = &text[start..];
+            let (list, length) = match rest.as_bytes() {
+                [b'"', ..] => (&mut spans.strings, string_length(rest, is_json)),
+                [b'<', ..] => (&mut spans.strings, heredoc_length(rest)),
+                [b'/', b'*', ..] => (&mut spans.comments, rest[2..].find("*/").map(|inner| inner + 4)),
+                _ => (&mut spans.comments, rest.lines().next().map(str::len)),
+            };
+            end = start + length.unwrap_or(rest.len());
+            list.push(start..end);
+        }
+        spans
+    }
+}
+
+/// Inside `${…}`, a quote ends nothing.
+fn string_length(text: &str, is_json: bool) -> Option<usize> {
+    let (mut braces, mut characters) = (0, text.char_indices().skip(1));
+    loop {
+        match (characters.next()?, braces) {
+            ((at, '"'), 0) => return Some(at + 1),
+            ((_, '\\'), 0) => _ = characters.next(),
+            ((at, '{'), _) if braces > 0 || text[..at].ends_with('$') && !is_json => braces += 1,
+            ((_, '}'), 1..) => braces -= 1,
+            _ => {}
+        }
+    }
+}
+
+fn heredoc_length(text: &str) -> Option<usize> {
+    let lines = text.split_inclusive('\n');
+    let marker = lines.clone().next()?.trim_start_matches(['<', '-']).trim();
+    let inner = lines.clone().skip(1).position(|line| line.trim() == marker)?;
+    Some(lines.take(inner + 2).map(str::len).sum())
+}
