@@ -136,7 +136,10 @@ pub struct Staleness {
 impl Facts<'_> {
     /// How stale a document allows a response to be.
     pub(crate) fn staleness_bound(&self) -> Option<Bound> {
-        self.run.info.scenario.blueprint.objective(ObjectiveId::Staleness).map(|objective| objective.target)
+        let scenario = &self.run.info.scenario;
+        let promised = scenario.blueprint.objective(ObjectiveId::Staleness).map(|objective| objective.target);
+        let is_expected = scenario.expects(vaultquake_model::InvariantId::Session.name());
+        promised.or_else(|| "<= 0 ms".parse().ok().filter(|_| is_expected))
     }
 }
 

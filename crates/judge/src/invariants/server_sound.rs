@@ -203,8 +203,14 @@ fn excuse(
     if facts.removed_members().contains_key(&not_back.node) {
         return Some("because it is no longer a member".to_owned());
     }
-    if let Some((left, voters)) =
-        facts.without_quorum_at(t_ms).filter(|(left, voters)| (left + 1) * 2 <= *voters)
+    // Nodes that were started together do not excuse each other.
+    let is_held_down = |fault: &FaultFact| {
+        fault.heal_requested_ms.is_none_or(|heal_ms| heal_ms > t_ms)
+            && fault.nodes.iter().any(|node| fault.has_down(node, t_ms, t_ms))
+    };
+    if facts.faults.iter().any(is_held_down)
+        && let Some((left, voters)) =
+            facts.without_quorum_at(t_ms).filter(|(left, voters)| (left + 1) * 2 <= *voters)
     {
         return Some(format!("but only {left} other voters of {voters} were up"));
     }
