@@ -90,8 +90,10 @@ runs:
           [ "${RUNNER_ENVIRONMENT:-}" = github-hosted ] || return 0
           local as_root=(env DEBIAN_FRONTEND=noninteractive)
           [ "$(id -u)" = 0 ] || as_root=(sudo "${as_root[@]}")
+          # Ubuntu denies an ordinary user the namespaces in which the files run.
+          "${as_root[@]}" sysctl --quiet --ignore --write kernel.apparmor_restrict_unprivileged_userns=0 || true
           if "${as_root[@]}" apt-get update -qq &&
-            "${as_root[@]}" apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nginx prometheus > /dev/null
+            "${as_root[@]}" apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nftables nginx prometheus > /dev/null
           then
             "${as_root[@]}" systemctl stop haproxy nginx prometheus 2> /dev/null || true
           else

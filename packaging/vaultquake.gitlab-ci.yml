@@ -44,7 +44,7 @@
       install_programs() {
         [ "${CI_DISPOSABLE_ENVIRONMENT:-}" = true ] || return 0
         { apt-get update -qq &&
-          DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nginx prometheus
+          DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nftables nginx prometheus
         } > /dev/null || echo 'vaultquake: HAProxy, nginx and Prometheus could not be installed; an assessment needs them for their files' >&2
       }
       for word in "${words[@]}"; do

@@ -230,6 +230,14 @@ pub(super) fn consul(found: vaultquake_model::error::Result<std::path::PathBuf>)
     }
 }
 
+pub(super) fn hosts(lacks: Option<String>) -> Diagnosis {
+    const NAME: &str = "sandbox of hosts";
+    match lacks {
+        None => works(NAME, "your files can run as they are"),
+        Some(why) => missing(NAME, "your files are rewritten, so no assessment is on track", why),
+    }
+}
+
 pub(super) fn loop_disks(lacks: Option<String>) -> Diagnosis {
     const NAME: &str = "loop devices";
     match lacks {

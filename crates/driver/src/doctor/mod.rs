@@ -23,6 +23,7 @@ pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
     let place = all.iter().position(|seen| seen.name == "PostgreSQL").map_or(0, |index| index + 1);
     all.insert(place, diagnose::consul(vaultquake_cluster::services::find_consul()));
     let place = all.iter().position(|seen| seen.name == diagnose::PAUSING).map_or(0, |index| index + 1);
+    all.insert(place, diagnose::hosts(vaultquake_cluster::hosts::lacks_namespaces()));
     all.insert(place, diagnose::loop_disks(lacks_loop_disks()));
     if all.iter().any(|seen| seen.name == diagnose::DOCKER && seen.state == State::Works) {
         all.insert(place, diagnose::clock(diagnose::CONTAINER_CLOCK, docker::clock_unsupported()));
