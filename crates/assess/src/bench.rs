@@ -84,6 +84,10 @@ impl Bench {
             return;
         }
         let mut places = self.places.lock().unwrap();
+        // A long drill that starts last would run alone. The order matters only if time may run out.
+        if self.obstacle(2 * time_for(waiting.iter().map(Job::length), places.now)).is_none() {
+            waiting.make_contiguous().sort_by_key(|job| std::cmp::Reverse(job.length()));
+        }
         let (began, total, mut done) = (Instant::now(), waiting.len(), 0);
         let estimate = duration(time_for(waiting.iter().map(Job::length), places.now).as_secs_f64());
         self.console.line(&format!("{purpose}: {}, about {estimate}", counted(total as u64, "run")));

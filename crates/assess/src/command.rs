@@ -35,6 +35,7 @@ use vaultquake_run::runner::Stop;
 const PATCH: &str = "fixes.patch";
 
 pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
+    vaultquake_cluster::machine::keep_mounts_private();
     let console = Console::new();
     let accepted = AcceptFile::from_option(options.accept.as_deref())?.findings;
     let survey = match (vaultquake_intake::survey(&options.paths, &[]), &options.write) {

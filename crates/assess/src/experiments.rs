@@ -8,7 +8,9 @@ use crate::events::describe;
 use crate::reading::Reading;
 use crate::risks::client_risk;
 use crate::variant::Variant;
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 use vaultquake_intake::{Code, Edit, Event, Fix, FixKind, Harm};
 use vaultquake_model::error::Result;
 
@@ -168,7 +170,7 @@ pub struct Trials {
     pub edits: Vec<Edit>,
     pub side_effects: Vec<Comparison>,
     /// The variant on which the side effects were tried, and whether it has exactly these edits.
-    pub patched: Option<(Variant, bool)>,
+    pub patched: Option<(Rc<Variant>, bool)>,
 }
 
 /// Tries the fixes for these risks together, each by a metric that only it can change. Then every drill runs
@@ -179,6 +181,15 @@ pub fn try_fixes(
     risks: &[Risk],
     edited: impl Fn(&'static str, &[Edit]) -> Result<Variant>,
 ) -> Result<Trials> {
+    let made = RefCell::new(Vec::<(Vec<Edit>, Rc<Variant>)>::new());
+    let edited = |label, edits: &[Edit]| {
+        if let Some((_, variant)) = made.borrow().iter().find(|(known, _)| known == edits) {
+            return Ok(variant.clone());
+        }
+        let variant = Rc::new(edited(label, edits)?);
+        made.borrow_mut().push((edits.to_vec(), variant.clone()));
+        Result::<_>::Ok(variant)
+    };
     let proposed = vaultquake_intake::fixes(&own.deployment).into_iter();
     let asked =
         proposed.filter_map(|fix| question(&fix, risks, own).map(|(risk, question)| ((fix, risk), question)));
@@ -202,26 +213,31 @@ pub fn try_fixes(
             withheld: None,
         });
     }
-    let helped = candidates.iter().map(|(fix, _)| fix).zip(&mut trials.fixes);
-    let guarded = guard(bench, own, helped.filter(|(_, tried)| tried.is_in_patch).collect(), &edited)?;
     let edits_in_patch = |tried: &[TriedFix]| {
         let kept = candidates.iter().zip(tried).filter(|(_, tried)| tried.is_in_patch);
         Vec::from_iter(kept.flat_map(|((fix, _), _)| fix.edits.clone()))
     };
+    let with_patch = |tried: &[TriedFix]| {
+        let patched = edited("with the patch", &edits_in_patch(tried))?;
+        let mut left_out = candidates.iter().zip(tried).filter(|(_, tried)| !tried.is_in_patch);
+        let is_new = patched.events().all(|event| patched.readings(event).is_empty());
+        if is_new && left_out.all(|((fix, _), _)| fix.kind == FixKind::AlertOnOutage) {
+            patched.inherit_readings(&all);
+        }
+        Result::<_>::Ok(patched)
+    };
+    let helped = candidates.iter().zip(&trials.fixes).filter(|(_, tried)| tried.is_in_patch);
+    let helped = Vec::from_iter(helped.map(|((fix, _), _)| fix));
+    if !helped.is_empty() {
+        run_ahead(bench, own, &helped, &*with_patch(&trials.fixes)?, &edited)?;
+    }
+    let helped = candidates.iter().map(|(fix, _)| fix).zip(&mut trials.fixes);
+    let guarded = guard(bench, own, helped.filter(|(_, tried)| tried.is_in_patch).collect(), &edited)?;
     let helpful = edits_in_patch(&trials.fixes);
     if helpful.is_empty() {
         return Ok(trials);
     }
-    let patched = if trials.fixes.iter().all(|tried| tried.is_in_patch) {
-        all
-    } else {
-        let patched = edited("with the patch", &helpful)?;
-        let mut left_out = candidates.iter().zip(&trials.fixes).filter(|(_, tried)| !tried.is_in_patch);
-        if left_out.all(|((fix, _), _)| fix.kind == FixKind::AlertOnOutage) {
-            patched.inherit_readings(&all);
-        }
-        patched
-    };
+    let patched = with_patch(&trials.fixes)?;
     trials.side_effects =
         compare_drills(bench, "trying what the patch could make worse", [own, &patched], patched.events(), 1);
     trials.side_effects.extend(guarded);
@@ -239,13 +255,36 @@ pub fn try_fixes(
 const QUICKER: [(FixKind, &str); 2] =
     [(FixKind::BalancerChecks, "with quicker checks"), (FixKind::FasterElection, "with a quicker election")];
 
+/// Guards usually pass. So they run beside each other, and beside the drills of the patch that has every helpful fix.
+fn run_ahead(
+    bench: &impl RunsDrills,
+    own: &Variant,
+    helped: &[&Fix],
+    patched: &Variant,
+    edited: &impl Fn(&'static str, &[Edit]) -> Result<Rc<Variant>>,
+) -> Result<()> {
+    let (mut edits, mut quicker) = (Vec::new(), Vec::new());
+    for (kind, label) in QUICKER {
+        if let Some(fix) = helped.iter().find(|fix| fix.kind == kind) {
+            edits.extend(fix.edits.clone());
+            quicker.push(edited(label, &edits)?);
+        }
+    }
+    let guarded = quicker.first().map(|_| own).into_iter().chain(quicker.iter().map(Rc::as_ref));
+    let guards = guarded.flat_map(|variant| Event::GUARDS.map(|event| (variant, event)));
+    let drills = patched.events().map(|event| (patched, event)).chain(guards);
+    let unread = drills.filter(|(variant, event)| variant.readings(*event).is_empty());
+    bench.run("trying what the patch could make worse", unread.collect());
+    Ok(())
+}
+
 /// Runs the guards for each of those on top of the ones that passed, and returns the comparisons of the last
 /// that did.
 fn guard(
     bench: &impl RunsDrills,
     own: &Variant,
     mut helped: Vec<(&Fix, &mut TriedFix)>,
-    edited: &impl Fn(&'static str, &[Edit]) -> Result<Variant>,
+    edited: &impl Fn(&'static str, &[Edit]) -> Result<Rc<Variant>>,
 ) -> Result<Vec<Comparison>> {
     let mut passed = Vec::new();
     let mut comparisons = Vec::new();
@@ -253,7 +292,7 @@ fn guard(
         let Some((fix, tried)) = helped.iter_mut().find(|(fix, _)| fix.kind == kind) else { continue };
         let edits = [&passed[..], &fix.edits[..]].concat();
         let seen =
-            compare_drills(bench, "trying a slow leader", [own, &edited(label, &edits)?], Event::GUARDS, 1);
+            compare_drills(bench, "trying a slow leader", [own, &*edited(label, &edits)?], Event::GUARDS, 1);
         tried.withheld = Event::GUARDS.into_iter().find_map(|event| doubt(event, &seen));
         tried.is_in_patch = tried.withheld.is_none();
         if tried.is_in_patch {
