@@ -8,7 +8,7 @@ load:
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
-  - { at: 0s, force-restore: all }
+  - { at: 0s, force-restore: all, restart_sealed: true }
   - { at: 0s, stop: all, heal_after: 1s }
   - { at: 0s, restart: each, when: whole }
 recovery: { within: 60s }

@@ -45,6 +45,7 @@ macro_rules! clusters {
             files(node: &NodeId) -> NodeFiles; store(node: &NodeId) -> Option<DataDir>; ca_file() -> Option<&Path>;
             links() -> Option<&dyn Links>; hosts() -> Option<&dyn Hosts>; healed(node: &NodeId) -> Done<()>; pids() -> Vec<u32>;
             pid(node: &NodeId) -> Option<u32>; disk(node: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>>;
+            host(node: &NodeId) -> Option<Arc<vaultquake_cluster::hosts::Host>>;
             seals() -> Option<&NodeSeals>; trouble() -> Option<String>; node(id: &NodeId) -> Option<&Node>;
         } async {
             signal(node: &NodeId, signal: Signal) -> Done; replace(node: &NodeId, edition: UpgradeSide) -> Done;

@@ -13,6 +13,7 @@ mod docker;
 mod field;
 mod group;
 mod harness;
+mod hosts;
 #[cfg(feature = "kubernetes")]
 mod kubernetes;
 mod links;
@@ -42,6 +43,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("config_check", config_check::run_all),
     ("config_service", config_service::run_all),
     ("live", live::run_all),
+    ("hosts", hosts::run_all),
     ("client_path", client_path::run_all),
     ("assess", assess::run_all),
     ("docker", docker::run_all),

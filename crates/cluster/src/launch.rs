@@ -4,8 +4,8 @@
 
 use crate::backend::docker::{DockerCluster, DockerOptions};
 use crate::backend::process::{ProcessCluster, ProcessOptions};
-use crate::backend::{Cluster, ClusterError, Credentials, DiskNeeds, LinkNeeds, SealStanza};
-use crate::bootstrap::{self, BootstrapError, Formed, Progress, SavedState};
+use crate::backend::{Cluster, ClusterError, Credentials, DiskNeeds, LinkNeeds, SealStanza, node_config};
+use crate::bootstrap::{self, BootstrapError, Formed, Progress, QuickStart, SavedState};
 use crate::docker::Owner;
 use crate::machine::ports::{self, ReservedPort};
 use std::net::SocketAddr;
@@ -105,6 +105,8 @@ impl<'a> NodeSetup<'a> {
 pub struct StartOptions<'a> {
     /// The store of the first node is taken from there, or saved there.
     pub saved: Option<&'a SavedState>,
+    /// The first election takes as long as the configuration says.
+    pub is_measured: bool,
     /// Where the nodes reach the audit collector.
     pub collector: Option<SocketAddr>,
     /// Called when all nodes are voters, before the audit devices are enabled.
@@ -118,8 +120,12 @@ pub async fn start(
     options: StartOptions<'_>,
     progress: &dyn Progress,
 ) -> Result<(Credentials, Client), BootstrapError> {
+    let store =
+        cluster.nodes().first().and_then(|first| cluster.store(&first.id)).filter(|_| !options.is_measured);
+    let quick = store.and_then(|store| QuickStart::apply(&store.data.with_file_name(node_config::FILE)));
     let formed =
-        bootstrap::form(cluster, &blueprint.seal, cluster.ca_file(), options.saved, progress).await?;
+        bootstrap::form_from(cluster, &blueprint.seal, cluster.ca_file(), options.saved, quick, progress)
+            .await?;
     if let Some(on_formed) = options.on_formed {
         on_formed(&formed);
     }

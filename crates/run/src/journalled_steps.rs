@@ -11,6 +11,10 @@ pub(crate) struct JournalledSteps<'a> {
 }
 
 impl Progress for JournalledSteps<'_> {
+    fn started_quickly(&self) {
+        self.journal.write(Event::StartedQuickly);
+    }
+
     fn step(&self, step: &str, took: Duration) {
         self.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
         self.progress.step(step, took);

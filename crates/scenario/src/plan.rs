@@ -198,6 +198,9 @@ fn describe_step(step: &Step) -> String {
     if let Some(seal) = step.to_seal {
         let _ = write!(text, " to the {} seal", seal.name());
     }
+    if step.fault.takes("restart_sealed") && step.restart_sealed != Some(false) {
+        text += ", then a restart of sealed nodes";
+    }
     if step.renewed_on_disk {
         text += ", with a renewed one on disk";
     }

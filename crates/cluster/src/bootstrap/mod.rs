@@ -1,8 +1,7 @@
 //! Turns running processes into the documented deployment: initialised, unsealed, joined, with three healthy voters
 //! and with engines, policies and logins in place. Every step can be repeated, and is reported when it is done.
 //!
-//! **Saved storage (`--reuse`).** The first election takes most of the time from nothing to three voters: 5 to 10 s
-//! at the default timing. So the storage of a newly initialised first node, and its keys, can be kept in the cache
+//! **Saved storage (`--reuse`).** The storage of a newly initialised first node, and its keys, can be kept in the cache
 //! (modes 0700 and 0600). A later run with the same server, seal and audit devices starts from a copy. The node is
 //! alone in its Raft configuration and leads at once, and the others join as usual. The server's own recovery file
 //! gives the node its new address.
@@ -21,6 +20,7 @@ mod deployment;
 mod engines;
 mod identities;
 mod node_health;
+mod quick_start;
 mod raft_init;
 mod resource_log;
 mod store_cache;
@@ -33,7 +33,11 @@ pub use deployment::{
 };
 pub use identities::{Identities, remove_identities};
 pub use node_health::{HEALTH_CHECK, NodeHealth, wait_for_redundancy, wait_until_healthy};
-pub use raft_init::{Formed, activate, form, form_running, initialise, join, join_within, joins_by_itself};
+pub use quick_start::QuickStart;
+pub(crate) use raft_init::form_from;
+pub use raft_init::{
+    Formed, activate, form, form_running, initialise_quickly, join, join_within, joins_by_itself,
+};
 pub use resource_log::{CreatedResource, ResourceLog, find_ours, is_ours, made_file, prefix_of, remove};
 pub use store_cache::SavedState;
 pub use unseal::unseal;
@@ -59,6 +63,10 @@ pub enum BootstrapError {
 /// Receives each finished step and its duration.
 pub trait Progress: Send + Sync {
     fn step(&self, step: &str, took: std::time::Duration);
+
+    /// The first election was shorter than the configuration says.
+    #[doc(hidden)]
+    fn started_quickly(&self) {}
 }
 
 /// Reports nothing.

@@ -1,7 +1,7 @@
 //! Forms one cluster from running nodes: initialises the first, unseals all, and with Raft joins the others as voters.
 
 use super::node_health::{wait_for_redundancy, wait_until_healthy};
-use super::{BootstrapError, Progress, SavedState, unseal};
+use super::{BootstrapError, Progress, QuickStart, SavedState, unseal};
 use crate::backend::{Cluster, Credentials, DataDir, Node, Signal};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -37,6 +37,18 @@ pub async fn form(
     saved: Option<&SavedState>,
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
+    form_from(cluster, seal, ca_file, saved, None, progress).await
+}
+
+/// The same, with a quick start that has been applied to the first node.
+pub(crate) async fn form_from(
+    cluster: &dyn Cluster,
+    seal: &Seal,
+    ca_file: Option<&Path>,
+    saved: Option<&SavedState>,
+    quick: Option<QuickStart>,
+    progress: &dyn Progress,
+) -> Result<Formed, BootstrapError> {
     if cluster.storage().is_some() {
         return form_on_shared_storage(cluster, seal, progress).await;
     }
@@ -52,7 +64,7 @@ pub async fn form(
         _ => None,
     };
     let reused_state = reused.is_some();
-    let formed = form_with(cluster, seal, ca_file, saved.as_ref(), reused, progress).await;
+    let formed = form_with(cluster, seal, ca_file, saved.as_ref(), reused, quick, progress).await;
     match (&formed, &saved) {
         (Err(error), Some((saved, _))) if reused_state && saved.is_filled() => {
             let hint =
@@ -100,8 +112,10 @@ async fn form_with(
     ca_file: Option<&Path>,
     saved: Option<&(&SavedState, DataDir)>,
     reused: Option<Credentials>,
+    mut quick: Option<QuickStart>,
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
+    quick.take_if(|_| reused.is_some()).map(undo).transpose()?;
     let nodes = cluster.founders();
     let began = Instant::now();
     tracing::info!("starting {} nodes", nodes.len());
@@ -112,7 +126,7 @@ async fn form_with(
         (Some(access), _) => access,
         (None, None) => return Err(no_node()),
         (None, Some(first)) => {
-            let access = initialise(first, seal, progress).await?;
+            let access = initialise_quickly(cluster, first, seal, quick, progress).await?;
             if let Some((saved, place)) = saved {
                 save_storage(cluster, first, &access, saved, place, progress).await?;
             }
@@ -225,7 +239,31 @@ pub async fn activate(
     Ok(operator)
 }
 
-pub async fn initialise(
+/// Initialises a running node. After a quick start it is restarted with its real configuration.
+pub async fn initialise_quickly(
+    cluster: &dyn Cluster,
+    first: &Node,
+    seal: &Seal,
+    quick: Option<QuickStart>,
+    progress: &dyn Progress,
+) -> Result<Credentials, BootstrapError> {
+    let is_quick = quick.map(undo).transpose()?.is_some();
+    let access = initialise(first, seal, progress).await?;
+    if is_quick {
+        cluster.signal(&first.id, Signal::Kill).await?;
+        cluster.start(&first.id).await?;
+        progress.started_quickly();
+    }
+    Ok(access)
+}
+
+fn undo(quick: QuickStart) -> Result<(), BootstrapError> {
+    quick
+        .undo()
+        .map_err(|error| BootstrapError::Unexpected(format!("cannot restore a configuration: {error}")))
+}
+
+async fn initialise(
     first: &Node,
     seal: &Seal,
     progress: &dyn Progress,

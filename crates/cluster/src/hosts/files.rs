@@ -177,10 +177,17 @@ impl HostFiles {
                 fs::create_dir_all(&parent)?;
                 OpenOptions::new().append(true).create(true).open(parent.join(name))?;
             }
-            // A link to a disk of the keeper resolves to the path at which the keeper has it.
-            let from = text(&outside.canonicalize()?)?;
+            let from = text(&for_keeper(&outside)?)?;
             mounts.push(Mount { from, to: text(&self.below_root(&path))?, is_writable });
         }
         Ok((text(&self.root)?, mounts))
     }
+}
+
+/// A link to a disk of the keeper resolves to the path at which the keeper has it. What is on that disk does not exist there for us.
+fn for_keeper(outside: &Path) -> io::Result<PathBuf> {
+    outside.canonicalize().or_else(|error| {
+        let (parent, name) = outside.parent().zip(outside.file_name()).ok_or(error)?;
+        Ok(for_keeper(parent)?.join(name))
+    })
 }

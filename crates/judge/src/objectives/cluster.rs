@@ -30,6 +30,9 @@ pub fn init(facts: &Facts, bound: Bound) -> Judged {
         let why = format!("the first node started with saved storage ({by}), so nothing was initialised");
         return figure.doubted(why).into();
     }
+    if facts.events().any(|(_, event)| *event == Event::StartedQuickly) {
+        return figure.doubted("the first election was shortened; a scenario that expects `cluster.init` measures the real one".to_owned()).into();
+    }
     figure.into()
 }
 

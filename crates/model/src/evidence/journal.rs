@@ -573,6 +573,8 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worked: Option<bool>,
     },
+    /// The first node was initialised with a shorter election timeout than its own.
+    StartedQuickly,
     FileDiffers(Box<crate::FileDifference>),
     FileFailed(Box<crate::FileFailure>),
 }

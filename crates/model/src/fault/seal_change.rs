@@ -53,11 +53,12 @@ pub static FORCE_RESTORE: Descriptor = Descriptor {
     name: "force-restore",
     description: "\
         Restores the snapshot of another cluster into the running one: the file of `run --snapshot`, or that of a new \
-        cluster with the same seal. Healed by unsealing the nodes with that cluster's keys, and by setting up the load again.",
+        cluster with the same seal. Healed by restarting the nodes that have sealed themselves, by unsealing them with \
+        that cluster's keys, and by setting up the load again.",
     example: "force-restore: all",
     done: "given the snapshot of another cluster",
     targets: &allowed_targets::ALL,
     effect: Effect::Disturbs,
     end: End::Itself(Span::from_secs(1)),
-    options: &[],
+    options: &["restart_sealed"],
 };

@@ -50,6 +50,9 @@ pub struct Step {
     /// For `expire-certificate`: the node's files get a valid certificate, and only the heal makes it load them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub renewed_on_disk: bool,
+    /// For `force-restore`: whether a node that has sealed itself is restarted before it is unsealed. Defaults to true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restart_sealed: Option<bool>,
 }
 
 impl Step {
@@ -87,6 +90,7 @@ impl Step {
             to: None,
             to_seal: None,
             renewed_on_disk: false,
+            restart_sealed: None,
             corruption: (fault == FaultKind::Corrupt).then(Corruption::default),
         }
     }

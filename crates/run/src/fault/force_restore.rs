@@ -28,13 +28,14 @@ pub struct OtherCluster {
 
 pub struct ForceRestore {
     other: Option<Arc<OtherCluster>>,
+    restarts_sealed: bool,
     /// The id that the running cluster had before.
     first_id: OnceLock<serde_json::Value>,
 }
 
 impl ForceRestore {
-    pub fn new(other: Option<Arc<OtherCluster>>) -> Self {
-        Self { other, first_id: OnceLock::new() }
+    pub fn new(other: Option<Arc<OtherCluster>>, restarts_sealed: bool) -> Self {
+        Self { other, restarts_sealed, first_id: OnceLock::new() }
     }
 
     fn other(&self) -> Result<&OtherCluster, FaultError> {
@@ -81,13 +82,16 @@ impl ForceRestore {
             return Ok(format!("{node} stayed unsealed"));
         }
         // Until it is restarted, a server asks for as many keys as before the restore.
-        context.signal(node, Signal::Stop).await?;
-        context.start(node).await?;
+        if self.restarts_sealed {
+            context.signal(node, Signal::Stop).await?;
+            context.start(node).await?;
+        }
         let (client, access) = (context.client(node)?, &self.other()?.access);
         context
             .or_record_not_back(node, async { Ok(unseal(&client, access, context.back_within).await?) })
             .await?;
-        Ok(format!("{node} had sealed itself, and opened after a restart with the other cluster's seal"))
+        let when = if self.restarts_sealed { "after" } else { "without" };
+        Ok(format!("{node} had sealed itself, and opened {when} a restart with the other cluster's seal"))
     }
 
     async fn set_up_again(&self, context: &FaultContext) -> Result<(), FaultError> {

@@ -306,7 +306,9 @@ pub(crate) fn for_run(
         FaultKind::MigrateSeal => {
             Box::new(PerNode(seal_migration::MigrateSeal(step.to_seal.unwrap_or(TargetSeal::Original))))
         }
-        FaultKind::ForceRestore => Box::new(force_restore::ForceRestore::new(other)),
+        FaultKind::ForceRestore => {
+            Box::new(force_restore::ForceRestore::new(other, step.restart_sealed != Some(false)))
+        }
         FaultKind::Rekey => Box::new(PerNode(key_rotation::Rekey)),
         FaultKind::RotateKeyring => Box::new(PerNode(key_rotation::RotateKeyring)),
         FaultKind::RevokeRoot => Box::new(PerNode(key_rotation::RevokeRoot)),

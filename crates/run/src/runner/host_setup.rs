@@ -11,7 +11,7 @@ use vaultquake_cluster::bootstrap::{self, Progress};
 use vaultquake_cluster::launch::StartOptions;
 use vaultquake_cluster::machine::lacks_loop_disks;
 use vaultquake_model::error::Result;
-use vaultquake_model::{FaultKind, FileDifference, ObjectiveId, Placement, Scenario, Server};
+use vaultquake_model::{FaultKind, FileDifference, Placement, Scenario, Server};
 
 pub(super) async fn place(
     cluster: &mut ProcessCluster,
@@ -68,8 +68,8 @@ pub(super) async fn start(
     options: StartOptions<'_>,
     progress: &dyn Progress,
 ) -> Result<(Credentials, Client)> {
-    let (blueprint, is_measured) = (&scenario.blueprint, scenario.expects(ObjectiveId::ClusterInit.name()));
-    let formed = crate::site::form(hosted, cluster, &blueprint.seal, is_measured, progress).await?;
+    let blueprint = &scenario.blueprint;
+    let formed = crate::site::form(hosted, cluster, &blueprint.seal, options.is_measured, progress).await?;
     options.on_formed.inspect(|on_formed| on_formed(&formed));
     let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&formed.access.root_token);
     if hosted.is_vault {

@@ -343,8 +343,12 @@ impl Testbed {
                 let host = self.docker.as_ref().map_or(Ipv4Addr::LOCALHOST, |docker| docker.gateway());
                 let collector =
                     self.collector.as_ref().map(|collector| SocketAddr::from((host, collector.port())));
-                let options =
-                    StartOptions { saved: self.saved.as_ref(), collector, on_formed: Some(&on_formed) };
+                let options = StartOptions {
+                    saved: self.saved.as_ref(),
+                    is_measured: scenario.expects(vaultquake_model::ObjectiveId::ClusterInit.name()),
+                    collector,
+                    on_formed: Some(&on_formed),
+                };
                 match &self.hosted {
                     Some(hosted) => {
                         host_setup::start(hosted, self.cluster.as_ref(), scenario, options, steps)

@@ -31,14 +31,17 @@ pub struct Audit<'a> {
 }
 
 impl Audit<'_> {
-    /// The folder of the first declared file is the one that a fault fills.
-    pub fn mount(&self, host: &Host, config: &NodeConfig, disk: &Path) {
+    /// The folders of all declared files are on the disk that a fault fills.
+    pub fn mount(&self, host: &Host, config: &NodeConfig, disk: &Path) -> Result<()> {
         host.files.bind(disk, Disk::Audit.folder());
-        let first = self.declared(config).into_iter().find(|device| device.kind == "file");
-        let folder = first.and_then(|device| Some(inside(device.target).parent()?.to_owned()));
-        if let Some(folder) = folder.filter(|folder| !Path::new("/dev").starts_with(folder)) {
-            host.files.bind(disk, folder);
+        let files = self.declared(config).into_iter().filter(|device| device.kind == "file");
+        let folders = files.filter_map(|device| Some(inside(device.target).parent()?.to_owned()));
+        for (number, folder) in (1..).zip(folders.filter(|folder| !Path::new("/dev").starts_with(folder))) {
+            let part = disk.join(format!("device-{number}"));
+            std::fs::create_dir(&part)?;
+            host.files.bind(&part, folder);
         }
+        Ok(())
     }
 
     pub fn provide(&self, host: &Arc<Host>, config: &NodeConfig) -> Result<AuditSetup> {

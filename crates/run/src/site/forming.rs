@@ -6,10 +6,9 @@ use futures_util::future::try_join_all;
 use serde_json::json;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
-use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Signal};
-use vaultquake_cluster::bootstrap::{self, BootstrapError, Formed, Progress, unseal};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials};
+use vaultquake_cluster::bootstrap::{self, BootstrapError, Formed, Progress, QuickStart, unseal};
 use vaultquake_model::error::{Error, Result};
-use vaultquake_model::input::Attribute;
 use vaultquake_model::{FileDifference, Seal, exit_reason};
 
 /// A node tries every two seconds.
@@ -56,7 +55,6 @@ impl Forming<'_> {
         Ok(Client::new(&self.cluster.nodes()[index].endpoint)?)
     }
 
-    /// A new node waits for one election timeout, but a lone voter that restarts leads at once.
     async fn initialise(
         &self,
         seal: &Seal,
@@ -64,16 +62,11 @@ impl Forming<'_> {
         progress: &dyn Progress,
     ) -> Result<Formed, BootstrapError> {
         let (first, node) = (&self.cluster.nodes()[..1], &self.hosted.nodes[0]);
-        let given = node.process.launch.lock().unwrap().clone();
-        let is_quick = !is_measured && use_quick_timing(node).is_some();
-        let started = self.cluster.start(&first[0].id).await;
-        *node.process.launch.lock().unwrap() = given;
-        started?;
-        let access = bootstrap::initialise(&first[0], seal, progress).await?;
-        if is_quick {
-            self.cluster.signal(&first[0].id, Signal::Kill).await?;
-            self.cluster.start(&first[0].id).await?;
-        }
+        let configs = node.process.launch.lock().unwrap().configs.clone();
+        let files = configs.iter().rev().map(|path| node.process.host.files.outside(path));
+        let quick = files.filter(|_| !is_measured).find_map(|file| QuickStart::apply(&file));
+        self.cluster.start(&first[0].id).await?;
+        let access = bootstrap::initialise_quickly(self.cluster, &first[0], seal, quick, progress).await?;
         self.hosted.site.account.note([FileDifference::minor(
             "The first election and the promotion of new voters were sped up.",
             "how long a new cluster takes to form",
@@ -184,30 +177,4 @@ impl Forming<'_> {
             .or_else(|| about(index, &any))
             .unwrap_or_default()
     }
-}
-
-/// Lets the next start use `performance_multiplier = 1`. `None` if the files have it anyway.
-fn use_quick_timing(node: &SiteNode) -> Option<()> {
-    let is_storage = |entry: &&Attribute| entry.name() == "storage";
-    let storages = node.config.parsed.iter().enumerate();
-    let (index, storage) = storages
-        .rev()
-        .find_map(|(index, hcl)| Some((index, hcl.entries().into_iter().rfind(is_storage)?)))?;
-    let (options, mut text) = (storage.blocks().pop()?.body.entries(), node.config.files[index].text.clone());
-    match options.iter().rfind(|option| option.key == "performance_multiplier") {
-        Some(option) if option.value.text()? == "1" => return None,
-        Some(option) => text.replace_range(option.value_span.clone(), "1"),
-        None => {
-            let sign = if text.trim_start().starts_with('{') { ':' } else { '=' };
-            text.insert_str(
-                options.first()?.key_span.start,
-                &format!("\"performance_multiplier\" {sign} 1, "),
-            );
-        }
-    }
-    let path = &mut node.process.launch.lock().unwrap().configs[index];
-    let quick = std::path::Path::new("/.sandbox/first").join(path.file_name()?);
-    node.process.host.files.write(&quick, text).ok()?;
-    *path = quick;
-    Some(())
 }

@@ -70,7 +70,7 @@ impl HostedNodes {
             for disk in small_disks {
                 folder.disks.push((*disk, placed.site.network.mount_small_disk(&folder.on(*disk))?.into()));
             }
-            placed.audit().mount(&host, &config, &folder.on(Disk::Audit));
+            placed.audit().mount(&host, &config, &folder.on(Disk::Audit))?;
             if let Some(path) = store_path(&config) {
                 host.files.bind(&folder.on(Disk::Data), path);
             }

@@ -162,6 +162,8 @@ pub(crate) struct RawOptions {
     #[serde(default)]
     #[schemars(with = "Option<bool>")]
     pub renewed_on_disk: Option<Spanned<bool>>,
+    /// For `force-restore`: `false` unseals the nodes without restarting them first. Defaults to `true`.
+    pub restart_sealed: Option<Spanned<bool>>,
 }
 
 impl<'de> Deserialize<'de> for RawStep {

@@ -61,7 +61,9 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     let when = when(checker, raw);
     let to = successor(checker, raw, fault, nodes)?;
     let to_seal = target_seal(checker, line, fault)?;
-    let renewed_on_disk = renewed_on_disk(checker, raw, fault)?;
+    let renewed_on_disk =
+        switch(checker, fault, "renewed_on_disk", raw.renewed_on_disk.as_ref())?.unwrap_or(false);
+    let restart_sealed = switch(checker, fault, "restart_sealed", raw.restart_sealed.as_ref())?;
     let corruption = corruption::check(checker, raw, given, nodes)?;
     let (at, jitter, target, heal_after, ttl) = (at?, jitter?, target?, heal_after?, ttl?);
     let (link, strain, rest) = (link?, strain?, rest?);
@@ -81,6 +83,7 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
         to,
         to_seal,
         renewed_on_disk,
+        restart_sealed,
         ..plain
     };
     (step.times, step.every) = repetition(checker, raw, &step)?;
@@ -241,17 +244,19 @@ fn target_seal(
 }
 
 /// `None`: an error was found.
-fn renewed_on_disk(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -> Option<bool> {
-    let Some(flag) = &raw.renewed_on_disk else { return Some(false) };
-    if !fault.takes("renewed_on_disk") {
-        checker.error(
-            flag,
-            format!("`{fault}` takes no `renewed_on_disk`"),
-            "it belongs to `expire-certificate`",
-        );
+fn switch(
+    checker: &mut ErrorCollector,
+    fault: FaultKind,
+    name: &str,
+    given: Option<&Spanned<bool>>,
+) -> Option<Option<bool>> {
+    let Some(flag) = given else { return Some(None) };
+    if !fault.takes(name) {
+        let owner = FaultKind::CATALOGUE.iter().find(|kind| kind.takes(name))?;
+        checker.error(flag, format!("`{fault}` takes no `{name}`"), format!("it belongs to `{owner}`"));
         return None;
     }
-    Some(flag.value)
+    Some(Some(flag.value))
 }
 
 /// Outer `None`: an error was found.
