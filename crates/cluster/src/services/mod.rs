@@ -25,6 +25,7 @@
 
 mod audit_collector;
 mod aws_kms;
+mod kms_front;
 mod postgres;
 mod prometheus;
 mod redis;
@@ -36,6 +37,7 @@ mod transit_kms;
 
 pub use audit_collector::{Collector, CollectorError};
 pub use aws_kms::{AWS_KEY, AwsKms, KmsError, find_kms};
+pub use kms_front::{KmsFront, aws_key_identity};
 pub use postgres::data_dir::remove_left;
 pub use postgres::error::PostgresError;
 pub use postgres::locate::{Installation, fetch_or_find, find};
@@ -47,6 +49,8 @@ pub use prometheus::{
 };
 pub use redis::{MonitorLog, Redis, RedisAddress, RedisError, RedisSession, RedisWatch, Stored, find_redis};
 pub use seal_kms::SealKms;
-pub use storage::{STORAGE_FOLDER, StoragePlan, StorageServer, find_consul, tables_of_vault};
+pub use storage::{
+    PostgresStore, STORAGE_FOLDER, StorageAccess, StoragePlan, StorageServer, find_consul, tables_of_vault,
+};
 pub use token_review::Kubernetes;
 pub use transit_kms::SealKmsError;

@@ -3,6 +3,7 @@
 //! changing its address.
 
 use super::aws_kms::{AWS_KEY, AwsKms};
+use super::kms_front::KmsFront;
 use super::transit_kms::{BACK_WITHIN, Done, EVERY, TransitServer, failed};
 use crate::backend::SealStanza;
 use crate::machine::poll_until;
@@ -15,7 +16,7 @@ use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 use vaultquake_client::wait_until;
-use vaultquake_model::{Impairment, LinkMap, NodeId, Party, Span};
+use vaultquake_model::{Impairment, LinkMap, NodeId, Party, Server, Span};
 
 /// Dropping this ends the KMS.
 pub struct SealKms {
@@ -46,7 +47,17 @@ impl SealKms {
     /// # Errors
     /// The server does not start, or cannot be set up.
     pub async fn transit(binary: &Path, folder: &Path, log: &Path) -> Done<Self> {
-        Self::new(KmsProvider::Transit(Box::new(TransitServer::start(binary, folder, log).await?)))
+        Self::new(KmsProvider::Transit(Box::new(TransitServer::start(binary, "raft", folder, log).await?)))
+    }
+
+    /// The same for a known server, with a storage that needs no election. `private` is an absolute path.
+    #[doc(hidden)]
+    pub async fn transit_of(server: &Server, binary: &Path, private: &Path) -> Done<Self> {
+        // The release that dropped the seals of clouds also dropped `file`.
+        let storage = if server.lacks_cloud_seals() { "pebbledb" } else { "file" };
+        let started =
+            TransitServer::start(binary, storage, &private.join("kms"), &private.join("kms.log")).await?;
+        Self::new(KmsProvider::Transit(started.into()))
     }
 
     /// Starts the program on this machine that implements the API of AWS KMS, with one key in it.
@@ -97,11 +108,10 @@ impl SealKms {
         }
     }
 
-    /// Creates a key of a user's seal, and a token with this id. Returns the address of the KMS.
+    /// Serves the seals in a user's own files.
     #[doc(hidden)]
-    pub async fn add_key(&self, mount: &str, key: &str, token: &str) -> Done<SocketAddr> {
-        self.sealable()?.add_key(mount, key, token).await?;
-        Ok(self.front()?.listen)
+    pub fn front_for_hosts(&self) -> Done<KmsFront> {
+        self.sealable()?.client_at(self.front()?.listen).map(KmsFront::new).map_err(failed)
     }
 
     /// For how long the key has been usable; `None` while it is not.

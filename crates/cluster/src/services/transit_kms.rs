@@ -1,6 +1,7 @@
 //! A separate server with one node, whose transit engine keeps the key of a cluster's seal.
 
 use super::aws_kms::KmsError;
+use super::kms_front::{KEY, MOUNT};
 use crate::backend::SealStanza;
 use crate::backend::node_config::MLOCK;
 use crate::backend::process::spawn_server;
@@ -32,25 +33,24 @@ pub(super) struct TransitServer {
     ports: Vec<ReservedPort>,
 }
 
-const MOUNT: &str = "transit";
-const KEY: &str = "autounseal";
 const LISTENS_WITHIN: Duration = Duration::from_secs(30);
 
 impl TransitServer {
-    /// Starts the server below `folder` with one key.
+    /// Starts the server below `folder` with one key. `storage` is a type that takes a `path`.
     ///
     /// # Errors
     /// The server does not start, or cannot be set up.
-    pub async fn start(binary: &Path, folder: &Path, log: &Path) -> Done<Self> {
+    pub async fn start(binary: &Path, storage: &str, folder: &Path, log: &Path) -> Done<Self> {
         tracing::info!("starting the server of the Transit seal");
         let ports = ports::reserve(2).map_err(failed)?;
         let (api, cluster) = (ports[0].addr(), ports[1].addr());
         let data = folder.join("data");
         DirBuilder::new().recursive(true).mode(0o700).create(&data).map_err(failed)?;
         let config = folder.join("server.hcl");
+        let of_raft = if storage == "raft" { "node_id = \"kms\"\n  performance_multiplier = 1" } else { "" };
         let text = format!(
-            "api_addr = \"http://{api}\"\ncluster_addr = \"https://{cluster}\"\n{MLOCK}\nstorage \"raft\" {{\n  path = {:?}\n  \
-             node_id = \"kms\"\n  performance_multiplier = 1\n}}\nlistener \"tcp\" {{\n  address = \"{api}\"\n  \
+            "api_addr = \"http://{api}\"\ncluster_addr = \"https://{cluster}\"\n{MLOCK}\nstorage {storage:?} {{\n  path = {:?}\n  \
+             {of_raft}\n}}\nlistener \"tcp\" {{\n  address = \"{api}\"\n  \
              cluster_address = \"{cluster}\"\n  tls_disable = true\n}}\n",
             data.display().to_string()
         );
@@ -119,10 +119,14 @@ impl TransitServer {
         self.process.lock().unwrap().take();
     }
 
+    /// Has the token of a seal.
+    pub fn client_at(&self, at: SocketAddr) -> Result<Client> {
+        Ok(Client::new(&Endpoint::new(&format!("http://{at}"), None)?)?.with_token(&self.token))
+    }
+
     /// Encrypts something as a node would that reaches the server at `at`. Returns the status of the response.
     pub async fn use_key(&self, at: SocketAddr) -> Result<u16> {
-        let endpoint = Endpoint::new(&format!("http://{at}"), None)?;
-        let client = Client::new(&endpoint)?.with_token(&self.token);
+        let client = self.client_at(at)?;
         let body = json!({ "plaintext": "dmF1bHRxdWFrZQ==" });
         Ok(client.call(Method::PUT, &format!("{MOUNT}/encrypt/{KEY}"), Some(&body)).await?.status)
     }
@@ -181,13 +185,6 @@ impl TransitServer {
             .ok_or_else(|| failed("the response to the creation of a token contains no token"))?
             .to_owned();
         Ok(())
-    }
-
-    pub async fn add_key(&self, mount: &str, key: &str, token: &str) -> Done<()> {
-        let mount = mount.trim_matches('/');
-        let _ = self.ask(Method::POST, &format!("sys/mounts/{mount}"), json!({ "type": "transit" })).await;
-        let _ = self.ask(Method::POST, "auth/token/create", json!({ "id": token })).await;
-        self.ask(Method::POST, &format!("{mount}/keys/{key}"), json!({})).await.map(drop)
     }
 
     /// Sends a request as the server's operator.

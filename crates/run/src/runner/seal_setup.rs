@@ -76,9 +76,8 @@ impl SealSetup {
                 })?;
                 let cannot =
                     |error: std::io::Error| RunError::SetUp(format!("cannot find the run folder: {error}"));
-                let place = std::path::absolute(private.join("kms")).map_err(cannot)?;
-                let log = std::path::absolute(private.join("kms.log")).map_err(cannot)?;
-                Ok(Self::with(SealKms::transit(binary, &place, &log).await.map_err(to_run_error)?))
+                let private = std::path::absolute(private).map_err(cannot)?;
+                Ok(Self::with(SealKms::transit_of(server, binary, &private).await.map_err(to_run_error)?))
             }
             SealKind::AwsKms if server.lacks_cloud_seals() => {
                 let what = format!(

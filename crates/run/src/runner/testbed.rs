@@ -223,6 +223,7 @@ impl Testbed {
         let has_hosts = scenario.deployment.hosts.are_used();
         let proxies = if has_hosts { Default::default() } else { link_needs(&scenario.timeline) };
         let (cluster, ports) = setup.processes(binary, upgrade_to, proxies).map_err(setup_failed)?;
+        let access = storage.as_ref().map(StorageServer::access);
         let cluster = cluster.stored_in(storage);
         let mut cluster = match copied {
             Some(copied) => copied.confine(cluster).map_err(setup_failed)?,
@@ -246,7 +247,7 @@ impl Testbed {
         if has_hosts {
             let collector =
                 collector.as_ref().map(|collector| (Ipv4Addr::LOCALHOST, collector.port()).into());
-            let services = Services { kms: kms.clone(), collector };
+            let services = Services::new(kms.clone(), access, collector, server, binary, &private);
             let placed = host_setup::place(&mut cluster, scenario, server, services, &private, account).await;
             hosted = Some(placed.map_err(setup_failed)?.into());
         }

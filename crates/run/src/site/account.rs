@@ -46,6 +46,12 @@ impl Account {
         self.fail(file, &why.to_string(), "")
     }
 
+    #[cfg(test)]
+    pub fn decisive_text(&self) -> String {
+        let differences = self.differences.lock().unwrap();
+        differences.iter().filter(|noted| noted.can_change_result).map(|noted| &*noted.done).collect()
+    }
+
     pub fn write_to(&self, journal: &Journal) {
         for difference in std::mem::take(&mut *self.differences.lock().unwrap()) {
             journal.write(Event::FileDiffers(difference.into()));

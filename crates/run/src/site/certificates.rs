@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use vaultquake_client::certificates::Identity;
 use vaultquake_cluster::hosts::Host;
-use vaultquake_model::input::Attribute;
+use vaultquake_configcheck::{EditedFile, STAND_IN_SECRET};
+use vaultquake_model::FileDifference;
+use vaultquake_model::input::{Attribute, Hcl};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Pem {
@@ -46,6 +48,23 @@ pub fn provide(host: &Host, identity: &Identity, paths: &CertificatePaths) -> io
     })
 }
 
+/// Replaces the certificates and keys in the text itself. A path in their place stays.
+pub fn replace_inline(file: &mut EditedFile, hcl: &Hcl, identity: &Identity) {
+    let parts = hcl.descendants().into_iter().filter_map(|option| {
+        let (name, text) = (option.name(), option.value.text()?);
+        let pem = match name.trim_end_matches("_bytes") {
+            name if name.ends_with("client_key") && text.contains(STAND_IN_SECRET) => &identity.key,
+            name if name.ends_with("_file") || !text.contains("-----BEGIN") => return None,
+            _ if text.contains("PRIVATE KEY") => &identity.key,
+            name if name.ends_with("ca_cert") => &identity.ca,
+            _ => &identity.certificate,
+        };
+        Some((option.value_span.clone(), serde_json::Value::from(&**pem).to_string()))
+    });
+    let done = "Certificates and keys in the text were replaced by those of the run.";
+    file.replace(parts.collect(), FileDifference::minor(done, "whether yours are valid"));
+}
+
 /// A file holds what its name says, or else what is expected of it. So options with each other's files do not work.
 fn content(path: &str, expected: &BTreeSet<Pem>) -> Vec<Pem> {
     let name = path.rsplit('/').next().unwrap_or(path).to_lowercase();
@@ -61,7 +80,6 @@ fn content(path: &str, expected: &BTreeSet<Pem>) -> Vec<Pem> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::input::Hcl;
 
     #[test]
     fn files_that_were_swapped_stay_swapped() {

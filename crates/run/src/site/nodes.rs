@@ -115,7 +115,7 @@ impl HostedNodes {
         config: &mut NodeConfig,
         edition: &str,
     ) -> Result<(Launch, Vec<PathBuf>)> {
-        self.services.provide(&self.site, host, config).await?;
+        self.services.provide(&self.site, host, &self.front, config).await?;
         self.add_missing_addresses(host, config);
         self.certify(host, config)?;
         for folder in FOLDERS.iter().flat_map(|key| config.texts(key)).chain(store_path(config)) {

@@ -2,6 +2,7 @@
 
 use super::config::{NodeConfig, address, host_name};
 use super::layout::Layout;
+use super::services::{is_kms_plugin, refuse_migration};
 use crate::fault::link_needs;
 use vaultquake_cluster::backend::LinkNeeds;
 use vaultquake_cluster::hosts::lacks_namespaces;
@@ -70,6 +71,7 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
     if let Some(storage) = &config.untested_storage {
         bail!("Vaultquake cannot start {storage}");
     }
+    refuse_migration(&scenario.deployment.hosts.listed)?;
     let own_seal = config.seal.as_deref().map_or(SealKind::Shamir, |kind| match kind {
         "static" => SealKind::Static,
         _ => SealKind::Transit,
@@ -100,7 +102,8 @@ fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
         Layout::new(&scenario.deployment.hosts.listed, scenario.blueprint.nodes.into(), |host| &host.config)?;
     let configs = Vec::from_iter(layout.nodes.iter().map(|node| &node.config));
     for option in configs.iter().flat_map(|config| config.options()) {
-        if let Some(name) = NEED_OUTSIDE.iter().find(|name| **name == option.name()) {
+        if let Some(name) = NEED_OUTSIDE.iter().find(|name| **name == option.name() && !is_kms_plugin(option))
+        {
             bail!("`{name}` needs something outside the sandbox");
         }
         let is_evaluated = option.value.text().is_some_and(|text| text.replace(' ', "").contains("{{Get"));

@@ -4,6 +4,7 @@ use super::account::Account;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -23,8 +24,8 @@ pub struct Site {
     pub account: Account,
     /// The addresses of the hosts that only services use.
     service_hosts: Mutex<Vec<IpAddr>>,
-    /// By the address of their host, and their port.
-    services: Mutex<BTreeMap<SocketAddr, Relay>>,
+    /// By the address of their host, and the one on which they listen.
+    services: Mutex<BTreeMap<(IpAddr, SocketAddr), Relay>>,
 }
 
 impl Site {
@@ -66,13 +67,20 @@ impl Site {
         start: impl FnOnce(TcpListener) -> Result<Relay>,
     ) -> Result<()> {
         let host = if at.is_loopback() { Some(user.clone()) } else { self.service_host(&at.host)? };
-        let (Some(host), mut services) = (host, self.services.lock().unwrap()) else { return Ok(()) };
-        let key = SocketAddr::new(host.address, at.port_or_default());
+        host.map_or(Ok(()), |host| self.serve_on(&host, at, start))
+    }
+
+    /// The same on any host, also that of a node.
+    pub fn serve_on(
+        &self,
+        host: &Host,
+        at: &Address,
+        start: impl FnOnce(TcpListener) -> Result<Relay>,
+    ) -> Result<()> {
         let by_name = if at.is_loopback() { Ipv4Addr::LOCALHOST.into() } else { host.address };
-        if let std::collections::btree_map::Entry::Vacant(free) = services.entry(key) {
-            free.insert(start(
-                host.listen(SocketAddr::new(at.host.parse().unwrap_or(by_name), key.port()))?,
-            )?);
+        let socket = SocketAddr::new(at.host.parse().unwrap_or(by_name), at.port_or_default());
+        if let Entry::Vacant(free) = self.services.lock().unwrap().entry((host.address, socket)) {
+            free.insert(start(host.listen(socket)?)?);
         }
         Ok(())
     }

@@ -173,6 +173,11 @@ impl Database {
         Session::open(&self.operator, &self.mark).await.map_err(|error| reason(&error))
     }
 
+    /// The same in another database of the instance.
+    pub(super) async fn session_in(&self, name: &str) -> Result<Session, String> {
+        Session::open(self.operator.clone().dbname(name), &self.mark).await.map_err(|error| reason(&error))
+    }
+
     /// Tries to log in with credentials that the server issued.
     pub async fn log_in(&self, username: &str, password: &str) -> Login {
         let mut config = self.operator.clone();

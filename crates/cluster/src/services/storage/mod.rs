@@ -6,10 +6,12 @@
 //! * **A paused PostgreSQL ends with us too.** The kernel continues a stopped process group that has lost its parent,
 //!   and PostgreSQL then kills its children.
 
+mod access;
 mod consul;
 mod links;
 mod postgresql;
 
+pub use access::{PostgresStore, StorageAccess};
 pub use consul::find_consul;
 pub use postgresql::tables_of_vault;
 
@@ -25,7 +27,7 @@ use rustix::process::Signal;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 use vaultquake_client::wait_until;
 use vaultquake_model::error::Result;
@@ -57,7 +59,7 @@ pub struct StoragePlan<'a> {
 }
 
 enum Server {
-    Postgresql(Box<Database>),
+    Postgresql(Arc<Database>),
     Consul(Consul),
 }
 
@@ -70,6 +72,7 @@ pub struct StorageServer {
     /// The id of its first process; `None` while it is meant to be down.
     pid: Mutex<Option<u32>>,
     data: PathBuf,
+    used_table: Arc<OnceLock<(String, String)>>,
 }
 
 impl StorageServer {
@@ -108,7 +111,15 @@ impl StorageServer {
         };
         let nodes: Vec<_> = (1..=plan.nodes).map(|number| NodeId(format!("n{number}"))).collect();
         let links = plan.has_links.then(|| StorageLinks::open(&nodes, server.address())).transpose()?;
-        Ok(Some(Self { pid: Mutex::new(server.pid().await), server, disk, nodes, links, data }))
+        Ok(Some(Self {
+            pid: Mutex::new(server.pid().await),
+            server,
+            disk,
+            nodes,
+            links,
+            data,
+            used_table: Arc::default(),
+        }))
     }
 
     /// By node id, the address for the node's `storage` stanza.
@@ -118,6 +129,15 @@ impl StorageServer {
             Server::Consul(_) => address.to_string(),
         };
         self.nodes.iter().map(|node| (node.to_string(), in_stanza(self.address_of(node)))).collect()
+    }
+
+    pub fn access(&self) -> StorageAccess {
+        let database = match &self.server {
+            Server::Postgresql(database) => Some(database.clone()),
+            Server::Consul(_) => None,
+        };
+        let addresses = self.nodes.iter().map(|node| self.address_of(node)).collect();
+        StorageAccess { addresses, database, used_table: self.used_table.clone() }
     }
 
     fn address_of(&self, node: &NodeId) -> SocketAddr {
@@ -260,7 +280,8 @@ impl SharedStorage for StorageServer {
         let Ok(pid) = self.running() else { return };
         let _ = process_tree::resume(pid);
         if let Server::Postgresql(database) = &self.server
-            && let Err(why) = postgresql::export(database, &self.data.join("rows")).await
+            && let Err(why) =
+                postgresql::export(database, self.used_table.get(), &self.data.join("rows")).await
         {
             // The search for secrets then misses its control word, and does not pass.
             tracing::info!("the rows of PostgreSQL were not saved: {why}");

@@ -14,9 +14,10 @@ const OWN_CONNECTIONS: usize = 20;
 /// The statements that Vault's documentation has the operator run. OpenBao creates its tables itself.
 pub fn tables_of_vault(table: &str, ha_table: &str, owner: &str) -> String {
     format!(
-        "CREATE TABLE {table} (parent_path TEXT COLLATE \"C\" NOT NULL, path TEXT COLLATE \"C\", key TEXT COLLATE \"C\", \
-         value BYTEA, PRIMARY KEY (path, key)); CREATE INDEX ON {table} (parent_path); CREATE TABLE {ha_table} (ha_key \
-         TEXT COLLATE \"C\" NOT NULL PRIMARY KEY, ha_identity TEXT COLLATE \"C\" NOT NULL, ha_value TEXT COLLATE \"C\", \
+        "CREATE TABLE IF NOT EXISTS {table} (parent_path TEXT COLLATE \"C\" NOT NULL, path TEXT COLLATE \"C\", \
+         key TEXT COLLATE \"C\", value BYTEA, PRIMARY KEY (path, key)); CREATE INDEX ON {table} (parent_path); \
+         CREATE TABLE IF NOT EXISTS {ha_table} (ha_key TEXT COLLATE \"C\" NOT NULL PRIMARY KEY, \
+         ha_identity TEXT COLLATE \"C\" NOT NULL, ha_value TEXT COLLATE \"C\", \
          valid_until TIMESTAMP WITH TIME ZONE NOT NULL); ALTER TABLE {table} OWNER TO \"{owner}\"; \
          ALTER TABLE {ha_table} OWNER TO \"{owner}\""
     )
@@ -47,9 +48,13 @@ pub async fn start(
 
 /// Writes every key with its value to a file. In its own files, PostgreSQL splits keys and compresses values, so a
 /// search of those would miss secrets.
-pub async fn export(database: &Database, file: &Path) -> Result<()> {
-    let query = format!("SELECT convert_to(path || key, 'UTF8') || coalesce(value, '') FROM {TABLE}");
-    let rows = database.session().await?.rows(&query, &[]).await?;
+pub async fn export(database: &Database, used_table: Option<&(String, String)>, file: &Path) -> Result<()> {
+    let (session, table) = match used_table {
+        Some((name, table)) => (database.session_in(name).await?, &**table),
+        None => (database.session().await?, TABLE),
+    };
+    let query = format!("SELECT convert_to(path || key, 'UTF8') || coalesce(value, '') FROM {table}");
+    let rows = session.rows(&query, &[]).await?;
     let rows: Result<Vec<&[u8]>, _> = rows.iter().map(|row| row.try_get(0)).collect();
     Ok(std::fs::write(file, rows?.join(&b'\n'))?)
 }
