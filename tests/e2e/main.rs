@@ -4,6 +4,7 @@
 mod assess;
 mod attach;
 mod attached_vault;
+mod client_files;
 mod client_path;
 mod compose;
 mod config_check;
@@ -44,6 +45,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("config_service", config_service::run_all),
     ("live", live::run_all),
     ("hosts", hosts::run_all),
+    ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),
     ("assess", assess::run_all),
     ("docker", docker::run_all),

@@ -52,6 +52,8 @@ pub struct ClientReading {
     pub disruption: Disruption,
     pub staleness_s: Option<f64>,
     pub failure: Option<ClientFailure>,
+    /// What it did again and again while one template failed, as a clause that follows its name.
+    pub repeats: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -194,13 +196,21 @@ fn client_reading(id: &str, result: &RunResult, meter: &Meter) -> Option<ClientR
     let minutes = if staleness.breakdown.is_empty() { staleness.measured } else { part?.measured };
     let violations = result.invariants.iter().flat_map(|row| &row.violations);
     let mut own = violations.filter(|it| it.summary.split(' ').next() == Some(id));
+    let repeats = own.clone().find(|violation| violation.code() == Some(ViolationCode::ClientRepeats.name()));
+    let repeats = repeats.map(|violation| violation.summary[id.len()..].trim().to_owned());
     let failure = own.find_map(|violation| match violation.code()? {
         code if code == ViolationCode::ClientExited.name() => Some(ClientFailure::Exited),
         code if code == ViolationCode::ClientNotRecovered.name() => Some(ClientFailure::StoppedDelivering),
         _ => None,
     });
     let disruption = meter.route(&format!("service:{id}")).unwrap_or_default();
-    Some(ClientReading { id: id.to_owned(), disruption, staleness_s: minutes.map(|it| it * 60.0), failure })
+    Some(ClientReading {
+        id: id.to_owned(),
+        disruption,
+        staleness_s: minutes.map(|it| it * 60.0),
+        failure,
+        repeats,
+    })
 }
 
 fn paged(result: &RunResult, deployment: &Deployment) -> Option<Paged> {

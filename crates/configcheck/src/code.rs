@@ -107,6 +107,7 @@ codes! {
         DiskFull "disk-full",
         BalancerKeepsNode "balancer-keeps-node",
         ClientFails "client-fails",
+        ClientRepeats "client-repeats",
         FileDoesNotWork "file-does-not-work",
         RolloutFails "rollout-fails",
         CostlyEvent "costly-event",

@@ -4,6 +4,7 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+pub mod agent;
 mod checked;
 mod code;
 mod edited;
@@ -32,7 +33,7 @@ pub use mend::{Change, Edit, Mend};
 pub use release::Release;
 pub use rules::Address;
 pub use secrets::{STAND_IN_SECRET, replace_hcl_secrets};
-pub use stanza::{Config, Setting, Stanza, nearest};
+pub use stanza::{Config, Setting, Stanza, is_near_miss, nearest};
 pub use surroundings::Surroundings;
 pub use trial::{Trial, host};
 

@@ -192,3 +192,8 @@ pub fn nearest(name: &str, candidates: impl IntoIterator<Item = &'static str>) -
     let ranked = candidates.into_iter().map(|candidate| (distance(candidate), candidate));
     ranked.filter(|(distance, _)| *distance <= (name.len() / 4).clamp(1, 3)).min().map(|(_, it)| it)
 }
+
+/// Whether one slip of the keyboard turns one name into the other.
+pub fn is_near_miss(one: &str, other: &str) -> bool {
+    one.len().max(other.len()) < 256 && strsim::osa_distance(one, other) == 1
+}

@@ -88,7 +88,7 @@ pub fn execute_run(
         snapshot.is_none() && matches!(target.backend, BackendChoice::Process { .. }),
     );
     describe_config(&drawn).iter().for_each(|line| lines.line(line));
-    let has_hosts = drawn.deployment.hosts.are_used();
+    let has_hosts = drawn.deployment.hosts.are_used() || drawn.deployment.client_path.has_hosts;
     let mut request =
         RunRequest { siblings: siblings.clone(), ..request(options, planned, drawn, seed, target) };
     if let BackendChoice::Attach { file, .. } = &target.backend

@@ -1,13 +1,12 @@
 //! Recognises the configuration of an Agent or a Proxy.
 
 use crate::address::Address;
-use crate::{Client, Placed, Source};
+use crate::{Client, ClientFiles, Placed, Source};
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::client_path::{AgentAddresses, ConfigError, agent_config};
 use vaultquake_model::input::{Attribute, Hcl};
-use vaultquake_model::{ClientKind, ClientRole, ConfigFile, Program, Route, RunningClient, Span, bail};
+use vaultquake_model::{ClientKind, Span, bail};
 
 /// The defaults of consul-template, which renders an Agent's templates.
 const RETRIES: u32 = 12;
@@ -48,6 +47,11 @@ fn read(source: &Source, options: &Options) -> Result<Client> {
             "{place}: with `exit_after_auth` this Agent ends after its first login, so no drill runs it; add the configuration of the one that keeps running"
         );
     }
+    if let Some(option) = options.get(&["template_config", "static_secret_render_interval"])
+        && option.value.seconds().is_none()
+    {
+        bail!("{}: `{}` is no duration; write for example \"10s\"", source.place(option.line), option.key);
+    }
     let is_named_proxy = source.file.file_name().is_some_and(|name| name.to_string_lossy().contains("proxy"));
     let is_proxy = !options.has_templates()
         && (is_named_proxy || options.get(&["cache", "cache_static_secrets"]).is_some());
@@ -56,56 +60,12 @@ fn read(source: &Source, options: &Options) -> Result<Client> {
         id: id_from(&source.file).unwrap_or_else(|| kind.name().to_owned()),
         is_proxy,
         source: source.clone(),
-        for_drills: for_drills(source, kind, options)?,
+        files: ClientFiles::default(),
         has_listener: options.0.get("listener").is_some(),
         is_pinned_to_node: false,
         role: None,
         exits_after: options.exits_after(source, ASSUMED_TOKEN_TTL),
     })
-}
-
-/// What a run would make of the file, which a run takes again unchanged.
-fn for_drills(source: &Source, kind: ClientKind, options: &Options) -> Result<String> {
-    let (command, folder, timeout, failed) = Default::default();
-    let client = RunningClient {
-        id: String::new(),
-        kind,
-        program: Program { command, folder, timeout, failed, requires: None, found: None, server: None },
-        route: Route::Leader,
-        config: Some(ConfigFile { path: source.file.clone(), text: source.text.clone() }),
-        render_interval: None,
-        approle: ClientRole::default(),
-        in_pod: false,
-    };
-    let at = AgentAddresses {
-        upstream: "https://127.0.0.1:8200",
-        listen: "127.0.0.1:8100",
-        auth_mount: "approle",
-        secret_path: "secret/data/app",
-        ..AgentAddresses::default()
-    };
-    let config = agent_config(&client, &at)
-        .map_err(|ConfigError { line, why, help }| format!("{}: {why}; {help}", source.place(line)))?;
-    // A run adds a template, for which the option would end an Agent that has none.
-    let applies = |line: &&str| options.has_templates() || !line.starts_with("\"exit_on_retry_failure\"");
-    let (mut text, mut depth) = (String::new(), 0usize);
-    for line in config.text.lines().filter(applies) {
-        depth = depth.saturating_sub(usize::from(line == "}"));
-        let line = line.strip_prefix('"').map_or_else(|| line.to_owned(), without_closing_quote);
-        text += &format!("{}{line}\n", "  ".repeat(depth));
-        depth += usize::from(line.ends_with('{'));
-    }
-    Ok(text)
-}
-
-/// Takes a line without the quote with which its key begins.
-fn without_closing_quote(line: &str) -> String {
-    match line.split_once('"') {
-        Some((key, rest)) if key.chars().all(|it| it.is_ascii_lowercase() || it == '_') => {
-            format!("{key}{rest}")
-        }
-        _ => format!("\"{line}"),
-    }
 }
 
 /// From the name of the file, or else of its folder.
@@ -237,11 +197,9 @@ mod tests {
     }
 
     #[test]
-    fn an_agent_keeps_its_behaviour_and_no_secret() {
+    fn an_agent_and_a_proxy_are_told_apart() {
         let it = client("apps/Shop/vault-agent.hcl", AGENT).unwrap().unwrap();
         assert_eq!((it.id.as_str(), it.is_proxy, it.has_listener), ("shop", false, false));
-        assert!(it.for_drills.contains("\n    num_retries = 5\n") && !it.for_drills.contains("hunter2"));
-        assert_eq!(client("a", &it.for_drills).unwrap().unwrap().for_drills, it.for_drills);
         let proxy = client("proxy.hcl", "api_proxy {}\nlistener \"tcp\" {}").unwrap().unwrap();
         assert_eq!((proxy.id.as_str(), proxy.is_proxy, proxy.has_listener), ("proxy", true, true));
     }
@@ -258,7 +216,6 @@ mod tests {
         ] {
             let it = client("a", &AGENT.replace(old, new)).unwrap().unwrap();
             assert_eq!(it.exits_after.map(|it| it.value), ms.map(Span::from_ms), "{new}");
-            assert_eq!(it.for_drills.contains("exit_on_retry_failure = true"), ms.is_some(), "{new}");
         }
         let it = client("a", "auto_auth { method { type = \"aws\" exit_on_err = true } }").unwrap().unwrap();
         assert_eq!(it.exits_after.unwrap().value, Span::from_secs(256 * 3600));

@@ -117,8 +117,7 @@ pub struct Client {
     pub id: String,
     pub is_proxy: bool,
     pub source: Source,
-    /// The text that a drill gets: the same behaviour, and no secret.
-    pub for_drills: String,
+    pub files: ClientFiles,
     /// Whether applications send requests to it.
     pub has_listener: bool,
     /// Whether its address is that of one node, although there are several.
@@ -127,6 +126,21 @@ pub struct Client {
     pub role: Option<Role>,
     /// The length of an outage after which its options make it exit, with the place of the option.
     pub exits_after: Option<Placed<Span>>,
+}
+
+/// What the other files show about a client.
+#[derive(Clone, Default)]
+pub struct ClientFiles {
+    /// By their `source`.
+    pub templates: BTreeMap<String, Source>,
+    /// All those of its role, or none.
+    pub policies: Vec<Source>,
+    pub mounts: BTreeMap<String, String>,
+    pub pki_roles: BTreeMap<String, BTreeMap<String, String>>,
+    pub token_num_uses: Option<u32>,
+    pub is_restarted: bool,
+    /// Where they disagree with its own file. Each is a clause that follows its name.
+    pub doubts: Vec<String>,
 }
 
 #[derive(Clone)]

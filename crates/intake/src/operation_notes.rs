@@ -1,6 +1,7 @@
 //! What single files say about operations, kept until the whole deployment is known and it can be judged.
 
 use crate::{Fact, Place, Placed, Source, Unsealer};
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
 use vaultquake_model::{Product, Span};
@@ -32,6 +33,18 @@ pub struct OperationNotes {
     /// Options of PostgreSQL that protect its files in a crash, and are off.
     pub(crate) unsafe_options: Vec<Placed<&'static str>>,
     pub(crate) max_connections: Option<Placed<u32>>,
+    pub(crate) access: Access,
+}
+
+/// What scripts and Terraform create through the API.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Access {
+    /// The type of each by its path. That of an auth method begins with `auth/`.
+    pub mounts: BTreeMap<String, String>,
+    /// The rules of each by its name, if a file has them.
+    pub policies: BTreeMap<String, Option<Placed<String>>>,
+    /// The keys of each role and secret by its path, with the values that are known and public.
+    pub objects: BTreeMap<String, BTreeMap<String, Option<String>>>,
 }
 
 /// The path of an installed text on its machine.

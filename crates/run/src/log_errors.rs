@@ -7,7 +7,11 @@ pub(crate) fn last_errors(log: &str) -> String {
     for line in log.lines().rev().map(|line| line.trim_start_matches([' ', '\t', '|'])) {
         let marked = MARKS.iter().find_map(|mark| Some(&line[line.find(mark)?..]));
         let error = line.strip_prefix("* ").or(marked).map(without_retry);
-        let says_nothing = |error: &&str| error.ends_with(':') || error.contains("Error making API request");
+        let says_nothing = |error: &&str| {
+            error.ends_with(':')
+                || error.ends_with("back to caller")
+                || error.contains("Error making API request")
+        };
         if let Some(error) = error.filter(|error| !says_nothing(error) && !errors.contains(error)) {
             errors.insert(0, error);
         }
@@ -15,6 +19,13 @@ pub(crate) fn last_errors(log: &str) -> String {
             break;
         }
     }
+    // An Agent only warns while it retries, and its log may be JSON.
+    let is_trouble = |line: &&str| {
+        line.contains(" (retry attempt")
+            || line.contains(r#""@level":"error""#)
+            || line.to_lowercase().starts_with("error")
+    };
+    errors.extend(log.lines().rfind(is_trouble).filter(|_| errors.is_empty()).map(without_retry));
     errors.join("; ")
 }
 

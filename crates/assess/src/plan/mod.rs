@@ -1,5 +1,6 @@
 //! Chooses the drills that a deployment can suffer, and writes them as ordinary scenarios.
 
+mod client;
 mod faults;
 mod given;
 mod route;

@@ -128,28 +128,16 @@ impl<'d> ClientRoute<'d> {
     }
 
     fn add_client(&mut self, client: &'d Client, uses_balancer: bool) {
-        let file = format!("files/client-{}.hcl", client.id);
         let route = if uses_balancer { format!("service:{BALANCER}") } else { "leader".to_owned() };
-        let program = if client.is_proxy { "proxy" } else { "agent, render_interval: 1s" };
-        let mut entry =
-            format!("{{ id: {}, program: {program}, config: {file}, route: \"{route}\"", json!(client.id));
-        if let Some(role) = &client.role {
-            let spans = [
-                ("token_ttl", role.token_ttl),
-                ("token_max_ttl", role.token_max_ttl),
-                ("secret_id_ttl", role.secret_id_ttl),
-            ];
-            let spans = spans
-                .into_iter()
-                .filter_map(|(key, span)| Some(format!("{key}: {}", span.filter(|it| !it.0.is_zero())?)));
-            let uses = role
-                .secret_id_num_uses
-                .filter(|uses| *uses > 0)
-                .map(|uses| format!("secret_id_num_uses: {uses}"));
-            entry += &format!(", approle: {{ {} }}", Vec::from_iter(spans.chain(uses)).join(", "));
-        }
-        self.clients.push((client, entry + " }"));
-        self.files.push((file, client.for_drills.clone()));
+        let (entry, given) = super::client::entry(client, &route);
+        self.clients.push((client, entry));
+        self.given.extend(given);
+        self.gaps.extend(client.files.doubts.iter().map(|doubt| {
+            let file = client.source.file.display();
+            format!(
+                "{file} {doubt}. The drills assume that it exists: correct the name, or add what writes it."
+            )
+        }));
     }
 }
 

@@ -42,6 +42,9 @@ impl Writer<'_> {
         let audit =
             Vec::from_iter(audit.into_iter().filter_map(|(has_it, text)| has_it.then_some(text))).join(", ");
         let nodes = self.deployment.facts.node_count();
+        let mut engines =
+            self.deployment.clients.iter().filter_map(|client| client.files.mounts.get("secret"));
+        let mount = if engines.all(|engine| engine == "kv-v2") { "secret" } else { "drill" };
         format!(
             r#"# The cluster of all drills. The server's configuration decides its storage, its seal and its TLS.
 kind: blueprint
@@ -54,11 +57,11 @@ tls: {{ enabled: true, min_version: tls12 }}
 audit: [{audit}]
 tenants: 1
 mounts:
-  - {{ path: secret, engine: kv, version: 2 }}
+  - {{ path: {mount}, engine: kv, version: 2 }}
 policies:
   - name: tenant-{{tenant_id}}
     rules: |
-      path "secret/+/tenants/{{tenant_id}}/*" {{
+      path "{mount}/+/tenants/{{tenant_id}}/*" {{
         capabilities = ["create", "read", "update", "list"]
       }}
 approle:

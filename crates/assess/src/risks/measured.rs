@@ -22,6 +22,7 @@ pub fn risks(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
         if !risks.iter().any(|risk| risk.id == client_risk(&client.id)) {
             risks.extend(returning_client(client, variant, forecast));
         }
+        risks.extend(repeating_client(client, variant));
     }
     risks.extend(costly(forecast));
     risks.extend(unpaged(&variant.deployment, forecast));
@@ -190,6 +191,17 @@ fn client_name(client: &Client) -> String {
 
 fn client_place(client: &Client) -> Place {
     client.exits_after.as_ref().map_or_else(|| client.source.place(1), |it| it.place.clone())
+}
+
+fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
+    let mut readings = variant.events().flat_map(|event| variant.readings(event));
+    let (what, run) =
+        readings.find_map(|reading| Some((reading.client(&client.id)?.repeats.clone()?, reading.run)))?;
+    let risk = Risk::new(Code::ClientRepeats, Harm::NeedsPerson, format!("{} {what}.", client_name(client)));
+    let advice = "Fetch the certificate with `pkiCert`, which keeps one that is valid. Or add the files that write \
+                  the role and its policies.";
+    let (id, evidence) = (format!("{}:{}", risk.id, client.id), vec![run.join("report.html")]);
+    Some(Risk { id, evidence, advice: Some(advice.to_owned()), ..risk.at([client.source.place(1)]) })
 }
 
 /// A client that is down for longer than the cluster, but needs no person.

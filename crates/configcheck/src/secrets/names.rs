@@ -23,7 +23,7 @@ const PUBLIC_ENDINGS: &str = "addr address addresses url uri endpoint host hosts
     bucket container database table service realm type mode perms format level facility tag tags prefix version \
     mechanism slot purpose cert capath delimiter signal behavior consistency inconsistent connections alives \
     templating ttl timeout interval duration backoff wait min max threshold retries var image sha256sum \
-    disabled enabled verify renewal err failure reading";
+    disabled enabled verify renewal err failure reading capabilities policy";
 
 /// `outer` are the names of the blocks around the option. All are in lower case.
 pub fn secrecy(outer: &[String], name: &str) -> Secrecy {

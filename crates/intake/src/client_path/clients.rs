@@ -38,11 +38,18 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
                 )
             })),
         }
+        super::client_files::add_access(client, &options, &deployment.operations.notes.access);
+        client.files.is_restarted =
+            deployment.operations.restarts_clients.as_ref().is_some_and(|restarts| restarts.value);
         let mut found = Findings { client, options: &options, findings: &mut deployment.findings };
         found.pinned();
-        found.exits(deployment.operations.restarts_clients.as_ref().is_some_and(|it| it.value));
+        found.exits(client.files.is_restarted);
         found.secret_id();
         found.backoff();
+    }
+    for Client { files, .. } in deployment.clients.clone() {
+        files.templates.values().for_each(|source| deployment.take(&source.file, "template of an Agent"));
+        files.policies.iter().for_each(|source| deployment.take(&source.file, "policy of a client"));
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod alerts;
 mod balancers;
+mod client_files;
 mod clients;
 mod server_files;
 mod telemetry;
@@ -10,6 +11,7 @@ mod telemetry;
 pub(crate) mod tests;
 mod wording;
 
+pub(crate) use client_files::find_templates;
 pub(crate) use server_files::ServerFiles;
 
 use crate::{Deployment, Route, balancer};

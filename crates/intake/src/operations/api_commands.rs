@@ -13,6 +13,9 @@ pub(super) fn read(
     doubt: Doubt,
     operations: &mut Operations,
 ) -> Option<&'static str> {
+    if doubt.is_none() {
+        super::access::read_command(command, &mut operations.notes.access);
+    }
     let is_doubtful = command.certainty == Certainty::Doubtful;
     let doubt = doubt.or(is_doubtful.then_some("the files do not decide whether that command runs"));
     operations.notes.tunes_token_ttl |=

@@ -3,6 +3,7 @@
 //! It starts from what triggers a command, such as a timer or a container, and follows that through the
 //! scripts that are among the files. A name gives a guess at most.
 
+mod access;
 mod api_commands;
 mod api_objects;
 mod backup;

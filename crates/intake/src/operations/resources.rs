@@ -67,6 +67,9 @@ fn read(stack: &Stack, reader: &mut Reader) {
         let elsewhere =
             resource.values.get("provider").map(|_| "its provider may be that of another cluster");
         reader.doubting(is_undecided.then_some(UNDECIDED).or(elsewhere), |reader| {
+            if reader.doubt.is_none() {
+                super::access::read_resource(resource, &mut reader.operations.notes.access);
+            }
             if let Some(taken_for) = of_api(resource, reader) {
                 reader.take(&resource.place.file, taken_for);
             }

@@ -9,7 +9,10 @@ use crate::{Operations, Source, TakenFile, Tree, yaml_tree};
 use std::path::{Path, PathBuf};
 
 /// A script or a document without any of these is not worth following.
-const TELLING: [&str; 12] = [
+const TELLING: [&str; 15] = [
+    "policy write",
+    "secrets enable",
+    "kv put",
     "audit",
     "role",
     "unseal",

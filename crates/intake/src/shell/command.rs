@@ -19,6 +19,8 @@ pub(crate) struct Command {
     pub environment: BTreeMap<String, String>,
     /// The program, if it is among the files and written in another language.
     pub foreign_script: Option<Source>,
+    /// The rules that `policy write` reads.
+    pub policy: Option<Source>,
 }
 
 impl Command {

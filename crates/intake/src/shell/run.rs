@@ -346,7 +346,12 @@ impl Shell<'_> {
         let matters = |name: &str| ["VAULT_", "BAO_", "PG"].iter().any(|prefix| name.starts_with(prefix));
         let environment =
             self.variables.values.iter().filter(|(name, value)| matters(name) && !value.is_empty());
+        let policy = match words.last().filter(|_| words.windows(2).any(|pair| pair == ["policy", "write"])) {
+            Some(file) if file == "-" => self.input.clone(),
+            file => file.and_then(|file| self.files.find(file, &place.file)),
+        };
         let command = Command {
+            policy: policy.map(|text| text.source),
             words: words.to_vec(),
             place: place.clone(),
             certainty: self.certainty(),

@@ -39,6 +39,7 @@ impl Companions<'_> {
             }
         }
         take_rules(deployment, rule_files);
+        crate::client_path::find_templates(deployment, self.installed, self.tree);
 
         let texts = installed.into_iter().filter_map(|(_, kind)| match kind {
             Kind::Text { source, .. } => Some(source),

@@ -2,7 +2,7 @@
 
 use super::pod_starts::PodStart;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{ClientSeen, Entry, Event};
+use vaultquake_model::{ClientSeen, Entry, Event, Repetition, RunningClient};
 
 #[derive(Default)]
 pub struct Deliveries<'a> {
@@ -18,6 +18,9 @@ pub struct Deliveries<'a> {
     /// Why there was no last look, if the run knows it.
     pub unwatched: Option<&'a str>,
     pub pods: Vec<PodStart<'a>>,
+    pub is_restarted: bool,
+    /// The entry, and the path that a trial refused.
+    pub repeats: Option<(&'a Entry, &'a str, Repetition)>,
 }
 
 struct Written {
@@ -42,12 +45,13 @@ pub struct LastLook<'a> {
 /// One for each client of the scenario, also if nothing was seen of it.
 pub fn deliveries(run: &SavedRun) -> Vec<Deliveries<'_>> {
     let clients = &run.info.scenario.deployment.client_path.clients;
-    clients.iter().map(|client| Deliveries::from_journal(&client.id, &run.journal)).collect()
+    clients.iter().map(|client| Deliveries::from_journal(client, &run.journal)).collect()
 }
 
 impl<'a> Deliveries<'a> {
-    fn from_journal(client: &'a str, journal: &'a [Entry]) -> Self {
-        let mut it = Self { client, ..Self::default() };
+    fn from_journal(client: &'a RunningClient, journal: &'a [Entry]) -> Self {
+        let (is_restarted, client) = (client.setup.restart, client.id.as_str());
+        let mut it = Self { client, is_restarted, ..Self::default() };
         for entry in journal {
             let seen = match &entry.event {
                 Event::Client { client: id, seen } if id == client => seen,
@@ -64,6 +68,9 @@ impl<'a> Deliveries<'a> {
                 ClientSeen::Exited { ref how, ref errors } => it.exit = Some((entry, how, errors)),
                 ClientSeen::Watched { awaited_ms, token_valid, ref errors } => {
                     it.end = Some(LastLook { entry, awaited_ms, token_valid, errors });
+                }
+                ClientSeen::Repeats { ref refused, repetition } => {
+                    it.repeats = Some((entry, refused, repetition))
                 }
                 ClientSeen::Unwatched { ref reason } => it.unwatched = Some(reason),
                 ClientSeen::Pod { pod, ref step } => PodStart::add(&mut it.pods, pod, step, entry),

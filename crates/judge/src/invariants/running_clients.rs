@@ -13,7 +13,9 @@ pub(super) fn check(facts: &Facts) -> Checked {
         checked += seen.count();
         violations.extend(pod_without_secret(&seen, within_ms));
         let is_waiting = seen.pods.iter().any(|pod| matches!(pod.end, PodEnd::WithoutSecret { .. }));
-        if let Some(found) = exited(&seen).or_else(|| gave_up(&seen, within_ms)) {
+        violations.extend(repeats(&seen));
+        let stays_down = gave_up(&seen, within_ms).filter(|_| seen.exit.is_none() || seen.is_restarted);
+        if let Some(found) = stays_down.or_else(|| exited(&seen)) {
             violations.push(found);
         } else if let Some(why) = seen.unwatched {
             coverage = Verdict::Inconclusive;
@@ -39,6 +41,16 @@ pub(super) fn check(facts: &Facts) -> Checked {
     Checked { checked, coverage, note: sentences(notes), violations }
 }
 
+fn repeats(seen: &Deliveries) -> Option<Violation> {
+    let (entry, refused, repetition) = seen.repeats?;
+    let summary = format!(
+        "{} {repetition}, while one of its templates failed: no file shows its policies, so a trial refused \
+         {refused}",
+        seen.client
+    );
+    Some(violation(Code::ClientRepeats, summary, vec![line(entry)]))
+}
+
 fn exited(seen: &Deliveries) -> Option<Violation> {
     let (entry, how, errors) = seen.exit?;
     let summary = format!("{} ended with {how}{}", seen.client, log_words(seen, errors));
@@ -53,8 +65,9 @@ fn gave_up(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
         return None;
     }
     let since_s = (end_ms - seen.last().map_or(end.awaited_ms, |last| last.t_ms)) / 1e3;
+    let state = if seen.exit.is_some() { "ended and was restarted" } else { "still runs" };
     let summary = format!(
-        "{} still runs, but has delivered no new value for {since_s:.0} s{}{}",
+        "{} {state}, but has delivered no new value for {since_s:.0} s{}{}",
         seen.client,
         tokens(seen),
         log_words(seen, end.errors)
@@ -116,6 +129,21 @@ mod tests {
         run.info.scenario.recovery.within = Span::from_secs(within_s);
         let (verdict, found) = verdict(check, &run);
         (verdict, found.violations.first().map_or(found.note, |violation| violation.summary.clone()))
+    }
+
+    #[test]
+    fn a_restart_that_does_not_help_and_a_loop_of_certificates_fail() {
+        let repetition = vaultquake_model::Repetition { certificates: 5, commands: 4, seconds: 8 };
+        for (seen, words) in [
+            (ClientSeen::Exited { how: "exit code 1".into(), errors: String::new() }, "was restarted, but"),
+            (ClientSeen::Repeats { refused: "kv/a".into(), repetition }, "ran its command 4 times in 8 s"),
+        ] {
+            let mut run = client_run(|second| second < 10, true);
+            run.info.scenario.deployment.client_path.clients[0].setup.restart = true;
+            run.journal.push(Entry { t_ms: 11e3, event: Event::Client { client: "app".into(), seen } });
+            let (verdict, why) = judged(run, 10);
+            assert!(verdict == Verdict::Fail && why.contains(words), "{why}");
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! What was seen of a client that runs for the whole scenario. Values of its secret are numbered in the order in which
 //! they were sent. Neither a value nor a token is recorded.
 
+use crate::counted;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -22,6 +23,26 @@ pub enum ClientSeen {
     Unwatched { reason: String },
     /// The start of one of its pods. Pod 0 is the client itself.
     Pod { pod: u32, step: PodStep },
+    /// In a trial before the load, its policy refused the secret of one template.
+    Repeats { refused: String, repetition: Repetition },
+}
+
+/// What an Agent did for its other templates while one failed.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Repetition {
+    pub certificates: u64,
+    pub commands: u64,
+    pub seconds: u64,
+}
+
+impl std::fmt::Display for Repetition {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "had {} issued", counted(self.certificates, "certificate"))?;
+        if self.commands > 0 {
+            write!(f, " and ran its command {}", counted(self.commands, "time"))?;
+        }
+        write!(f, " in {} s", self.seconds)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -205,6 +205,8 @@ violation_codes! {
         ClientNotRecovered = "client-not-recovered",
         /// A client that should run for the whole scenario ended.
         ClientExited = "client-exited",
+        /// While one template failed, an Agent had the certificate of another issued again and again.
+        ClientRepeats = "client-repeats",
     }
     InvariantId::StormOver.name() => {
         /// Logins of a storm were never served.
@@ -376,7 +378,7 @@ mod tests {
         database-user-removed-after-late-renewal database-user-outlived-lease database-user-unexplained
         database-user-orphaned lease-request-rejected credentials-rejected key-version-lost
         old-key-version-used wrong-plaintext ciphertext-rejected unacknowledged-key-version
-        client-exited
+        client-exited client-repeats
         client-not-recovered storm-logins-unserved storm-leases-ended-early storm-leases-remain
         other-leases-ended serial-reused certificate-invalid crl-signature-invalid crl-lacks-revocation
         crl-has-unrequested-revocation node-not-serving retired-key-accepted failed-during-renewal

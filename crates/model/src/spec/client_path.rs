@@ -2,6 +2,7 @@
 
 use crate::{Program, Route, Span};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -10,6 +11,9 @@ pub struct ClientPath {
     pub balancers: Vec<Balancer>,
     /// In the order in which they start.
     pub clients: Vec<RunningClient>,
+    /// Whether clients run their files on hosts of their own, even if the nodes do not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_hosts: bool,
 }
 
 impl ClientPath {
@@ -102,6 +106,35 @@ pub struct RunningClient {
     /// It is an Agent in a pod of Kubernetes, which logs in with its service account.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_pod: bool,
+    #[serde(default, skip_serializing_if = "ClientSetup::is_empty")]
+    pub setup: ClientSetup,
+}
+
+/// What a client's file meets in production, as far as the user's other files show it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ClientSetup {
+    /// By their `source`.
+    pub templates: BTreeMap<String, ConfigFile>,
+    pub policies: Vec<ConfigFile>,
+    /// The type of each by its path. That of an auth method begins with `auth/`.
+    pub mounts: BTreeMap<String, String>,
+    /// The options of each by its path.
+    pub pki_roles: BTreeMap<String, BTreeMap<String, String>>,
+    /// Whether a supervisor starts it again.
+    pub restart: bool,
+}
+
+impl ClientSetup {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+impl RunningClient {
+    pub fn files_mut(&mut self) -> impl Iterator<Item = &mut ConfigFile> {
+        self.config.iter_mut().chain(self.setup.templates.values_mut()).chain(&mut self.setup.policies)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -136,6 +169,8 @@ pub struct ClientRole {
     pub token_max_ttl: Option<Span>,
     pub secret_id_ttl: Option<Span>,
     pub secret_id_num_uses: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token_num_uses: Option<u32>,
 }
 
 impl ClientRole {
@@ -147,6 +182,7 @@ impl ClientRole {
             ("token_max_ttl", seconds(self.token_max_ttl)),
             ("secret_id_ttl", seconds(self.secret_id_ttl)),
             ("secret_id_num_uses", self.secret_id_num_uses.map(|uses| uses.to_string())),
+            ("token_num_uses", self.token_num_uses.map(|uses| uses.to_string())),
         ];
         options.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }

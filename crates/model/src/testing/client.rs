@@ -16,6 +16,7 @@ pub fn running_client(id: &str) -> RunningClient {
         render_interval: None,
         approle: ClientRole::default(),
         in_pod: false,
+        setup: Default::default(),
     }
 }
 

@@ -39,7 +39,7 @@ impl Unstored {
             _ => None,
         });
         let configs: Vec<_> =
-            of_balancers.chain(path.clients.iter_mut().flat_map(|it| &mut it.config)).collect();
+            of_balancers.chain(path.clients.iter_mut().flat_map(|client| client.files_mut())).collect();
         self.client_configs.resize(configs.len(), String::new());
         for (text, config) in self.client_configs.iter_mut().zip(configs) {
             swap(text, &mut config.text);

@@ -1,16 +1,16 @@
-//! Gives a client a role, a secret id and an address, and starts it.
+//! Gives a client a role, a secret id and an address, and starts it on this machine.
 
-use super::process::{Process, command_of};
+use super::process::{Process, Starter, command_of};
+use super::role::{create_login, nodes_with_token, role_options, secret_name};
 use super::setting::{Setting, Trust};
 use super::watch::{Delivery, Subject, Watch};
 use crate::action::Redactor;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
 use vaultquake_client::Client;
-use vaultquake_cluster::backend::{Credentials, Node, TenantAccess};
-use vaultquake_cluster::bootstrap::{BootstrapError, login, policy_name};
+use vaultquake_cluster::backend::{Credentials, Node};
 use vaultquake_cluster::machine::ports;
 use vaultquake_load::ProgramPlan;
 use vaultquake_model::error::{Context, Result};
@@ -18,7 +18,7 @@ use vaultquake_model::input::client_path::{
     AgentAddresses, CA_FILE, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
     agent_config,
 };
-use vaultquake_model::{ClientKind, Role, Route, RunningClient};
+use vaultquake_model::{ClientKind, FileDifference, Placement, Role, Route, RunningClient};
 
 const CONFIG: &str = "client.hcl";
 
@@ -46,11 +46,21 @@ pub(super) async fn start(
         connection,
     };
     let config = agent_config(client, &at).map_err(|error| error.why)?;
+    setting.account.note(client.config.as_ref().map(|file| {
+        let why = match &setting.scenario.deployment.hosts.placement {
+            Placement::Rewritten(why) => why,
+            _ => "it could get no host of its own",
+        };
+        let done = format!("The file was rewritten ({why}): {}.", config.changes.join("; "));
+        FileDifference::decisive(done, "its address, login, listeners and templates").in_file(&file.path)
+    }));
 
     let is_own = client.kind == ClientKind::Command;
     let nodes = nodes_with_token(setting)?;
     let leader = &nodes[setting.view.followed()];
-    let own = create_login(client, setting, leader, approle_mount, is_own || config.needs_token).await;
+    let own =
+        create_login(client, setting, leader, role_options(client, setting), is_own || config.needs_token)
+            .await;
     let own = own.context("its login cannot be created")?;
     let mut files = vec![(ROLE_ID_FILE, own.role_id.as_str()), (SECRET_ID_FILE, &own.secret_id)];
     files.extend(config.needs_token.then_some((LOGIN_TOKEN_FILE, own.token.as_str())));
@@ -73,16 +83,21 @@ pub(super) async fn start(
             let proxy = Client::new(&listener.endpoint)?;
             Delivery::Listener { proxy: Box::new(proxy), adds_token: config.adds_token }
         }
-        None => Delivery::File,
+        None => Delivery::File(folder.join(SECRET_FILE)),
     };
     let secrets =
         Credentials { tenants: [&setting.access.tenants[..], &[own]].concat(), ..setting.access.clone() };
-    let process = Process::start(command, &folder, (!is_own).then(|| Redactor::new(&secrets)), ports)?;
-    let subject = Subject::Process { process: Mutex::new(process), folder, delivery };
+    let token_file = folder.join(TOKEN_FILE);
+    let starter: Starter = Box::new(move || {
+        let _reserved = &ports;
+        Process::start(copy(&command), &folder, (!is_own).then(|| Redactor::new(&secrets)), Vec::new())
+    });
+    let (process, restarts) = (Mutex::new(starter()?), client.setup.restart);
+    let subject = Subject::Process { process, token_file, delivery, starter, restarts };
     Ok((Watch::new(&client.id, subject, secret_path, nodes, setting), listener))
 }
 
-fn upstream<'a>(route: &Route, setting: &Setting<'a>, services: &'a [Node]) -> Result<&'a Node> {
+pub(super) fn upstream<'a>(route: &Route, setting: &Setting<'a>, services: &'a [Node]) -> Result<&'a Node> {
     let Setting { nodes, view, .. } = *setting;
     let found = match route {
         Route::Service(id) => services.iter().find(|service| service.id.as_str() == id),
@@ -107,73 +122,10 @@ fn own_program(command: &mut Command, client: &RunningClient, mount: &str, path:
     command.envs(files.map(|(variable, name)| (variable, folder.join(name))));
 }
 
-pub(super) fn secret_name(client: &RunningClient) -> String {
-    format!("watched-{}", client.id)
-}
-
-/// With the operator's token, in the order of the view.
-pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>> {
-    let nodes = setting.nodes.iter().map(|node| Client::new(&node.endpoint));
-    nodes.map(|client| Ok(client?.with_token(&setting.access.root_token))).collect()
-}
-
-/// The role has the policies of the first tenant. If load goes through the client, it has those of all tenants, because
-/// the client may replace their tokens with its own.
-pub(super) fn role_options(client: &RunningClient, setting: &Setting) -> Value {
-    let (scenario, prefix) = (setting.scenario, setting.prefix);
-    let approle = &scenario.blueprint.approle;
-    let has_load = scenario.load.iter().any(|load| load.route == Route::Service(client.id.clone()));
-    let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });
-    let of_tenant = |tenant: &TenantAccess| -> Vec<String> {
-        approle
-            .policies
-            .iter()
-            .map(|policy| format!("{prefix}{}", policy_name(policy, &tenant.tenant_id)))
-            .collect()
-    };
-    let mut body = json!({ "token_policies": tenants.flat_map(of_tenant).collect::<Vec<_>>() });
-    let mut options = client.approle.clone();
-    options
-        .token_ttl
-        .get_or_insert(approle.token_ttl.min(options.token_max_ttl.unwrap_or(approle.token_ttl)));
-    options.token_max_ttl =
-        options.token_max_ttl.or(approle.token_max_ttl.filter(|max| Some(*max) >= options.token_ttl));
-    options.options().into_iter().for_each(|(name, value)| body[name] = value.into());
-    body
-}
-
-/// The token comes from another secret id, which leaves all uses to the client.
-async fn create_login(
-    client: &RunningClient,
-    setting: &Setting<'_>,
-    operator: &Client,
-    mount: &str,
-    with_token: bool,
-) -> Result<TenantAccess, BootstrapError> {
-    let role = format!("auth/{mount}/role/{}client-{}", setting.prefix, client.id);
-    operator.post(&role, role_options(client, setting)).await?;
-    let role_id = text(&operator.get(&format!("{role}/role-id")).await?.body["data"]["role_id"]);
-    let mut access =
-        TenantAccess { role_id, secret_id: secret_id(operator, &role).await?, ..Default::default() };
-    if with_token {
-        access.token = login(operator, mount, &access.role_id, &secret_id(operator, &role).await?).await?.0;
-    }
-    Ok(access)
-}
-
-async fn secret_id(operator: &Client, role: &str) -> Result<String, BootstrapError> {
-    let create = || async {
-        let created = operator.post(&format!("{role}/secret-id"), json!({})).await?;
-        Ok::<_, BootstrapError>(text(&created.body["data"]["secret_id"]))
-    };
-    let first = create().await?;
-    // Vault's tidying, once a minute, can destroy a secret id that is being created (docs/findings.md).
-    match operator.post(&format!("{role}/secret-id/lookup"), json!({ "secret_id": first })).await {
-        Ok(found) if found.status == 200 => Ok(first),
-        _ => create().await,
-    }
-}
-
-fn text(value: &Value) -> String {
-    value.as_str().unwrap_or_default().to_owned()
+/// Of a command that inherits no variables.
+fn copy(command: &Command) -> Command {
+    let mut copy = Command::new(command.get_program());
+    copy.args(command.get_args()).current_dir(command.get_current_dir().unwrap_or(".".as_ref()));
+    copy.env_clear().envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    copy
 }

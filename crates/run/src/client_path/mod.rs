@@ -2,7 +2,7 @@
 //!
 //! * **Everything is ready before the load.** A balancer has checked every node and passes a request on. A client has
 //!   delivered its secret. If not, the setup has failed, which says nothing about the server.
-//! * **A client gets one address and one secret id, and is never restarted.** It has to come back by itself.
+//! * **A client gets one address and one secret id.** A restart, if the scenario has one, delivers no new one.
 //! * **Each client has a secret of its own,** which Vaultquake keeps replacing through the leader. These writes are in
 //!   the journal and not in the history, so they count in no latency or availability.
 //! * **On Kubernetes a client is a pod,** and further pods start during each fault. Whatever Kubernetes does to a pod is
@@ -11,11 +11,13 @@
 
 mod balancer;
 mod client;
+mod hosted_client;
 mod pod;
 mod pod_client;
 mod pod_hook;
 mod pod_starts;
 mod process;
+mod role;
 mod setting;
 mod watch;
 
@@ -32,9 +34,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use vaultquake_cluster::backend::Node;
-use vaultquake_model::Event;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, RunningClient};
 use watch::Watch;
 
 /// Dropping it ends the programs.
@@ -49,6 +51,7 @@ pub struct RunningPath {
     balancers: Vec<Process>,
     clients: Vec<Arc<Watch>>,
     watching: JoinSet<()>,
+    hosted_clients: Vec<hosted_client::HostedClient>,
 }
 
 impl RunningPath {
@@ -77,14 +80,31 @@ impl RunningPath {
         for wanted in &wanted.clients {
             let (began, name) = (Instant::now(), format!("{} ({})", wanted.id, wanted.kind.name()));
             let failed = |why: &Error| format!("the client {name} did not start: {why}");
-            let (watch, service) =
-                client::start(wanted, setting, &trust, &path.services).await.explain(failed)?;
-            path.watch(watch).await.explain(failed)?;
-            path.services.extend(service);
+            path.start_client(wanted, setting, &trust).await.explain(failed)?;
             setting.step(&format!("client {name} delivers its secret"), began);
         }
         path.ca_file = Some(trust.ca_file);
         Ok(path)
+    }
+
+    async fn start_client(
+        &mut self,
+        client: &RunningClient,
+        setting: &Setting<'_>,
+        trust: &setting::Trust,
+    ) -> Result<()> {
+        if !hosted_client::is_hosted(client, setting) {
+            let (watch, service) = client::start(client, setting, trust, &self.services).await?;
+            self.services.extend(service);
+            return self.watch(watch).await;
+        }
+        let route = client::upstream(&client.route, setting, &self.services)?;
+        let start = hosted_client::Start { client, setting, trust, route, has_balancer: false };
+        let (hosted, watch, service) = start.run(&mut self.watching).await?;
+        self.hosted_clients.push(hosted);
+        self.clients.push(watch);
+        self.services.extend(service);
+        Ok(())
     }
 
     async fn start_pods(&mut self, setting: &Setting<'_>) -> Result<()> {

@@ -1,8 +1,8 @@
 //! Agents as pods of Kubernetes: which clients can be pods, their auth mount and role, and their way to the servers.
 
-use super::client::{nodes_with_token, role_options, secret_name};
 use super::pod_hook::{Account, PodHook};
 use super::pod_starts::ClientPods;
+use super::role::{nodes_with_token, role_options, secret_name};
 use super::setting::Setting;
 use super::watch::{Subject, Watch};
 use crate::action::Redactor;

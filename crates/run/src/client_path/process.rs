@@ -24,6 +24,8 @@ pub(super) struct Process {
     _ports: Vec<ReservedPort>,
 }
 
+pub(super) type Starter = Box<dyn Fn() -> Result<Process> + Send + Sync>;
+
 /// The program without arguments and without an environment.
 pub(super) fn command_of(program: &Program) -> Result<Command> {
     let mut command = Command::new(program.found.as_deref().ok_or("its program was not looked for")?);
@@ -38,7 +40,7 @@ impl Process {
         redactor: Option<Redactor>,
         ports: Vec<ReservedPort>,
     ) -> Result<Self> {
-        let log = File::create(folder.join(LOG))?;
+        let log = File::options().create(true).append(true).open(folder.join(LOG))?;
         command.stdout(log.try_clone()?).stderr(log);
         let child = ChildProcess::spawn(command, Signal::KILL)?;
         Ok(Self { child, folder: folder.to_owned(), redactor, _ports: ports })

@@ -1,7 +1,7 @@
 //! Keeps replacing the secret of one client, and records which value it delivers, its tokens and its exit.
 
 use super::pod_starts::ClientPods;
-use super::process::Process;
+use super::process::{Process, Starter};
 use super::setting::Setting;
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,6 @@ use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::client_path::{SECRET_FILE, TOKEN_FILE};
 use vaultquake_model::input::{is_token, read_bytes};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{ClientSeen, Event};
@@ -22,11 +21,12 @@ const WRITE_EVERY: Duration = Duration::from_millis(500);
 const CROWDED_WRITE_EVERY: Duration = Duration::from_millis(1_500);
 const REQUEST_WITHIN: Duration = Duration::from_secs(2);
 /// Time to start, log in and deliver on a busy machine.
-const DELIVERS_WITHIN: Duration = Duration::from_secs(45);
+pub(super) const DELIVERS_WITHIN: Duration = Duration::from_secs(45);
+const RESTART_EVERY: Duration = Duration::from_secs(2);
 
 /// Where an application would get the secret.
 pub(super) enum Delivery {
-    File,
+    File(PathBuf),
     /// Unless the Proxy adds its token, the application takes it from the sink.
     Listener {
         proxy: Box<Client>,
@@ -36,7 +36,13 @@ pub(super) enum Delivery {
 
 /// Where the client runs.
 pub(super) enum Subject {
-    Process { process: Mutex<Process>, folder: PathBuf, delivery: Delivery },
+    Process {
+        process: Mutex<Process>,
+        token_file: PathBuf,
+        delivery: Delivery,
+        starter: Starter,
+        restarts: bool,
+    },
     Pod(Arc<ClientPods>),
 }
 
@@ -77,7 +83,7 @@ impl Watch {
 
     /// Never ends.
     pub async fn run(self: Arc<Self>) {
-        tokio::join!(self.keep_writing(), self.keep_looking());
+        tokio::join!(self.keep_writing(), self.keep_looking(), self.keep_restarting());
     }
 
     pub async fn first_delivery(&self) -> Result<()> {
@@ -106,7 +112,7 @@ impl Watch {
     }
 
     /// A pod has its first value from the init container, so only a token shows that the sidecar works.
-    fn has_begun(&self) -> bool {
+    pub fn has_begun(&self) -> bool {
         let seen = self.seen.lock().unwrap();
         seen.delivered.is_some() && (seen.token.is_some() || matches!(self.subject, Subject::Process { .. }))
     }
@@ -116,7 +122,8 @@ impl Watch {
         let is_watched = self.why_unwatched().is_none();
         let seen = self.seen.lock().unwrap();
         let first = seen.acknowledged.iter().find(|(_, sent_ms)| *sent_ms >= from_ms);
-        is_watched && !seen.has_exited && first.is_none_or(|(value, _)| seen.delivered < Some(*value))
+        let runs = !seen.has_exited || matches!(self.subject, Subject::Process { restarts: true, .. });
+        is_watched && runs && first.is_none_or(|(value, _)| seen.delivered < Some(*value))
     }
 
     pub async fn last_look(&self, awaited_ms: f64) {
@@ -149,6 +156,25 @@ impl Watch {
         self.journal.write_at(ended_ms, Event::Client { client: self.id.clone(), seen });
     }
 
+    async fn keep_restarting(&self) {
+        let Subject::Process { process, starter, restarts: true, .. } = &self.subject else { return };
+        loop {
+            let has_ended = self.exit().is_some();
+            sleep(RESTART_EVERY).await;
+            if has_ended {
+                self.look_at_client();
+                match starter() {
+                    Ok(started) => *process.lock().unwrap() = started,
+                    Err(why) => {
+                        let reason = format!("the client {} could not be started again: {why}", self.id);
+                        self.journal.write(Event::HarnessError { reason });
+                        return;
+                    }
+                }
+            }
+        }
+    }
+
     async fn keep_writing(&self) {
         loop {
             let Some(leader) = self.view.leader() else {
@@ -178,7 +204,7 @@ impl Watch {
             let began_ms = self.journal.now_ms();
             self.look_at_client();
             let text = match &self.subject {
-                Subject::Process { folder, delivery, .. } => self.delivered_text(folder, delivery).await,
+                Subject::Process { delivery, .. } => self.delivered_text(delivery).await,
                 Subject::Pod(pods) => match pods.own.next_files(REQUEST_WITHIN).await {
                     Some(files) => Some(files.secret),
                     // Nothing is known about this time, so it widens the interval of the next delivery.
@@ -204,7 +230,7 @@ impl Watch {
 
     fn look_at_client(&self) {
         let token = match &self.subject {
-            Subject::Process { folder, .. } => file(folder, TOKEN_FILE),
+            Subject::Process { token_file, .. } => file(token_file),
             Subject::Pod(pods) => pods.own.state().files.as_ref().map(|files| files.token.clone()),
         };
         // A file that is being written may hold only the beginning of a token.
@@ -220,14 +246,18 @@ impl Watch {
         }
     }
 
-    fn exit(&self) -> Option<String> {
+    pub fn has_token(&self) -> bool {
+        self.seen.lock().unwrap().token.is_some()
+    }
+
+    pub fn exit(&self) -> Option<String> {
         match &self.subject {
             Subject::Process { process, .. } => process.lock().unwrap().ended(),
             Subject::Pod(pods) => pods.own.state().exited.clone(),
         }
     }
 
-    fn errors(&self) -> String {
+    pub fn errors(&self) -> String {
         match &self.subject {
             Subject::Process { process, .. } => process.lock().unwrap().errors(),
             Subject::Pod(pods) => pods.errors(&pods.own),
@@ -239,8 +269,11 @@ impl Watch {
         pods.own.state().lost.clone()
     }
 
-    async fn delivered_text(&self, folder: &Path, delivery: &Delivery) -> Option<String> {
-        let Delivery::Listener { proxy, adds_token } = delivery else { return file(folder, SECRET_FILE) };
+    async fn delivered_text(&self, delivery: &Delivery) -> Option<String> {
+        let (proxy, adds_token) = match delivery {
+            Delivery::File(path) => return file(path),
+            Delivery::Listener { proxy, adds_token } => (proxy, adds_token),
+        };
         let token = self.seen.lock().unwrap().token.clone();
         let proxy = if *adds_token { proxy.without_token() } else { proxy.with_token(&token?) };
         let response = timeout(REQUEST_WITHIN, proxy.get(&self.secret_path)).await.ok()?.ok()?;
@@ -252,7 +285,7 @@ impl Watch {
     }
 }
 
-fn file(folder: &Path, name: &str) -> Option<String> {
-    let path = Some(folder.join(name)).filter(|path| path.is_file())?;
-    read_bytes(&path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+fn file(path: &Path) -> Option<String> {
+    let path = Some(path).filter(|path| path.is_file())?;
+    read_bytes(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -19,6 +19,7 @@ mod services;
 mod surroundings;
 
 pub use account::Account;
+pub(crate) use certificates::{certificate_paths, provide};
 pub(crate) use forming::form;
 pub(crate) use nodes::HostedNodes;
 pub use placement::choose_placement;

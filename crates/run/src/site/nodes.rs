@@ -240,8 +240,10 @@ fn add_front(site: &Site, layout: &Layout, scenario: &Scenario) -> Result<Arc<Ho
         is_usable.then(|| network.hosts().rev().map(|address| address.to_string()).find(is_free))?
     });
     let clients = scenario.deployment.client_path.clients.iter().filter_map(|client| {
-        host_name(&Hcl::parse(&client.config.as_ref()?.text).ok()?.get("vault")?.get("address")?.text()?)
+        let vault = Hcl::parse(&client.config.as_ref()?.text).ok()?.get("vault")?.clone();
+        Some(["address", "tls_server_name"].map(|key| host_name(&vault.get(key)?.text()?)))
     });
+    let clients = clients.flatten().flatten();
     let names = ["front".to_owned()].into_iter().chain(trusted).chain(layout.shared.clone()).chain(clients);
     Ok(site.network.add_host(&Vec::from_iter(names.filter(is_free)))?)
 }

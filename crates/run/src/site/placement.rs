@@ -33,6 +33,11 @@ const NEED_OUTSIDE: [&str; 7] =
 
 /// `has_processes` tells whether the run starts new nodes as child processes.
 pub fn choose_placement(scenario: &mut Scenario, has_processes: bool) {
+    let path = &mut scenario.deployment.client_path;
+    path.has_hosts = has_processes
+        && scenario.deployment.hosts.placement == Placement::Unset
+        && path.clients.iter().any(|client| client.config.is_some())
+        && lacks_namespaces().is_none();
     if scenario.deployment.config.is_none() {
         return;
     }

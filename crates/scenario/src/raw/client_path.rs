@@ -5,6 +5,7 @@ use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::JsonSchema;
 use serde::Deserialize;
+use std::collections::BTreeMap;
 
 /// A real load balancer in front of the nodes. A load or a client reaches it with `route: service:ID`.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -79,13 +80,29 @@ pub(crate) struct RawClient {
     /// client above it. With `service:all`, `service:active` or `service:standby`, an Agent is a pod of Kubernetes.
     #[schemars(with = "RouteText")]
     pub route: Text,
-    /// With `program`: your configuration, relative to this file. Its addresses, login and templates are replaced.
+    /// With `program`: your configuration, relative to this file. It runs as it is, on a host of its own.
     pub config: Option<Text>,
     /// For `agent`: replaces `static_secret_render_interval`. Without `config` it defaults to 1s.
     #[schemars(with = "Option<DurationText>")]
     pub render_interval: Option<Text>,
     /// Options of its AppRole role. The TTLs of the token also apply to the role of a pod.
     pub approle: Option<RawClientRole>,
+    /// With `config`: for each `source` of a template, your file, relative to this one.
+    #[serde(default)]
+    pub templates: BTreeMap<String, Text>,
+    /// With `config`: the files of its role's policies. By default it is allowed what its templates ask for.
+    #[serde(default)]
+    pub policies: Vec<Text>,
+    /// With `config`: the type of each mount, such as `{ kv: kv-v2, old: kv-v1, auth/apps: approle }`. By default they
+    /// follow from the file.
+    #[serde(default)]
+    pub mounts: BTreeMap<String, String>,
+    /// With `config`: the options of each PKI role, by a path such as `pki/roles/web`. By default a role allows any name.
+    #[serde(default)]
+    pub pki_roles: BTreeMap<String, BTreeMap<String, String>>,
+    /// Whether it is started again after it has ended, with the files that it has left. Defaults to false.
+    #[serde(default)]
+    pub restart: bool,
 }
 
 /// Options of a client's AppRole role. Times are whole seconds.
@@ -109,4 +126,7 @@ pub(crate) struct RawClientRole {
     /// How many logins the secret id allows. Defaults to 0, which is no limit.
     #[schemars(with = "Option<u32>")]
     pub secret_id_num_uses: Option<Text>,
+    /// How many requests a token allows. Defaults to 0, which is no limit.
+    #[schemars(with = "Option<u32>")]
+    pub token_num_uses: Option<Text>,
 }

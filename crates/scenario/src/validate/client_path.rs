@@ -12,8 +12,8 @@ use vaultquake_model::input::client_path::{
     AgentAddresses, BalancerAddresses, BalancerConfig, ConfigError, agent_config, balancer_config,
 };
 use vaultquake_model::{
-    Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole, ConfigFile, HealthCheck, Program,
-    Requirement, Route, RunningClient, Scenario, Span,
+    Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole, ClientSetup, ConfigFile,
+    HealthCheck, Program, Requirement, Route, RunningClient, Scenario, Span,
 };
 
 /// Each is a process with tens of MB.
@@ -66,7 +66,7 @@ pub(crate) fn check(
         }
     }
     let balancers = balancers.into_iter().collect::<Option<_>>()?;
-    Some(ClientPath { balancers, clients: clients.into_iter().collect::<Option<_>>()? })
+    Some(ClientPath { balancers, clients: clients.into_iter().collect::<Option<_>>()?, has_hosts: false })
 }
 
 /// How the configurations that run differ from the user's files, one sentence for each file.
@@ -78,7 +78,8 @@ pub(crate) fn differences(scenario: &Scenario) -> Vec<String> {
             for_blueprint(&it.kind, &scenario.blueprint).map(|config| config.changes).unwrap_or_default(),
         )
     });
-    let of_clients = path.clients.iter().map(|it| {
+    // The run itself lists those of other clients.
+    let of_clients = path.clients.iter().filter(|client| client.in_pod).map(|it| {
         (
             &it.id,
             agent_config(it, &AgentAddresses::default()).map(|config| config.changes).unwrap_or_default(),
@@ -206,7 +207,8 @@ fn client(
         &format!("`{route}` is no route for this client"),
         help,
     );
-    let client = RunningClient { id, kind, program, route, config, render_interval, approle, in_pod };
+    let setup = setup(checker, raw, in_pod)?;
+    let client = RunningClient { id, kind, program, route, config, render_interval, approle, in_pod, setup };
     match (agent_config(&client, &AgentAddresses::default()), within) {
         (Err(error), _) => report(checker, client.config.as_ref()?, error),
         (Ok(config), Some(within)) if config.render_interval.0 * 2 > within.0 => {
@@ -222,6 +224,25 @@ fn client(
         (Ok(_), _) => {}
     }
     Some(client)
+}
+
+fn setup(checker: &mut ErrorCollector, raw: &RawClient, in_pod: bool) -> Option<ClientSetup> {
+    let templates = raw.templates.iter().map(|(source, path)| Some((source.clone(), read(checker, path)?)));
+    let setup = ClientSetup {
+        templates: templates.collect::<Option<_>>()?,
+        policies: raw.policies.iter().map(|path| read(checker, path)).collect::<Option<_>>()?,
+        mounts: raw.mounts.clone(),
+        pki_roles: raw.pki_roles.clone(),
+        restart: false,
+    };
+    if in_pod && (raw.restart || !setup.is_empty()) {
+        let message = "a pod has no `templates`, `policies`, `mounts`, `pki_roles` or `restart`";
+        checker.error(&raw.id, message, "remove them");
+    } else if raw.config.is_none() && !setup.is_empty() {
+        let message = "`templates`, `policies`, `mounts` and `pki_roles` need `config`";
+        checker.error(&raw.id, message, "add `config: agent.hcl`");
+    }
+    Some(ClientSetup { restart: raw.restart, ..setup })
 }
 
 fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(ClientKind, Program)> {
@@ -304,6 +325,7 @@ fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole>
     let [token_ttl, token_max_ttl, secret_id_ttl] = [&raw.token_ttl, &raw.token_max_ttl, &raw.secret_id_ttl]
         .map(|text| checker.whole_seconds(text.as_ref(), SECOND));
     let secret_id_num_uses = checker.optional_number(raw.secret_id_num_uses.as_ref(), 0..=1_000_000)?;
+    let token_num_uses = checker.optional_number(raw.token_num_uses.as_ref(), 0..=1_000_000)?;
     let (token_ttl, token_max_ttl) = (token_ttl?, token_max_ttl?);
     let too_short = raw.token_max_ttl.as_ref().filter(|_| token_max_ttl < token_ttl);
     refuse(
@@ -312,7 +334,13 @@ fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole>
         "`token_max_ttl` is shorter than `token_ttl`",
         "the server refuses such a role",
     );
-    Some(ClientRole { token_ttl, token_max_ttl, secret_id_ttl: secret_id_ttl?, secret_id_num_uses })
+    Some(ClientRole {
+        token_ttl,
+        token_max_ttl,
+        secret_id_ttl: secret_id_ttl?,
+        secret_id_num_uses,
+        token_num_uses,
+    })
 }
 
 fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: &str, help: &str) {
@@ -400,8 +428,23 @@ mod tests {
         };
         assert!(client("").unwrap_err().contains("only every 5m, but has 1m to recover"));
         let scenario = client(", render_interval: 1s").unwrap();
-        assert!(
-            scenario.expects("clients-recover") && overrides(&scenario)[0].contains("is 5m, tested at 1s")
-        );
+        assert!(scenario.expects("clients-recover"));
+    }
+
+    #[test]
+    fn what_surrounds_a_client_needs_its_file_and_is_written_again() {
+        let with = |config| {
+            let text = format!(
+                "clients: [{{ id: a, program: proxy, route: leader, {config} templates: {{ /a: my config }}, \
+                 policies: [my config], mounts: {{ kv: kv-v2 }}, restart: true, \
+                 pki_roles: {{ pki/roles/a: {{ allow_subdomains: true }} }} }}]"
+            );
+            parsed(&text, b"auto_auth {}")
+        };
+        assert!(with("").0.unwrap_err().contains("need `config`"));
+        let (scenario, _folder) = with("config: my config,");
+        let scenario = scenario.unwrap();
+        let written = as_file(&scenario, "", &Notes::default()).unwrap();
+        assert_eq!(scenario_from_text("elsewhere/x.yaml".as_ref(), &written).unwrap(), scenario);
     }
 }

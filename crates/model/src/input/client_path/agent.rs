@@ -1,5 +1,5 @@
-//! The configuration of an Agent or Proxy: the user's retries, back-off, cache and intervals, with the address, login
-//! and template of the run. The user's templates name secrets that do not exist here, and their commands must not run.
+//! The configuration of an Agent or Proxy without a host of its own: the user's retries, back-off, cache and
+//! intervals, with the address, login and template of the run. The commands of the user's templates must not run.
 
 use super::rewritten::{ConfigError, left_out};
 use crate::input::hcl::Hcl;
@@ -112,7 +112,12 @@ pub fn agent_config(client: &RunningClient, at: &AgentAddresses) -> Result<Agent
     let mut render_interval = Span::default();
     if client.kind == ClientKind::Agent {
         render_interval = out.interval(&file, client.render_interval)?;
-        text += &out.template(&file, render_interval, at);
+        let template = out.template(&file, render_interval, at);
+        // The template of the run must not end an Agent that has none.
+        let has_none = client.config.is_some() && file.get("template").or(file.get("env_template")).is_none();
+        let applies =
+            |line: &&str| client.in_pod || !has_none || !line.starts_with("\"exit_on_retry_failure");
+        text.extend(template.split_inclusive('\n').filter(applies));
     }
     let mut changes = out.changes;
     changes.extend(left_out(&out.left_out));

@@ -1,0 +1,99 @@
+//! The entry of an Agent or a Proxy in a drill, and its files.
+
+use super::given::GivenFile;
+use serde_json::{Value, json};
+use vaultquake_configcheck::agent::{replace_agent_secrets, replace_template_secrets, template_stanzas};
+use vaultquake_configcheck::replace_hcl_secrets;
+use vaultquake_intake::Client;
+use vaultquake_model::input::Hcl;
+
+pub fn entry(client: &Client, route: &str) -> (String, Vec<GivenFile>) {
+    let name = |ending: &str| format!("files/client-{}{ending}", client.id);
+    let mut given = vec![GivenFile::new(name(".hcl"), &client.source, replace_agent_secrets)];
+    let (mut templates, mut policies) = (json!({}), Vec::new());
+    let hcl = Hcl::parse(&client.source.text);
+    for (number, stanza) in (1..).zip(hcl.iter().flat_map(template_stanzas)) {
+        let path = stanza.get("source").and_then(Hcl::text).unwrap_or_default();
+        if let Some(source) = client.files.templates.get(&path) {
+            let mut file = GivenFile::new(name(&format!(".{number}.ctmpl")), source, |_| ());
+            replace_template_secrets(&mut file.edited, stanza);
+            templates[path] = json!(file.name);
+            given.push(file);
+        }
+    }
+    for (number, source) in (1..).zip(&client.files.policies) {
+        let file = GivenFile::new(name(&format!(".policy-{number}.hcl")), source, replace_hcl_secrets);
+        policies.push(file.name.clone());
+        given.push(file);
+    }
+    let program = if client.is_proxy { "proxy" } else { "agent, render_interval: 1s" };
+    let mut entry = format!(
+        "{{ id: {}, program: {program}, config: {}, route: \"{route}\"",
+        json!(client.id),
+        given[0].name
+    );
+    for (key, value) in [
+        ("approle", role(client)),
+        ("templates", templates),
+        ("policies", json!(policies)),
+        ("mounts", json!(client.files.mounts)),
+        ("pki_roles", json!(client.files.pki_roles)),
+        ("restart", json!(client.files.is_restarted)),
+    ] {
+        if ![json!({}), json!([]), json!(false)].contains(&value) {
+            entry += &format!(",\n      {key}: {value}");
+        }
+    }
+    (entry + " }", given)
+}
+
+fn role(client: &Client) -> Value {
+    let Some(role) = &client.role else { return json!({}) };
+    let spans = [
+        ("token_ttl", role.token_ttl),
+        ("token_max_ttl", role.token_max_ttl),
+        ("secret_id_ttl", role.secret_id_ttl),
+    ];
+    let spans = spans.map(|(key, span)| Some((key, span.filter(|span| !span.0.is_zero())?.to_string())));
+    let uses =
+        [("secret_id_num_uses", role.secret_id_num_uses), ("token_num_uses", client.files.token_num_uses)];
+    let uses = uses.map(|(key, uses)| Some((key, uses.filter(|uses| *uses > 0)?.to_string())));
+    spans.into_iter().chain(uses).flatten().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::plan::Plan;
+    use crate::testing::{AGENT, RAFT, variant};
+
+    const SETUP: &str = "#!/bin/sh\nvault secrets enable -path=kv -version=2 kv\nvault kv put kv/shop/db key=CANARY\n\
+                         vault policy write shop - <<EOF\npath \"kv/data/shop/*\" { capabilities = [\"read\"] }\nEOF\n\
+                         vault write auth/approle/role/shop token_policies=shop\n";
+    const TEMPLATE: &str = "CANARY {{ with secret \"kv/data/shop/db\" }}{{ .Data.data.key }}{{ end }}";
+
+    fn plan(setup: &str) -> Plan {
+        let agent = AGENT.1.replace("\"a\"", "\"/etc/db.ctmpl\"");
+        variant(&[RAFT, (AGENT.0, &agent), ("db.ctmpl", TEMPLATE), ("setup.sh", setup)]).plan
+    }
+
+    #[test]
+    fn its_template_policy_and_mounts_reach_the_drills_without_secrets() {
+        let plan = plan(SETUP);
+        let all = String::from_iter(plan.texts().map(|(_, text)| text.as_str()));
+        for part in [".Data.data.key", "capabilities = [\"read\"] }", r#"mounts: {"kv":"kv-v2"}"#] {
+            assert!(all.contains(part), "{part}");
+        }
+        assert!(!all.contains("CANARY") && plan.gaps.is_empty(), "{:?}", plan.gaps);
+    }
+
+    #[test]
+    fn what_the_files_write_otherwise_is_not_created_in_silence() {
+        for (old, new, why) in [
+            ("key=", "token=", "field `key`"),
+            ("shop/db", "shop/dbs", "write kv/shop/dbs"),
+            ("=shop", "=app", "`app`"),
+        ] {
+            assert!(plan(&SETUP.replace(old, new)).gaps.concat().contains(why), "{why}");
+        }
+    }
+}

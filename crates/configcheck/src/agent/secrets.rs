@@ -1,0 +1,125 @@
+//! Replaces what may be secret in templates and commands. What decides an Agent's requests stays.
+
+use super::template::{READERS, template_stanzas};
+use super::tokens::{Kind, Token, tokens};
+use crate::{EditedFile, replace_hcl_secrets};
+use serde_json::json;
+use std::ops::Range;
+use vaultquake_model::FileDifference;
+use vaultquake_model::input::{Attribute, Hcl};
+
+const STAND_IN: &str = "text";
+/// The strings that these take are names.
+const TAKE_NAMES: [&str; 7] =
+    ["index", "env", "file", "writeToFile", "define", "template", "executeTemplate"];
+/// The public parameters of a request for a certificate.
+const OF_CERTIFICATES: [&str; 9] = [
+    "common_name",
+    "alt_names",
+    "ip_sans",
+    "uri_sans",
+    "ttl",
+    "format",
+    "private_key_format",
+    "exclude_cn_from_sans",
+    "remove_roots_from_chain",
+];
+
+pub fn replace_agent_secrets(file: &mut EditedFile) {
+    replace_hcl_secrets(file);
+    let Ok(hcl) = Hcl::parse(&file.text) else { return };
+    let mut parts = Vec::from_iter(commands(&hcl).into_iter().filter_map(without_arguments));
+    for stanza in template_stanzas(&hcl) {
+        for option in stanza.entries().into_iter().filter(|option| option.name() == "contents") {
+            let (span, Some(text)) = (option.value_span.clone(), option.value.text()) else { continue };
+            let written = file.text[span.clone()].trim_end();
+            match written.find('\n').zip(written.rfind('\n')).filter(|_| written.starts_with("<<")) {
+                Some((first, last)) => {
+                    parts.extend(by_line(&written[first..last], span.start + first, stanza))
+                }
+                None => {
+                    let new = Some(without_text(&text, stanza)).filter(|new| *new != text);
+                    // HCL reads no escapes after `${`.
+                    parts.extend(new.map(|new| (span, json!(new).to_string().replace("${", "$ {"))));
+                }
+            }
+        }
+    }
+    file.replace(parts, reason());
+}
+
+/// For the file that `stanza` names as its `source`.
+pub fn replace_template_secrets(file: &mut EditedFile, stanza: &Hcl) {
+    file.replace(by_line(&file.text, 0, stanza), reason());
+}
+
+fn reason() -> FileDifference {
+    FileDifference::minor(
+        "The literal text of templates and the arguments of commands were replaced, because they may be secrets.",
+        "whether the application can use what is rendered",
+    )
+}
+
+/// Each option `command`, with its words.
+pub fn commands(file: &Hcl) -> Vec<(&Attribute, Vec<&str>)> {
+    fn with_words(option: &Attribute) -> (&Attribute, Vec<&str>) {
+        let texts = option.value.scalars().into_iter().filter_map(|value| value.as_str());
+        (option, texts.flat_map(str::split_whitespace).collect())
+    }
+    let is_command = |option: &&Attribute| option.name() == "command" && !option.value.is_block();
+    file.descendants().into_iter().filter(is_command).map(with_words).collect()
+}
+
+fn without_arguments((option, words): (&Attribute, Vec<&str>)) -> Option<(Range<usize>, String)> {
+    let is_path =
+        |word: &&str| word.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
+    let program = Some(*words.first()?).filter(is_path).unwrap_or(STAND_IN);
+    let new = match option.value {
+        _ if words == [program] => return None,
+        Hcl::List(_) => json!([program, STAND_IN]),
+        _ => json!(format!("{program} {STAND_IN}")),
+    };
+    Some((option.value_span.clone(), new.to_string()))
+}
+
+/// The edits for a template that begins at `start` of its file.
+fn by_line(text: &str, mut start: usize, stanza: &Hcl) -> Vec<(Range<usize>, String)> {
+    let mut parts = Vec::new();
+    for (old, new) in text.split('\n').zip(without_text(text, stanza).split('\n')) {
+        parts.push((start..start + old.len(), new.to_owned()));
+        start += old.len() + 1;
+    }
+    parts
+}
+
+/// It keeps the lines, and the syntax errors.
+fn without_text(template: &str, stanza: &Hcl) -> String {
+    let (mut new, mut previous, mut takes_names) = (String::new(), "", false);
+    for token @ Token { kind, text } in tokens(template, stanza) {
+        let is_public = token.string().is_some_and(|string| {
+            let is_name = (takes_names || READERS.contains(&previous)) && !string.contains('}');
+            is_name || string.split_once('=').is_some_and(|(key, _)| OF_CERTIFICATES.contains(&key))
+        });
+        match kind {
+            Kind::Text | Kind::Comment | Kind::Quoted if !is_public => {
+                new.extend(text.split_inclusive('\n').map(masked));
+            }
+            _ => new += text,
+        }
+        takes_names = TAKE_NAMES.contains(&text) || takes_names && kind != Kind::Punctuation;
+        previous = if kind == Kind::Space { previous } else { text };
+    }
+    new
+}
+
+/// Keeps a key such as `PASSWORD=` before an action, and the punctuation around other text.
+fn masked(line: &str) -> String {
+    let is_name = |key: &str| key.chars().all(|letter| letter.is_ascii_uppercase() || letter == '_');
+    let is_content = |letter: char| !letter.is_whitespace() && !"\"`/*{}[],".contains(letter);
+    let Some(start) = line.find(is_content).filter(|_| !line.strip_suffix('=').is_some_and(is_name)) else {
+        return line.to_owned();
+    };
+    let content = line.trim_end_matches(|letter| !is_content(letter));
+    let is_escaping = (content.len() - content.trim_end_matches('\\').len()) % 2 == 1;
+    [&line[..start], STAND_IN, if is_escaping { "\\" } else { "" }, &line[content.len()..]].concat()
+}

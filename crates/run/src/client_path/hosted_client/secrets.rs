@@ -1,0 +1,198 @@
+//! Creates the mounts, secrets and PKI roles that a client's templates use.
+
+use super::file::ClientFile;
+use reqwest::Method;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use vaultquake_client::{Client, wait_until};
+use vaultquake_configcheck::agent::SecretRequest;
+use vaultquake_model::error::Result;
+use vaultquake_model::{ClientSetup, FileDifference, bail};
+
+/// It is also a number, JSON and Base64.
+const VALUE: &str = "1234";
+const READY_WITHIN: Duration = Duration::from_secs(20);
+
+/// Where a request leads.
+pub struct Target {
+    pub request: SecretRequest,
+    pub mount: String,
+    /// Such as `kv-v2`.
+    engine: String,
+    /// As a policy names it.
+    pub path: String,
+}
+
+impl Target {
+    /// Without a mount in the user's files, the path and the fields tell the engine.
+    fn new(request: &SecretRequest, shown: &BTreeMap<String, String>) -> Self {
+        let path = format!("{}/", request.path.split('?').next().unwrap_or_default());
+        let known = shown.iter().find(|(mount, _)| path.starts_with(&format!("{mount}/")));
+        let marks = [
+            ("/data/", "kv-v2"),
+            ("/metadata/", "kv-v2"),
+            ("/issue/", "pki"),
+            ("/cert/ca", "pki"),
+            ("/creds/", "dynamic"),
+        ];
+        let marked = marks.into_iter().find_map(|(mark, engine)| Some((path.split_once(mark)?.0, engine)));
+        let has_versions = request.fields.iter().any(|chain| chain.split('.').next() == Some("data"));
+        let plain =
+            (path.split('/').next().unwrap_or_default(), if has_versions { "kv-v2" } else { "kv-v1" });
+        let (mount, engine) = known.map(|(mount, engine)| (&**mount, &**engine)).or(marked).unwrap_or(plain);
+        let below = &path[mount.len()..];
+        // An Agent adds this part itself.
+        let part = match &*request.function {
+            _ if engine != "kv-v2" || below.starts_with("/data/") || below.starts_with("/metadata/") => "",
+            "secrets" => "/metadata",
+            _ => "/data",
+        };
+        let path = format!("{mount}{part}{}", below.trim_end_matches('/'));
+        Self { request: request.clone(), mount: mount.into(), engine: engine.into(), path }
+    }
+
+    /// The rules of a policy that allow it.
+    pub fn rules(&self) -> String {
+        let path =
+            if self.request.function == "secrets" { format!("{}/", self.path) } else { self.path.clone() };
+        allow(&path)
+    }
+
+    /// Returns whether it is new. A KV engine stands in for those that need a database or a cloud.
+    async fn enable(&self, operator: &Client) -> Result<bool> {
+        let wanted = match &*self.engine {
+            "pki" => json!({ "type": "pki", "config": { "max_lease_ttl": "175200h" } }),
+            "kv-v2" => json!({ "type": "kv", "options": { "version": "2" } }),
+            _ => json!({ "type": "kv", "options": { "version": "1" } }),
+        };
+        let there = &operator.get("sys/mounts").await?.body["data"][format!("{}/", self.mount)];
+        if there.is_null() {
+            operator.post(&format!("sys/mounts/{}", self.mount), wanted).await?;
+        } else if there["type"] != wanted["type"]
+            || there["options"]["version"] != wanted["options"]["version"]
+        {
+            bail!("a template needs {} at {}/, where the run has another engine", self.engine, self.mount);
+        }
+        Ok(there.is_null())
+    }
+
+    async fn create_pki(&self, operator: &Client, setup: &ClientSetup) -> Result<()> {
+        if self.enable(operator).await? {
+            let root = json!({ "common_name": "stand-in", "key_type": "ec", "ttl": "175200h" });
+            operator.post(&format!("{}/root/generate/internal", self.mount), root).await?;
+        }
+        let Some((mount, role)) = self.request.pki_role() else { return Ok(()) };
+        let folder = format!("{mount}/roles/");
+        let mut options = match setup.pki_roles.get(&format!("{folder}{role}")) {
+            Some(options) if !options.is_empty() => json!(options),
+            None if setup.pki_roles.keys().any(|path| path.starts_with(&folder)) => return Ok(()),
+            _ => json!({ "allow_any_name": true, "enforce_hostnames": false, "allowed_uri_sans": "*" }),
+        };
+        options["key_type"] = "ec".into();
+        Ok(operator.post(&format!("{folder}{role}"), options).await.map(drop)?)
+    }
+
+    /// It keeps the fields that other clients use.
+    async fn create_secret(&self, operator: &Client, mut fields: Value) -> Result<()> {
+        if !self.request.arguments.is_empty() || self.request.path.contains('?') {
+            bail!("nothing stands in for a template's request to {}", self.path);
+        }
+        self.enable(operator).await?;
+        let entry = if self.request.function == "secrets" { "/stand-in" } else { "" };
+        let path = format!("{}{entry}", self.path).replacen("/metadata/", "/data/", 1);
+        let (has_versions, before) =
+            (self.engine == "kv-v2", operator.call(Method::GET, &path, None).await?.body);
+        let before = if has_versions { &before["data"]["data"] } else { &before["data"] };
+        before.as_object().into_iter().flatten().for_each(|(key, value)| fields[key] = value.clone());
+        let body = if has_versions { json!({ "data": fields }) } else { fields };
+        let write = || async { operator.post(&path, body.clone()).await.map_err(String::from) };
+        Ok(wait_until("a new mount takes a secret", READY_WITHIN, Duration::from_millis(50), write)
+            .await
+            .map(drop)?)
+    }
+}
+
+pub fn allow(path: &str) -> String {
+    format!("path {} {{ capabilities = [\"create\", \"read\", \"update\", \"list\"] }}\n", json!(path))
+}
+
+pub async fn create(file: &mut ClientFile, setup: &ClientSetup, operator: &Client) -> Result<Vec<Target>> {
+    let targets = Vec::from_iter(file.requests().map(|request| Target::new(request, &setup.mounts)));
+    let names =
+        file.templates.iter().flat_map(|template| template.uses.words.iter().chain(&template.uses.strings));
+    let fields = fields(names.map(String::as_str));
+    let shows_mounts = setup.mounts.keys().any(|path| !path.starts_with("auth/"));
+    for target @ Target { mount, engine, .. } in
+        targets.iter().filter(|target| !target.path.starts_with("auth/token/"))
+    {
+        if engine == "pki" {
+            target.create_pki(operator, setup).await?;
+        } else {
+            target.create_secret(operator, fields.clone()).await?;
+        }
+        file.differences.push(if shows_mounts && !setup.mounts.contains_key(mount) {
+            FileDifference::decisive(
+                format!("{mount}/ was mounted, although your files mount only others."),
+                "whether it exists",
+            )
+        } else if engine == "pki" || engine.starts_with("kv") {
+            FileDifference::minor("The secrets that the templates read were created.", "whether they exist")
+        } else {
+            FileDifference::minor(format!("Static secrets stood in for those of {mount}/."), "their leases")
+        });
+    }
+    Ok(targets)
+}
+
+/// A secret in which each of these chains and keys has a value.
+fn fields<'n>(names: impl Iterator<Item = &'n str>) -> Value {
+    const DEPTH_MAX: usize = 8;
+    let mut fields = json!({ "value": VALUE });
+    for name in names {
+        let is_chain = name.starts_with(['.', '$']);
+        let chain = if is_chain { Vec::from_iter(name.split('.').skip(1)) } else { vec![name] };
+        let chain = chain.strip_prefix(&["Data"]).unwrap_or(&chain);
+        let mut field = &mut fields;
+        for key in chain
+            .strip_prefix(&["data"])
+            .unwrap_or(chain)
+            .iter()
+            .take(DEPTH_MAX)
+            .filter(|key| !key.is_empty())
+        {
+            if !field.is_object() {
+                *field = json!({});
+            }
+            field = &mut field[*key];
+        }
+        if field.is_null() {
+            *field = VALUE.into();
+        }
+    }
+    fields
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mount_of_the_files_counts_before_what_the_template_expects() {
+        let fields = vec!["data.key".to_owned()];
+        let request =
+            SecretRequest { function: "secret".into(), path: "a/b/c".into(), arguments: Vec::new(), fields };
+        assert_eq!(Target::new(&request, &BTreeMap::new()).path, "a/data/b/c");
+        let shown = Target::new(&request, &[("a/b".into(), "kv-v1".into())].into());
+        assert_eq!([shown.path, shown.engine], ["a/b/c", "kv-v1"]);
+    }
+
+    #[test]
+    fn no_field_makes_up_for_the_wrong_version() {
+        let created = fields([".Data.data", ".Data.data.db.host", "$s.Data.key", "tls.crt", "."].into_iter());
+        assert_eq!(
+            created,
+            json!({ "value": VALUE, "db": { "host": VALUE }, "key": VALUE, "tls.crt": VALUE })
+        );
+    }
+}

@@ -1,0 +1,81 @@
+//! The role and the secret that each client gets.
+
+use super::setting::Setting;
+use serde_json::{Value, json};
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::TenantAccess;
+use vaultquake_cluster::bootstrap::{BootstrapError, login, policy_name};
+use vaultquake_model::error::Result;
+use vaultquake_model::{Route, RunningClient};
+
+pub(super) fn secret_name(client: &RunningClient) -> String {
+    format!("watched-{}", client.id)
+}
+
+/// With the operator's token, in the order of the view.
+pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>> {
+    let nodes = setting.nodes.iter().map(|node| Client::new(&node.endpoint));
+    nodes.map(|client| Ok(client?.with_token(&setting.access.root_token))).collect()
+}
+
+/// The role has the policies of the first tenant. If load goes through the client, it has those of all tenants, because
+/// the client may replace their tokens with its own.
+pub(super) fn role_options(client: &RunningClient, setting: &Setting) -> Value {
+    let (scenario, prefix) = (setting.scenario, setting.prefix);
+    let approle = &scenario.blueprint.approle;
+    let has_load = scenario.load.iter().any(|load| load.route == Route::Service(client.id.clone()));
+    let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });
+    let of_tenant = |tenant: &TenantAccess| -> Vec<String> {
+        approle
+            .policies
+            .iter()
+            .map(|policy| format!("{prefix}{}", policy_name(policy, &tenant.tenant_id)))
+            .collect()
+    };
+    let mut body = json!({ "token_policies": tenants.flat_map(of_tenant).collect::<Vec<_>>() });
+    let mut options = client.approle.clone();
+    options
+        .token_ttl
+        .get_or_insert(approle.token_ttl.min(options.token_max_ttl.unwrap_or(approle.token_ttl)));
+    options.token_max_ttl =
+        options.token_max_ttl.or(approle.token_max_ttl.filter(|max| Some(*max) >= options.token_ttl));
+    options.options().into_iter().for_each(|(name, value)| body[name] = value.into());
+    body
+}
+
+/// The token comes from another secret id, which leaves all uses to the client.
+pub(super) async fn create_login(
+    client: &RunningClient,
+    setting: &Setting<'_>,
+    operator: &Client,
+    options: Value,
+    with_token: bool,
+) -> Result<TenantAccess, BootstrapError> {
+    let mount = &format!("{}{}", setting.prefix, setting.scenario.blueprint.approle.mount);
+    let role = format!("auth/{mount}/role/{}client-{}", setting.prefix, client.id);
+    operator.post(&role, options).await?;
+    let role_id = text(&operator.get(&format!("{role}/role-id")).await?.body["data"]["role_id"]);
+    let mut access =
+        TenantAccess { role_id, secret_id: secret_id(operator, &role).await?, ..Default::default() };
+    if with_token {
+        access.token = login(operator, mount, &access.role_id, &secret_id(operator, &role).await?).await?.0;
+    }
+    Ok(access)
+}
+
+pub(super) async fn secret_id(operator: &Client, role: &str) -> Result<String, BootstrapError> {
+    let create = || async {
+        let created = operator.post(&format!("{role}/secret-id"), json!({})).await?;
+        Ok::<_, BootstrapError>(text(&created.body["data"]["secret_id"]))
+    };
+    let first = create().await?;
+    // Vault's tidying, once a minute, can destroy a secret id that is being created (docs/findings.md).
+    match operator.post(&format!("{role}/secret-id/lookup"), json!({ "secret_id": first })).await {
+        Ok(found) if found.status == 200 => Ok(first),
+        _ => create().await,
+    }
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_owned()
+}
