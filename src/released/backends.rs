@@ -46,6 +46,7 @@ macro_rules! clusters {
             links() -> Option<&dyn Links>; hosts() -> Option<&dyn Hosts>; healed(node: &NodeId) -> Done<()>; pids() -> Vec<u32>;
             pid(node: &NodeId) -> Option<u32>; disk(node: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>>;
             host(node: &NodeId) -> Option<Arc<vaultquake_cluster::hosts::Host>>;
+            supervised(node: &NodeId) -> Option<Arc<vaultquake_cluster::hosts::Supervised>>;
             seals() -> Option<&NodeSeals>; trouble() -> Option<String>; node(id: &NodeId) -> Option<&Node>;
         } async {
             signal(node: &NodeId, signal: Signal) -> Done; replace(node: &NodeId, edition: UpgradeSide) -> Done;

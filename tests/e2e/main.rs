@@ -23,6 +23,7 @@ mod netns;
 mod prometheus;
 mod scenarios;
 mod server_install;
+mod supervisor;
 mod tools;
 mod tutorial;
 mod vault;
@@ -47,6 +48,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("hosts", hosts::run_all),
     ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),
+    ("supervisor", supervisor::run_all),
     ("assess", assess::run_all),
     ("docker", docker::run_all),
     ("compose", compose::run_all),

@@ -1,7 +1,7 @@
 //! What a reader has found by following the references of whatever deploys a cluster.
 
 use crate::server::ServerText;
-use crate::{Facts, Finding, Operations, Place, Source, TakenFile, UnreadFile};
+use crate::{Facts, Finding, Operations, Place, ServerHost, Source, TakenFile, UnreadFile};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -20,6 +20,8 @@ pub struct Deployed {
     pub facts: Facts,
     /// The texts of each node that has its own, in the order in which it reads them. Empty if none was found.
     pub configurations: Vec<Vec<ServerText>>,
+    /// Its pods or containers.
+    pub hosts: Vec<ServerHost>,
     /// The environment variables that the servers get, without `VAULT_` or `BAO_`.
     pub variables: BTreeSet<String>,
     /// The other texts that it installs or runs for this cluster, as rendered: units, crontabs, scripts, the file of a
@@ -49,6 +51,7 @@ impl Deployed {
             is_on_kubernetes: false,
             facts: Facts::default(),
             configurations: Vec::new(),
+            hosts: Vec::new(),
             variables: BTreeSet::new(),
             installed: Vec::new(),
             operations: Operations::default(),

@@ -87,6 +87,8 @@ pub struct UnreadFile {
 pub struct Server {
     /// The files of each node that has its own, in the order in which it reads them.
     pub configurations: Vec<Vec<Source>>,
+    /// What the drills give the nodes. Those without an entry get a copy of the first.
+    pub hosts: Vec<crate::ServerHost>,
     /// What `run --config` makes of the first node's.
     pub config: ServerConfig,
     /// The stanzas `storage` and `seal`.

@@ -1,6 +1,6 @@
 //! What single files say about operations, kept until the whole deployment is known and it can be judged.
 
-use crate::{Fact, Place, Placed, Source, Unsealer};
+use crate::{Fact, Place, Placed, ServerProcess, Source, Unsealer};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
@@ -29,6 +29,7 @@ pub struct OperationNotes {
     /// What each unit of a server starts.
     pub(crate) products: Vec<Fact<Product>>,
     pub(crate) server_units: Vec<Supervision>,
+    pub(crate) server_processes: Vec<ServerProcess>,
     pub(crate) client_start_limit: Option<Placed<StartLimit>>,
     /// Options of PostgreSQL that protect its files in a crash, and are off.
     pub(crate) unsafe_options: Vec<Placed<&'static str>>,

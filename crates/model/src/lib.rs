@@ -99,6 +99,7 @@ pub use spec::service_level::*;
 pub use spec::step::*;
 pub use spec::storage::*;
 pub use spec::suite::*;
+pub use spec::supervisor::*;
 pub use spec::workload::*;
 pub use verdict::*;
 pub use version::*;

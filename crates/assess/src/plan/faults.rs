@@ -39,6 +39,7 @@ pub struct Timing {
     election_s: u64,
     balancer_s: u64,
     client_patience_s: u64,
+    start_limit_s: u64,
 }
 
 impl Timing {
@@ -54,6 +55,7 @@ impl Timing {
             let exits_s =
                 deployment.clients.iter().filter_map(|it| Some(it.exits_after.as_ref()?.value.0.as_secs()));
             Self {
+                start_limit_s: longest.start_limit_s.max(start_limit_s(deployment).unwrap_or(0)),
                 election_s: longest.election_s.max(election_s(deployment)),
                 balancer_s: longest.balancer_s.max(of_balancer.or(of_check).unwrap_or(0)),
                 client_patience_s: exits_s
@@ -67,6 +69,15 @@ impl Timing {
     pub(super) fn recovery(self) -> Span {
         Span::from_secs((self.election_s + self.balancer_s + 20).clamp(45, HOLD_MAX_S))
     }
+}
+
+/// When a server without its KMS has used up its starts, if it does so soon. It exits after 3 to 9 s.
+fn start_limit_s(deployment: &Deployment) -> Option<u64> {
+    let policy = deployment.server.hosts.first()?.process.supervisor.restart.as_ref()?;
+    let starts = u64::from(policy.starts?);
+    let [least_s, most_s] = [3, 9].map(|run_s| starts.saturating_mul(policy.delay.0.as_secs() + run_s));
+    (most_s <= HOLD_MAX_S && policy.within.is_none_or(|period| least_s < period.0.as_secs()))
+        .then_some(most_s)
 }
 
 /// With room for a split vote, or for a lock that has just been renewed.
@@ -87,7 +98,7 @@ fn election_s(deployment: &Deployment) -> u64 {
 
 pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choice {
     use Choice::{Impossible, NotNeeded};
-    let Timing { election_s, balancer_s, client_patience_s } = setting.timing;
+    let Timing { election_s, balancer_s, client_patience_s, start_limit_s } = setting.timing;
     let (is_raft, is_single) = (storage(deployment).is_raft(), deployment.facts.node_count() == 1);
     let seal = deployment.server.config.seal.as_deref();
     let keeps_data = matches!(deployment.facts.storage_type(), "raft" | "file" | "inmem");
@@ -138,7 +149,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
         }
         Event::KmsAway if matches!(seal, None | Some("static")) => return NotNeeded("the seal needs no KMS"),
         Event::KmsAway => {
-            let mut fault = held("kill: kms", 20);
+            let mut fault = held("kill: kms", start_limit_s.max(20));
             fault.steps.push("{ at: 1s, restart: all }".to_owned());
             fault
         }

@@ -1,9 +1,11 @@
 //! The user's files in the folder of the drills. They are line for line the given ones, but without secrets.
 
-use serde_json::{Value, json};
+use super::placeholders::StandIns;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_configcheck::{EditedFile, replace_hcl_secrets};
-use vaultquake_intake::{Deployment, Source};
-use vaultquake_model::ConfigFile;
+use vaultquake_intake::{Deployment, ServerHost, Source};
+use vaultquake_model::{ConfigFile, FileDifference, NodeHost};
 
 #[derive(Clone)]
 pub struct GivenFile {
@@ -22,34 +24,143 @@ impl GivenFile {
     }
 }
 
+/// A node that has its own files, as the drills get it.
+pub struct GivenHost {
+    pub files: Vec<GivenFile>,
+    host: ServerHost,
+}
+
+impl GivenHost {
+    /// What a rollout can change.
+    pub fn meaning(&self) -> (Vec<&str>, &BTreeMap<String, String>) {
+        let words = self.files.iter().flat_map(|file| file.edited.text.split_whitespace());
+        (words.collect(), &self.host.process.environment)
+    }
+}
+
+pub fn hosts(deployment: &Deployment, prefix: &str) -> Vec<GivenHost> {
+    let all = &deployment.server.hosts;
+    let given = |(index, mut host): (usize, ServerHost)| {
+        let name = |part| match part {
+            1 => format!("files/{prefix}-{}.hcl", index + 1),
+            _ => format!("files/{prefix}-{}-{part}.hcl", index + 1),
+        };
+        let parts = (1..).zip(&host.configuration);
+        let mut files = Vec::from_iter(
+            parts.map(|(part, source)| GivenFile::new(name(part), source, replace_hcl_secrets)),
+        );
+        let mut stand_ins = StandIns::new(all, index, deployment.facts.node_count());
+        files.iter_mut().for_each(|file| stand_ins.fill_file(&mut file.edited));
+        stand_ins.fill_process(&mut host.process);
+        GivenHost { files, host }
+    };
+    all.iter().cloned().enumerate().map(given).collect()
+}
+
 /// The files of each node that has its own.
 pub fn server_files(deployment: &Deployment, prefix: &str) -> Vec<Vec<GivenFile>> {
-    let nodes = (1..=deployment.facts.node_count()).zip(&deployment.server.configurations);
-    let of_node = |(node, sources): (u8, &Vec<Source>)| {
-        let name = |part| match part {
-            1 => format!("files/{prefix}-{node}.hcl"),
-            _ => format!("files/{prefix}-{node}-{part}.hcl"),
-        };
-        (1..)
-            .zip(sources)
-            .map(|(part, source)| GivenFile::new(name(part), source, replace_hcl_secrets))
-            .collect()
-    };
-    nodes.map(of_node).collect()
+    hosts(deployment, prefix).into_iter().map(|given| given.files).collect()
+}
+
+/// What the drills do not follow of the units, containers and pods. Each has all its lines.
+pub fn process_differences(deployment: &Deployment) -> Vec<FileDifference> {
+    let mut all = BTreeMap::<_, BTreeSet<usize>>::new();
+    for mut difference in
+        hosts(deployment, "server").into_iter().flat_map(|given| given.host.process.differences)
+    {
+        let lines = std::mem::take(&mut difference.lines);
+        all.entry(difference).or_default().extend(lines);
+    }
+    all.into_iter()
+        .map(|(difference, lines)| FileDifference { lines: Vec::from_iter(lines), ..difference })
+        .collect()
 }
 
 /// The key `server` of a drill.
-pub fn server_key(deployment: &Deployment, first_host: u8, next: &[Vec<GivenFile>]) -> String {
-    let present = server_files(deployment, "server");
-    let names = |files: &Vec<GivenFile>| Value::from_iter(files.iter().map(|file| &*file.name));
-    let mut text =
-        format!("server:\n  config: {}\n  first_host: {first_host}\n  hosts:\n", names(&present[0]));
+pub fn server_key(deployment: &Deployment, first_host: u8, next: &[GivenHost]) -> String {
+    let present = hosts(deployment, "server");
+    let first = Value::from_iter(present[0].files.iter().map(|file| &*file.name));
+    let mut text = format!("server:\n  config: {first}\n  first_host: {first_host}\n  hosts:\n");
+    let named = |files: Option<&Vec<GivenFile>>| {
+        files.into_iter().flatten().map(|file| file.edited.given.clone()).collect()
+    };
     for index in 0..present.len().max(next.len()).min(deployment.facts.node_count().into()) {
-        let mut host = json!({});
-        for (key, files) in [("config", present.get(index)), ("next_config", next.get(index))] {
-            files.inspect(|files| host[key] = names(files));
-        }
-        text += &format!("    - {host}\n");
+        let own = present.get(index);
+        let ServerHost { names, shared_names, process, .. } = own.unwrap_or(&present[0]).host.clone();
+        let host = NodeHost {
+            names: own.map(|_| names).unwrap_or_default(),
+            shared_names,
+            config: named(own.map(|own| &own.files)),
+            next_config: named(next.get(index).map(|next| &next.files)),
+            next_environment: next.get(index).map(|next| next.host.process.environment.clone()),
+            environment: process.environment,
+            supervisor: process.supervisor,
+            is_guessed: process.is_guessed,
+        };
+        text += &format!("    - {}\n", host.to_entry());
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{RAFT, variant};
+
+    /// The key `server` with its files, and the decisive differences with their lines.
+    fn planned(files: &[(&str, &str)]) -> (String, Vec<(String, Vec<usize>)>) {
+        let deployment = variant(files).deployment;
+        let given = server_files(&deployment, "server").concat();
+        let mut differences = process_differences(&deployment);
+        differences.extend(given.iter().flat_map(|file| file.edited.differences(&file.edited.text)));
+        let text = given.iter().fold(server_key(&deployment, 1, &[]), |all, file| all + &file.edited.text);
+        let decisive = differences.into_iter().filter(|difference| difference.can_change_result);
+        (text, decisive.map(|difference| (difference.done, difference.lines)).collect())
+    }
+
+    fn assert_has(text: &str, parts: &[&str]) {
+        assert!(parts.iter().all(|part| text.contains(part)) && !text.contains("CANARY"), "{text}");
+    }
+
+    #[test]
+    fn a_unit_is_followed_and_what_is_not_is_named_at_its_line() {
+        let unit = "[Service]\nType=notify\nExecStart=/bin/bao server -config /etc/bao -log-level warn\n\
+                    Environment=BAO_TOKEN=CANARY AWS_SECRET_ACCESS_KEY=CANARY BAO_RAFT_PATH=/run/bao\n\
+                    Restart=on-failure\nRuntimeDirectory=bao\nProtectSystem=strict\nKillSignal=SIGINT\n\
+                    [Install]\nWantedBy=multi-user.target\n";
+        let (text, decisive) = planned(&[RAFT, ("bao.service", unit)]);
+        assert_has(
+            &text,
+            &[
+                r#""starts":5"#,
+                r#""emptied":["/run/bao"]"#,
+                r#""read_only":["/"]"#,
+                "RAFT_PATH",
+                "level=warn",
+            ],
+        );
+        assert_eq!(decisive, []);
+        let (_, decisive) = planned(&[RAFT, ("bao.service", &unit.replace("notify", "forking"))]);
+        assert_eq!(decisive, [("The drills do not follow `Type`.".to_owned(), vec![2])]);
+    }
+
+    #[test]
+    fn each_pod_has_its_names_and_its_probe() {
+        let values = "server:\n  image: { repository: hashicorp/vault }\n  \
+                      livenessProbe: { enabled: true }\n  \
+                      ha: { enabled: true, raft: { enabled: true } }\n";
+        let (text, decisive) = planned(&[("values.yaml", values)]);
+        assert_has(&text, &["https://vault-2.vault-internal:8201", "vault-active", "standbyok", "max_delay"]);
+        assert_eq!(decisive, []);
+    }
+
+    #[test]
+    fn only_a_guessed_setting_is_decisive() {
+        let template = "storage \"raft\" {\npath = \"/v\"\nperformance_multiplier = {{ speed }}\n}\n\
+                        listener \"tcp\" {\naddress = \"{{ ip }}:8200\"\ntls_disable = true\n}\n\
+                        cluster_addr = \"https://{{ ip }}:8201\"\n";
+        let (text, decisive) = planned(&[("vault.hcl.j2", template)]);
+        assert_has(&text, &["https://10.231.88.1:8201", "0.0.0.0:8200", r#""guessed":true"#]);
+        assert!(matches!(&decisive[..], [(_, lines)] if *lines == [3]), "{decisive:?}");
+    }
 }

@@ -3,6 +3,7 @@
 mod client;
 mod faults;
 mod given;
+mod placeholders;
 mod route;
 mod stand_in;
 mod text;
@@ -14,12 +15,13 @@ use crate::assessment::NotRun;
 use crate::equipment::Equipment;
 use crate::words::listed;
 use faults::Choice;
+use given::GivenHost;
 use route::ClientRoute;
 use std::path::Path;
 use vaultquake_driver::traffic::Rates;
 use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{ConfigValue, Span, Storage};
+use vaultquake_model::{ConfigValue, FileDifference, Span, Storage};
 
 /// The id of the balancer in the scenarios.
 pub const BALANCER: &str = "balancer";
@@ -48,6 +50,8 @@ pub struct Plan {
     /// A drill takes as much of the machine as this many servers.
     pub weight: u32,
     pub given: Vec<GivenFile>,
+    /// Those that are known before any run, with the user's own paths and lines.
+    pub differences: Vec<FileDifference>,
     /// The scenarios and the other files that Vaultquake writes, by their paths in the folder of the drills.
     files: Vec<(String, String)>,
 }
@@ -120,6 +124,7 @@ impl Plan {
             gaps,
             assumptions,
             weight,
+            differences: given::process_differences(deployment),
             given: [given::server_files(deployment, "server").concat(), route.given].concat(),
             files,
         }
@@ -127,18 +132,14 @@ impl Plan {
 
     /// Adds the drill in which a cluster of these files gets those of `new`, unless the servers' files are the same.
     pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &Setting) {
-        let (event, next) = (Event::Rollout, given::server_files(new, "next"));
-        let meaning = |files: &[Vec<GivenFile>]| {
-            Vec::from_iter(
-                files.iter().flatten().flat_map(|file| file.edited.text.split_whitespace().map(String::from)),
-            )
-        };
+        let (event, next) = (Event::Rollout, given::hosts(new, "next"));
+        let present = given::hosts(deployment, "server");
         let Choice::Run(fault) = faults::choose(event, deployment, setting) else { return };
-        if meaning(&next) != meaning(&given::server_files(deployment, "server")) {
+        if next.iter().map(GivenHost::meaning).ne(present.iter().map(GivenHost::meaning)) {
             let writer = text::Writer { deployment, setting, route: &ClientRoute::default(), rules: None };
             self.files.push((file_name(event), writer.scenario(event, &fault, 1, &next)));
             self.guards.push(Drill { event, hold: fault.hold, first_host: 1 });
-            self.given.extend(next.concat());
+            self.given.extend(next.into_iter().flat_map(|host| host.files));
         }
     }
 

@@ -1,7 +1,7 @@
 //! The text of the drills and of their blueprint.
 
 use super::faults::Fault;
-use super::given::{GivenFile, server_key};
+use super::given::{GivenHost, server_key};
 use super::route::ClientRoute;
 use super::{BALANCER, Setting, storage};
 use crate::events::{FAILOVERS, describe};
@@ -77,7 +77,7 @@ assumed_failures_per_month: 1
     }
 
     /// `next` are the files that a rollout installs.
-    pub fn scenario(&self, event: Event, fault: &Fault, first_host: u8, next: &[Vec<GivenFile>]) -> String {
+    pub fn scenario(&self, event: Event, fault: &Fault, first_host: u8, next: &[GivenHost]) -> String {
         let summary = format!(
             "{} loses no acknowledged write, and the cluster recovers.",
             capitalised(describe(event).subject)

@@ -286,6 +286,12 @@ pub trait Cluster: Send + Sync {
         None
     }
 
+    /// A node in the sandbox, with its supervisor.
+    #[doc(hidden)]
+    fn supervised(&self, _node: &NodeId) -> Option<Arc<crate::hosts::Supervised>> {
+        None
+    }
+
     /// The host in the sandbox on which a node runs.
     #[doc(hidden)]
     fn host(&self, _node: &NodeId) -> Option<Arc<crate::hosts::Host>> {

@@ -74,8 +74,9 @@ impl Confinement {
     fn change_root(&self) -> rustix::io::Result<()> {
         mount_change(c"/", MountPropagationFlags::PRIVATE | MountPropagationFlags::REC)?;
         mount_bind(&*self.root, &*self.root)?;
-        for Mount { from, to, is_writable } in &self.mounts {
-            mount_bind(&**from, &**to)?;
+        self.mounts.iter().try_for_each(|Mount { from, to, .. }| mount_bind(&**from, &**to))?;
+        // Only now, because a bind of a folder inside a read-only one would be read-only too.
+        for Mount { to, is_writable, .. } in &self.mounts {
             if !is_writable {
                 // A user namespace may not remove a restriction.
                 let kept =
@@ -100,14 +101,24 @@ fn give_up_privileges() -> io::Result<()> {
         }
     }
     set_no_new_privs(true)?;
+    skip_calls(IGNORED_CALLS, 0)
+}
+
+/// The filter that was added last decides.
+pub(super) fn deny_mlock() -> io::Result<()> {
+    skip_calls(&[libc::SYS_mlockall], libc::ENOMEM as u32)
+}
+
+/// Lets at most as many calls as [`IGNORED_CALLS`] has return this error number without effect.
+fn skip_calls(calls: &[libc::c_long], errno: u32) -> io::Result<()> {
     let instruction = |code: u32, k, jt| libc::sock_filter { code: code as u16, jt, jf: 0, k };
-    let count = IGNORED_CALLS.len();
+    let count = calls.len();
     let mut filter = [instruction(libc::BPF_RET, libc::SECCOMP_RET_ALLOW, 0); IGNORED_CALLS.len() + 3];
     filter[0] = instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0);
-    for (index, call) in IGNORED_CALLS.iter().enumerate() {
+    for (index, call) in calls.iter().enumerate() {
         filter[1 + index] = instruction(libc::BPF_JMP | libc::BPF_JEQ, *call as u32, (count - index) as u8);
     }
-    filter[count + 2] = instruction(libc::BPF_RET, libc::SECCOMP_RET_ERRNO, 0);
+    filter[count + 2] = instruction(libc::BPF_RET, libc::SECCOMP_RET_ERRNO | errno, 0);
     let program = libc::sock_fprog { len: filter.len() as u16, filter: filter.as_mut_ptr() };
     // SAFETY: the kernel copies the filter before the call returns.
     checked(unsafe {

@@ -24,6 +24,8 @@ pub struct HostFiles {
     binds: Mutex<BTreeMap<PathBuf, Bind>>,
     /// What is put in place again when the host starts: files with their content, and folders.
     provided: Mutex<BTreeMap<PathBuf, Option<Vec<u8>>>>,
+    /// Whether programs can write below a folder. The innermost decides.
+    access: Mutex<BTreeMap<PathBuf, bool>>,
 }
 
 #[derive(Clone)]
@@ -50,7 +52,8 @@ pub fn inside(path: impl AsRef<Path>) -> PathBuf {
 
 impl HostFiles {
     pub(super) fn create(root: PathBuf, hosts_file: &Path) -> io::Result<Self> {
-        let files = Self { root, binds: Mutex::default(), provided: Mutex::default() };
+        let files =
+            Self { root, binds: Mutex::default(), provided: Mutex::default(), access: Mutex::default() };
         for folder in VOLATILE.into_iter().chain([WORKING_FOLDER, "/var/log", "/var/tmp", "/root"]) {
             files.create_folder(folder)?;
         }
@@ -148,10 +151,17 @@ impl HostFiles {
 
     /// Removes what programs have written to memory. Returns the bound folders that were emptied.
     pub fn lose_memory(&self) -> io::Result<Vec<PathBuf>> {
-        let is_volatile = |path: &Path| VOLATILE.iter().any(|folder| path.starts_with(folder));
+        self.empty(&VOLATILE)
+    }
+
+    /// The same for these folders.
+    pub fn empty(&self, folders: &[impl AsRef<Path>]) -> io::Result<Vec<PathBuf>> {
+        let mut folders = Vec::from_iter(folders.iter().map(inside));
+        folders.retain(|folder| self.outside(folder).is_dir());
+        let is_volatile = |path: &Path| folders.iter().any(|folder| path.starts_with(folder));
         let mut bound = Vec::from_iter(self.binds.lock().unwrap().keys().cloned());
         bound.retain(|path| is_volatile(path) && self.outside(path).is_dir());
-        for folder in bound.iter().cloned().chain(VOLATILE.map(PathBuf::from)) {
+        for folder in bound.iter().chain(&folders).filter(|folder| self.outside(folder).is_dir()) {
             for entry in fs::read_dir(self.outside(folder))? {
                 let path = entry?.path();
                 fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path))?;
@@ -164,10 +174,29 @@ impl HostFiles {
         Ok(bound)
     }
 
+    pub(super) fn set_access(&self, access: BTreeMap<PathBuf, bool>) {
+        *self.access.lock().unwrap() = access;
+    }
+
+    /// With one for each folder that has an access of its own.
+    fn restricted_binds(&self) -> BTreeMap<PathBuf, Bind> {
+        let (mut binds, access) = (self.binds.lock().unwrap().clone(), self.access.lock().unwrap());
+        for path in access.keys().filter(|path| self.outside(path).is_dir()) {
+            binds.entry(path.clone()).or_insert(Bind { outside: self.outside(path), is_writable: true });
+        }
+        for (path, bind) in binds.iter_mut().filter(|(_, bind)| bind.outside.is_dir()) {
+            bind.is_writable &= path.ancestors().find_map(|folder| access.get(folder)) != Some(&false);
+        }
+        binds
+    }
+
     /// Creates the mount points. Returns the root, and the mounts with the outer ones first.
     pub(super) fn mounts(&self) -> io::Result<(CString, Vec<Mount>)> {
         let text = |path: &Path| CString::new(path.as_os_str().as_bytes());
-        let (binds, mut mounts) = (self.binds.lock().unwrap().clone(), Vec::new());
+        let (mut binds, mut mounts) = (self.restricted_binds(), Vec::new());
+        if let Some(Bind { is_writable, .. }) = binds.remove(Path::new("/")) {
+            mounts.push(Mount { from: text(&self.root)?, to: text(&self.root)?, is_writable });
+        }
         for (path, Bind { outside, is_writable }) in binds {
             let (parent, name) = path.parent().zip(path.file_name()).ok_or(io::ErrorKind::InvalidInput)?;
             let parent = self.outside(parent);

@@ -16,6 +16,7 @@ mod interfaces;
 mod keeper;
 mod network;
 mod relay;
+mod supervised;
 #[cfg(test)]
 mod tests;
 
@@ -23,3 +24,4 @@ pub use files::{HostFiles, WORKING_FOLDER, inside};
 pub use host::Host;
 pub use network::{Network, lacks_namespaces};
 pub use relay::{Relay, Stream};
+pub use supervised::Supervised;

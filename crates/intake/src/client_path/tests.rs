@@ -52,6 +52,7 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
         findings: Vec::new(),
         assumptions: Vec::new(),
         server: Server {
+            hosts: Vec::new(),
             storage_place: server.place(1),
             configurations: vec![vec![server]],
             config: ServerConfig { paths, options, changes, seal, has_seal_plugin, untested_storage },

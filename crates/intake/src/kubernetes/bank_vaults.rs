@@ -42,6 +42,12 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
     let mut deployed = workload::read(&set, &objects, &in_resource)?;
     deployed.by = "a Bank-Vaults resource";
     deployed.place = resource.place.clone();
+    // The pods are only an outline of those that the operator makes.
+    for host in &mut deployed.hosts {
+        host.shared_names.push("peers".to_owned());
+        host.process.is_guessed = true;
+        host.process.may_lack_mlock = false;
+    }
     deployed.facts.audit = audit(resource).or(deployed.facts.audit);
     if resource.at("spec.raftLeaderAddress").is_some() {
         deployed.facts.nodes =

@@ -8,6 +8,7 @@ mod configuration;
 mod jobs;
 mod monitors;
 mod objects;
+mod pods;
 mod release;
 mod route;
 mod stand_ins;

@@ -123,6 +123,7 @@ impl Workload<'_> {
         deployed.facts.zones = self.zones();
         deployed.facts.audit = self.audit();
         configuration::add(server, object, container, objects, deployed);
+        deployed.hosts = super::pods::hosts(server, object, container, deployed);
         let entrances = route::add(server, object, objects, deployed);
         jobs::add(server, object, &entrances, objects, deployed);
         alerts::add(objects, deployed);

@@ -17,6 +17,7 @@ mod postgres;
 mod reader;
 mod resources;
 mod rules;
+mod server_unit;
 mod setting;
 mod systemd;
 #[cfg(test)]

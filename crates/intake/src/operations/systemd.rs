@@ -3,11 +3,12 @@
 use super::backup::{ONLY_NAMED, is_named_like_one};
 use super::calendar::{self, Calendar, duration};
 use super::reader::{Reader, Trigger};
+use super::server_unit;
 use super::unit::{Mode, Unit, mode};
-use crate::Placed;
 use crate::operation_notes::{BackupJob, Schedule, StartLimit, Subject, Supervision, read_unless};
 use crate::shell::{Certainty, Command, has_gap};
-use vaultquake_model::{Product, Span};
+use crate::{Placed, ServerProcess};
+use vaultquake_model::{FileDifference, Product, Span};
 
 pub(super) const SERVERS: [&str; 3] = ["vault.service", "openbao.service", "bao.service"];
 const NO_FIRST_RUN: Schedule = Schedule::Never {
@@ -141,6 +142,17 @@ fn service(unit: &Unit, reader: &mut Reader) {
             let doubt = reader.doubt.or(excuses_crash(unit).then_some("the unit exempts some crashes"));
             let supervision = |restarts| Supervision { restarts, start_limit: start_limit(unit), doubt };
             reader.operations.notes.server_units.extend(restarts(unit).map(supervision));
+            let mut process =
+                server_unit::process(unit, &run, start_limit(unit).map(|limit| limit.value), place);
+            if let Some(doubt) = reader.doubt {
+                let done = format!("The drills do not follow this unit, because {doubt}.");
+                process = ServerProcess::at(place);
+                process.note(FileDifference::decisive(done, "what it does to the server"));
+            }
+            let processes = &mut reader.operations.notes.server_processes;
+            if reader.doubt.is_none() || processes.is_empty() {
+                processes.push(process);
+            }
             reader.take(&unit.file, "unit of the server");
             reader.take(
                 &unit.get("Service.Restart").map_or(place, |option| &option.place).file,

@@ -4,6 +4,7 @@ use crate::address::names_the_server;
 use crate::operation_notes::Doubt;
 use crate::shell::{Certainty, Command, Shell, UNKNOWN, Unset, file_name, has_gap, split, stem};
 use crate::{Placed, Source, release};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 #[derive(Clone)]
@@ -77,6 +78,12 @@ impl Unit {
         let mut all: Vec<_> =
             self.options.iter().filter(|(own, _)| own == key).map(|(_, option)| option).collect();
         all.split_off(all.iter().rposition(|option| option.value.is_empty()).map_or(0, |index| index + 1))
+    }
+
+    /// Those that no empty value has dropped.
+    pub fn directives(&self) -> impl Iterator<Item = (&str, &Placed<String>)> {
+        let keys = BTreeSet::from_iter(self.options.iter().map(|(key, _)| key.as_str()));
+        keys.into_iter().flat_map(|key| self.all(key).into_iter().map(move |option| (key, option)))
     }
 
     pub fn command_lines(&self) -> impl Iterator<Item = &Placed<String>> {

@@ -13,13 +13,16 @@ pub fn of_data(data: &Value, place: &Place) -> Option<ServerText> {
 
 /// The least with which a server starts on this storage. All other options have their defaults.
 pub fn of_facts(facts: &Facts, place: &Place) -> ServerText {
-    let storage = facts.storage_type();
-    let options = match storage {
-        "raft" => "path = \"data\"\nretry_join { leader_api_addr = \"https://peers:8200\" }",
-        "file" | "consul" => "path = \"data\"",
-        "postgresql" => "connection_url = \"postgres://database\"\nha_enabled = \"true\"",
-        _ => "ha_enabled = \"true\"",
-    };
+    ServerText::plain(Source::implied(place, text(facts, "node", &["peers".to_owned()])))
+}
+
+/// The same for the first node of the drills, once the number of nodes is known.
+pub fn runnable_of_facts(facts: &Facts, place: &Place) -> Source {
+    let peers = Vec::from_iter((1..=facts.node_count()).map(|number| format!("node-{number}")));
+    Source::implied(place, text(facts, "node-1", &peers) + "disable_mlock = true\n")
+}
+
+fn text(facts: &Facts, node: &str, peers: &[String]) -> String {
     // A stated health check is taken to fit the listener.
     let (scheme, tls) = match facts.route.value() {
         Some(Route::Balanced { check: Some(check), .. }) if check.protocol == CheckProtocol::Http => {
@@ -27,10 +30,19 @@ pub fn of_facts(facts: &Facts, place: &Place) -> ServerText {
         }
         _ => ("https", "tls_cert_file = \"node.pem\"\ntls_key_file = \"node.key\""),
     };
-    let text = format!(
+    let joins =
+        peers.iter().map(|peer| format!("\nretry_join {{ leader_api_addr = \"{scheme}://{peer}:8200\" }}"));
+    let raft = format!("path = \"data\"{}", String::from_iter(joins));
+    let storage = facts.storage_type();
+    let options = match storage {
+        "raft" => &raft,
+        "file" | "consul" => "path = \"data\"",
+        "postgresql" => "connection_url = \"postgres://database\"\nha_enabled = \"true\"",
+        _ => "ha_enabled = \"true\"",
+    };
+    format!(
         "storage \"{storage}\" {{\n{options}\n}}\n\
          listener \"tcp\" {{\naddress = \"0.0.0.0:8200\"\n{tls}\n}}\n\
-         api_addr = \"{scheme}://node:8200\"\ncluster_addr = \"https://node:8201\"\n"
-    );
-    ServerText::plain(Source::implied(place, text))
+         api_addr = \"{scheme}://{node}:8200\"\ncluster_addr = \"https://{node}:8201\"\n"
+    )
 }

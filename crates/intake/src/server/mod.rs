@@ -7,7 +7,7 @@ mod node;
 mod text;
 
 pub(crate) use count::count;
-pub(crate) use data::{of_data, of_facts};
+pub(crate) use data::{of_data, of_facts, runnable_of_facts};
 pub(crate) use findings::findings;
 pub(crate) use node::Node;
 pub(crate) use text::{ServerText, Shape, mentions_stanza, shape};

@@ -5,7 +5,7 @@ use super::companions::Companions;
 use super::recognise::{File, Kind};
 use super::scopes::Scopes;
 use super::share::{choices, is_sheet_of, nearness};
-use super::{hints, servers, statements};
+use super::{hints, hosts, servers, statements};
 use crate::deployed::Deployed;
 use crate::location::PRODUCTION;
 use crate::server::{self, Node};
@@ -40,6 +40,7 @@ pub fn assemble(
     let Cluster { site, mut deployed, is_plain, doubt } = cluster;
     let installed = take(&mut deployed.installed);
     let variables = take(&mut deployed.variables);
+    let found = take(&mut deployed.hosts);
     let mut deployment = begin(name, deployed, facts, &nodes);
     deployment.aliases = choices(&site).into();
     deployment.promises = stated.promises.clone();
@@ -56,6 +57,9 @@ pub fn assemble(
     deployment.facts = facts;
     complete_facts(&mut deployment, &nodes, &stated.facts, is_plain);
     add_findings(&mut deployment, &nodes, variables);
+    let loose = files.iter().filter(|_| is_plain).filter_map(|file| file.source());
+    let beside = Vec::from_iter(installed.iter().chain(loose));
+    deployment.server.hosts = hosts::hosts(&deployment, &nodes, found, &beside);
     account_for(&mut deployment, &files, &others, &stated);
     Ok(deployment)
 }
@@ -109,6 +113,7 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
         not_understood: Vec::new(),
         assumptions: of_templates.chain(deployed.assumptions).collect(),
         server: Server {
+            hosts: Vec::new(),
             configurations: nodes.iter().map(sources).collect(),
             config: node.config.clone(),
             storage_place: node.storage.place.clone(),

@@ -10,6 +10,7 @@ mod companions;
 mod content;
 mod data;
 mod hints;
+mod hosts;
 mod nodes;
 mod recognise;
 mod refusal;

@@ -23,7 +23,14 @@ type JournalEvent<'f, T> = (&'f Entry, &'f T);
 
 pub fn has_data(facts: &Facts) -> bool {
     let is_about_it = |event: &Event| {
-        matches!(event, Event::NodeEnded(_) | Event::NotBack(_) | Event::ServerDefect(_) | Event::LogsRead(_))
+        matches!(
+            event,
+            Event::NodeEnded(_)
+                | Event::NotBack(_)
+                | Event::StaysDown(_)
+                | Event::ServerDefect(_)
+                | Event::LogsRead(_)
+        )
     };
     facts.events().any(|(_, event)| is_about_it(event))
 }
@@ -43,6 +50,7 @@ pub fn check(facts: &Facts) -> Checked {
     let mut silent: Vec<JournalEvent<RecoveryFailure>> = Vec::new();
     let (mut notes, mut doubts) = (Vec::new(), Vec::new());
     let mut read: Option<&LogsRead> = None;
+    let mut violations = Vec::new();
     for entry in &facts.run.journal {
         let t_ms = entry.t_ms;
         match &entry.event {
@@ -66,11 +74,14 @@ pub fn check(facts: &Facts) -> Checked {
                 }
             }
             Event::NotBack(not_back) => silent.push((entry, not_back)),
+            Event::StaysDown(failure) => violations.push(describe_silence((entry, failure))),
+            Event::RestartedByProbe { node, why } => {
+                notes.push(format!("{node} was restarted, because {why}"))
+            }
             _ => {}
         }
     }
-    let mut violations: Vec<Violation> =
-        ends.into_iter().map(|end| describe_end(facts, end, &mut defects)).collect();
+    violations.extend(ends.into_iter().map(|end| describe_end(facts, end, &mut defects)));
     for finding in silent {
         match excuse(facts, finding, !violations.is_empty()) {
             Some(excuse) => doubts.push(format!("{} did not come back, {excuse}", finding.1.node)),

@@ -12,13 +12,13 @@ mod rules;
 mod server;
 
 pub use finding::Checked;
+pub use process::Process;
 pub use process::mounts::File;
 pub use risk::{Risk, Usage, harm_with_unsealer};
 pub use rules::{equivalent_request, is_ready_when_sealed};
 pub use server::Server;
 
 use crate::installation::Installation;
-use process::Process;
 use server::Parsed;
 
 /// Applies every rule.

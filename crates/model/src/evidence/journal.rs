@@ -577,4 +577,10 @@ pub enum Event {
     StartedQuickly,
     FileDiffers(Box<crate::FileDifference>),
     FileFailed(Box<crate::FileFailure>),
+    /// A node needs a person, for a reason that no other fault and no busy machine explains.
+    StaysDown(RecoveryFailure),
+    RestartedByProbe {
+        node: NodeId,
+        why: String,
+    },
 }

@@ -1,7 +1,8 @@
 //! The hosts on which nodes run with the user's own files.
 
-use crate::ConfigFile;
+use crate::{ConfigFile, Supervisor};
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -39,6 +40,40 @@ pub struct NodeHost {
     /// Not stored, because it may contain secrets.
     #[serde(skip)]
     pub environment: BTreeMap<String, String>,
+    /// Replaces `environment` together with the next files.
+    #[serde(skip)]
+    pub next_environment: Option<BTreeMap<String, String>>,
+    /// The names of the services that lead to it and to its peers.
+    pub shared_names: Vec<String>,
+    pub supervisor: Supervisor,
+    /// Whether its files have guesses, so that their failure says nothing about the real ones.
+    pub is_guessed: bool,
+}
+
+impl NodeHost {
+    /// As an entry of `server.hosts`.
+    pub fn to_entry(&self) -> Value {
+        let paths =
+            |files: &[ConfigFile]| Value::from_iter(files.iter().map(|file| file.path.to_string_lossy()));
+        let mut entry = without_defaults(json!({
+            "names": self.names,
+            "shared_names": self.shared_names,
+            "config": paths(&self.config),
+            "next_config": paths(&self.next_config),
+            "environment": self.environment,
+            "supervisor": self.supervisor,
+            "guessed": self.is_guessed,
+        }));
+        self.next_environment.as_ref().inspect(|next| entry["next_environment"] = json!(next));
+        entry
+    }
+}
+
+fn without_defaults(value: Value) -> Value {
+    let Value::Object(entries) = value else { return value };
+    let defaults = [Value::Null, json!(false), json!([]), json!({})];
+    let entries = entries.into_iter().map(|(key, value)| (key, without_defaults(value)));
+    entries.filter(|(_, value)| !defaults.contains(value)).collect()
 }
 
 /// How the user's files are made to run on this machine.

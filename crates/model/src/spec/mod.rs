@@ -27,4 +27,5 @@ pub(crate) mod service_level;
 pub(crate) mod step;
 pub(crate) mod storage;
 pub(crate) mod suite;
+pub(crate) mod supervisor;
 pub(crate) mod workload;

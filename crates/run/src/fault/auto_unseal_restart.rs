@@ -1,14 +1,17 @@
 //! Restarts a node with auto-unseal. A server that cannot reach its KMS exits, or runs without responding. If
-//! it exits it is started again, as a supervisor would do it. Nobody unseals it.
+//! it exits it is started again, as its restart policy says. Nobody unseals it.
 
 use super::{FaultContext, FaultError};
+use serde_json::Value;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::ClusterError;
 use vaultquake_cluster::services::SealKms;
-use vaultquake_model::{Event, NodeId, TargetSeal, exit_reason};
+use vaultquake_model::{BackendKind, Event, NodeId, TargetSeal, exit_reason};
 
-/// Between the end of a server and its next start.
-const STARTED_AGAIN_AFTER: Duration = Duration::from_secs(1);
+/// A server that exits this often although its key is there will not start.
+const EXITS_MAX: u32 = 3;
+/// A server tries to unseal itself every 5 s, and to join every 2 s.
+const TRIES_FOR: Duration = Duration::from_secs(16);
 /// When the KMS and the node have both been up for this long, the node should have unsealed itself.
 const OPENS_WITHIN: Duration = Duration::from_secs(60);
 /// The limit for the whole wait, whatever happens to the KMS.
@@ -32,6 +35,8 @@ enum Look {
     Ended(String),
     /// The key was available, but the node did not unseal itself.
     StaysClosed,
+    /// The same, and the server says why.
+    CannotOpen(String),
     /// The key was unavailable for too long to tell.
     GivenUp,
 }
@@ -42,10 +47,12 @@ impl FaultContext {
         let began = Instant::now();
         self.may_start(node)?;
         let mut seen = RestartObservation::default();
+        let (mut starts, mut exits) = (Vec::new(), 0);
         let started = loop {
+            starts.push(began.elapsed());
             let was_away = self.is_key_away();
             let mut words = Vec::new();
-            let started = match self.cluster.start(node).await {
+            let started = match self.start_process(node).await {
                 Ok(started) => started,
                 Err(ClusterError::Ended { how, said, .. }) => {
                     words = said;
@@ -67,8 +74,18 @@ impl FaultContext {
                 Look::Ended(how) => {
                     seen.was_running = false;
                     let exit = exit_reason(&words).map_or(how.clone(), |words| format!("{how}: {words}"));
-                    seen.exit.get_or_insert(exit);
-                    tokio::time::sleep(STARTED_AGAIN_AFTER).await;
+                    seen.exit.get_or_insert(exit.clone());
+                    exits = if was_away || self.is_key_away() { 0 } else { exits + 1 };
+                    let waited = if exits >= EXITS_MAX && self.owns_nodes() {
+                        Err(self.give_up(node, format!("it keeps exiting: {exit}"), Some(how)))
+                    } else {
+                        self.wait_for_restart(node, &starts, began).await
+                    };
+                    waited.inspect_err(|_| self.journal_return(node, &seen, false, began))?;
+                }
+                Look::CannotOpen(why) => {
+                    self.journal_return(node, &seen, false, began);
+                    return Err(self.give_up(node, why, None));
                 }
                 // The node was not restarted, so a sealed node says nothing about auto-unseal.
                 Look::StaysClosed if seen.was_running => {
@@ -100,6 +117,30 @@ impl FaultContext {
         ))
     }
 
+    fn owns_nodes(&self) -> bool {
+        BackendKind::from_name(self.cluster.backend()).owns_nodes()
+    }
+
+    /// Without a host, a fault may have damaged the node's store, which the judge takes into account.
+    fn give_up(&self, node: &NodeId, why: String, ended: Option<String>) -> FaultError {
+        if self.cluster.supervised(node).is_some() {
+            return self.stays_down(node, why);
+        }
+        self.not_back(node, why.clone(), ended);
+        FaultError::Failed(why)
+    }
+
+    /// Why a sealed server that has had its key for a while will stay sealed.
+    fn obstacle(&self, node: &NodeId, status: &Value) -> Option<String> {
+        if status["initialized"] == false {
+            let why = "it reports that it is not initialised, so its store is empty";
+            return self.cluster.supervised(node).map(|_| why.to_owned());
+        }
+        let said = self.cluster.files(node).last_words();
+        let (_, error) = said.last()?.split_once("failed to unseal core: ")?;
+        Some(format!("it keeps failing to unseal itself: {error}"))
+    }
+
     /// The KMS that faults can disturb, unless the cluster has migrated away from it.
     fn needed_kms(&self) -> Option<&SealKms> {
         self.kms
@@ -117,18 +158,22 @@ impl FaultContext {
         let started = Instant::now();
         loop {
             let asked = tokio::time::timeout(OPENS_WITHIN, client.get("sys/seal-status")).await;
-            if let Ok(Ok(response)) = asked
-                && response.body["sealed"] == false
-            {
+            let status = asked.ok().and_then(Result::ok).map(|response| response.body).unwrap_or_default();
+            if status["sealed"] == false {
                 return Ok(Look::Open);
             }
             if let Some(ended) = self.cluster.ended(node).await {
                 return Ok(Look::Ended(ended));
             }
             let there_for = self.needed_kms().map_or(Some(Duration::MAX), |kms| kms.available_for());
-            if there_for.is_some_and(|there_for| there_for >= OPENS_WITHIN)
-                && started.elapsed() >= OPENS_WITHIN
+            let tried_for = there_for.unwrap_or_default().min(started.elapsed());
+            if tried_for >= TRIES_FOR
+                && self.owns_nodes()
+                && let Some(why) = self.obstacle(node, &status)
             {
+                return Ok(Look::CannotOpen(why));
+            }
+            if tried_for >= OPENS_WITHIN {
                 return Ok(Look::StaysClosed);
             }
             if began.elapsed() >= GIVEN_UP_AFTER {

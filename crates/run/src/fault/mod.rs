@@ -57,6 +57,7 @@ mod network;
 mod pause;
 mod per_node;
 mod power_loss;
+mod probes;
 mod recovery_failure;
 mod resolve_target;
 mod resource;
@@ -67,6 +68,7 @@ mod seal_migration;
 mod step_down;
 mod stop;
 mod storage;
+mod supervision;
 mod symptoms;
 #[cfg(test)]
 pub mod testing;

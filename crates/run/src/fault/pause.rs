@@ -20,6 +20,9 @@ impl NodeFault for Pause {
     }
 
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
+        if let Some(healed) = context.heal_after_probe(node).await {
+            return healed;
+        }
         let resumed = context.cluster.signal(node, Signal::Resume).await?;
         let responses = |role| role != Role::Unreachable;
         let answering = context.wait_for_role(node, ANSWERS_WITHIN, "answering", responses);

@@ -14,7 +14,7 @@ impl FaultContext {
     /// Starts a node. If it exits instead of responding, its last words are written to the journal.
     pub(super) async fn start(&self, node: &NodeId) -> Result<String, ClusterError> {
         self.may_start(node)?;
-        let started = self.cluster.start(node).await;
+        let started = self.start_process(node).await;
         match &started {
             Err(error @ ClusterError::Ended { how, .. }) => {
                 self.not_back(node, error.to_string(), Some(how.clone()));

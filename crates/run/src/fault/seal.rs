@@ -51,6 +51,9 @@ impl NodeFault for Seal {
     }
 
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
+        if let Some(healed) = context.heal_after_probe(node).await {
+            return healed;
+        }
         context.unseal(node).await
     }
 }

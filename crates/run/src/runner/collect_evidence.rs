@@ -56,6 +56,8 @@ pub(super) struct Collecting<'a> {
     pub journal: &'a Journal,
     pub progress: &'a dyn Progress,
     pub stop: &'a Stop,
+    /// Whether a node stays down, so that a long wait is in vain.
+    pub needs_person: bool,
 }
 
 impl Collecting<'_> {
@@ -126,7 +128,8 @@ impl Collecting<'_> {
         let holder =
             |index: usize| ReadSource { node: &self.nodes[index].id, wire: &self.load_clients[index] };
         let leader = || self.view.leader().map(holder);
-        let patience = if was_asked { READ_AGAIN_AFTER_STOP_FOR } else { READ_AGAIN_FOR };
+        let patience =
+            if was_asked || self.needs_person { READ_AGAIN_AFTER_STOP_FOR } else { READ_AGAIN_FOR };
         let (keys, token) = (&self.engine.keys, self.operator_token);
         let read = observe::read_back(keys, &written, leader, token, patience, self.journal);
         tokio::select! {

@@ -31,7 +31,7 @@ pub(super) async fn record_redundancy(
     loop {
         // Checked each time, because the person may interrupt the run during the recovery.
         let within = if stop.is_asked() { RECOVERY_AFTER_STOP } else { scenario.recovery.within.0 };
-        if began.elapsed() >= within {
+        if began.elapsed() >= within || faults.needs_person() {
             return false;
         }
         let left = within.saturating_sub(began.elapsed()).min(Duration::from_secs(5));
@@ -48,7 +48,7 @@ pub(super) async fn record_redundancy(
 /// Continues the load after the last fault, so that there are requests to judge: for as long as the scenario
 /// says, and longer if the recovered cluster does not yet serve requests. The limit is the time for the
 /// recovery.
-pub(super) async fn hold(scenario: &Scenario, engine: &LoadEngine, stop: &Stop) {
+pub(super) async fn hold(scenario: &Scenario, faults: &FaultContext, engine: &LoadEngine, stop: &Stop) {
     engine.count_successes_from_now();
     let began = Instant::now();
     stop.wait(scenario.recovery.hold.0).await;
@@ -57,7 +57,12 @@ pub(super) async fn hold(scenario: &Scenario, engine: &LoadEngine, stop: &Stop) 
         .map(|writes| (writes, scenario.load.iter().any(|load| load.workload.stores_a_version() == writes)));
     let serves =
         || kinds.iter().all(|&(writes, is_asked)| !is_asked || engine.successes(writes) >= SUCCESSES_MIN);
-    while disturbs && !stop.is_asked() && !serves() && began.elapsed() < scenario.recovery.within.0 {
+    while disturbs
+        && !faults.needs_person()
+        && !stop.is_asked()
+        && !serves()
+        && began.elapsed() < scenario.recovery.within.0
+    {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }

@@ -263,7 +263,7 @@ impl Timeline {
             self.stop.wait(heal_after.0.saturating_sub(requested.elapsed())).await;
             whole = self.heal(fault.as_ref(), id, &hit).await || self.heal_by_restart(step, id, &hit).await;
         }
-        if let Some(probe) = probe {
+        if let Some(probe) = probe.filter(|_| !self.faults.needs_person()) {
             tokio::select! {
                 () = probe.acknowledged(PROBE_FOR) => {}
                 () = self.stop.asked() => {}

@@ -80,9 +80,12 @@ impl Run<'_> {
         let faults = self.fault_context(&view, access, database, &plan, keep_keys);
         let acting = actions::acting(scenario, testbed, faults.clone(), plan.programs.clone(), folder);
 
-        self.warm_up_and_steady(&mut load).await;
-        self.inject_faults(&faults, &engine, &acting, &path.pods, long_run).await;
-        let snapshot = self.recover(&faults, &engine, &acting).await;
+        let phases = Box::pin(async {
+            self.warm_up_and_steady(&mut load).await;
+            self.inject_faults(&faults, &engine, &acting, &path.pods, long_run).await;
+            self.recover(&faults, &engine, &acting).await
+        });
+        let snapshot = faults.with_probes(phases).await;
         path.finish(scenario.recovery.within.0, stop.asked(), journal).await;
 
         if let Some(alerts) = alerts {
@@ -102,6 +105,7 @@ impl Run<'_> {
             mounts: &plan.mounts,
             operator_token: &faults.access.root_token,
             leases: plan.database.as_ref(),
+            needs_person: faults.needs_person(),
             configured,
             journal,
             progress: self.progress.as_ref(),
@@ -405,7 +409,7 @@ impl Run<'_> {
             let token = &faults.access.root_token;
             snapshot = take_snapshot(testbed.cluster.nodes(), view, token, folder, journal).await;
         }
-        hold(scenario, engine, stop).await;
+        hold(scenario, faults, engine, stop).await;
         // Others wait for the place of a run that has missed its limit anyway.
         if has_recovered || !view.is_crowded() {
             record_redundancy(scenario, faults, view, stop).await;

@@ -1,6 +1,6 @@
 //! Makes the files of a node that has none of its own from those of the first node.
 
-use super::config::NodeConfig;
+use super::config::{NodeConfig, host_name};
 use std::net::IpAddr;
 use std::ops::Range;
 use vaultquake_model::FileDifference;
@@ -63,6 +63,18 @@ pub fn copy(first: &NodeConfig, pairs: &[(String, String)], node_id: &str) -> Re
         );
     })?;
     Ok(config)
+}
+
+/// The same for variables that were those of the first node.
+pub fn copy_variables(config: &mut NodeConfig, pairs: &[(String, String)], node_id: &str) {
+    for (name, value) in config.environment.iter_mut().filter(|(_, value)| !value.contains("{name}")) {
+        if name.ends_with("RAFT_NODE_ID") {
+            *value = node_id.to_owned();
+        } else if let Some((old, new)) = pairs.iter().find(|(old, _)| host_name(value).as_ref() == Some(old))
+        {
+            *value = value.to_lowercase().replacen(old, new, 1);
+        }
+    }
 }
 
 /// The hosts of the addresses in a text: what follows `//` or precedes a port.

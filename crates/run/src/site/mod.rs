@@ -15,6 +15,7 @@ mod forming;
 mod layout;
 mod nodes;
 mod placement;
+mod pod_api;
 mod services;
 mod surroundings;
 

@@ -77,7 +77,11 @@ impl HostedNodes {
             let (launch, audit_files) = placed.install(&host, &mut config, "present").await?;
             folder.audit_files = audit_files;
             node.endpoint = placed.endpoint(node, &config)?;
-            let process = Arc::new(HostedNode::new(host, launch));
+            let hosts = &scenario.deployment.hosts;
+            let listed = hosts.listed.get((index + hosts.first) % usize::from(scenario.blueprint.nodes));
+            let listed = listed.unwrap_or(&hosts.listed[0]);
+            placed.site.account.consider(listed);
+            let process = Arc::new(HostedNode::new(host, launch, listed.supervisor.clone()));
             cluster.move_to_host(index, process.clone())?;
             placed.nodes.push(SiteNode { process, config });
         }
@@ -86,7 +90,11 @@ impl HostedNodes {
 
     /// Puts the next files in place, as a deployment tool does before it restarts the nodes.
     pub async fn install_next(&self, scenario: &Scenario) -> Result<()> {
-        let layout = layout(scenario, |host| &host.next_config)?;
+        let mut next = scenario.clone();
+        for host in &mut next.deployment.hosts.listed {
+            host.next_environment.as_ref().inspect(|variables| host.environment.clone_from(variables));
+        }
+        let layout = layout(&next, |host| &host.next_config)?;
         self.site.account.note(layout.assumptions);
         for (node, NodeLayout { names, mut config, .. }) in self.nodes.iter().zip(layout.nodes) {
             let host = &node.process.host;
@@ -116,6 +124,7 @@ impl HostedNodes {
         edition: &str,
     ) -> Result<(Launch, Vec<PathBuf>)> {
         self.services.provide(&self.site, host, &self.front, config).await?;
+        super::pod_api::provide(&self.site, host, config)?;
         self.add_missing_addresses(host, config);
         self.certify(host, config)?;
         for folder in FOLDERS.iter().flat_map(|key| config.texts(key)).chain(store_path(config)) {

@@ -15,7 +15,8 @@ use node::{Node, map};
 use serde_json::json;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Action, ActionKind, Assertion, Blueprint, Objective, RatePlan, Recovery, Scenario, SealKind, bail,
+    Action, ActionKind, Assertion, Blueprint, NodeHost, Objective, RatePlan, Recovery, Scenario, SealKind,
+    bail,
 };
 
 /// The text of a file that describes this scenario. `blueprint_beside` is the path of the blueprint's file relative to
@@ -104,7 +105,15 @@ pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
     let tuning = &scenario.server;
     let mut server = match &scenario.deployment.config {
         Some(config) => {
-            map! { "config" => Vec::from_iter(config.paths.iter().map(|it| it.to_string_lossy())) }
+            let hosts = &scenario.deployment.hosts;
+            // A run lists the files of `config` as those of the first host.
+            let is_implied = matches!(&hosts.listed[..], [only]
+                if *only == NodeHost { config: only.config.clone(), ..NodeHost::default() });
+            map! {
+                "config" => Vec::from_iter(config.paths.iter().map(|path| path.to_string_lossy())),
+                "hosts" => (!is_implied).then(|| Vec::from_iter(hosts.listed.iter().map(NodeHost::to_entry))),
+                "first_host" => (hosts.first > 0).then_some(hosts.first + 1),
+            }
         }
         None => map! {
             "performance_multiplier" => tuning.performance_multiplier,

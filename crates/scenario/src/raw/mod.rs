@@ -14,9 +14,11 @@ pub(crate) mod rules;
 pub(crate) mod shared_keys;
 pub(crate) mod step;
 pub(crate) mod suite;
+mod supervisor;
 
 pub(crate) use hosts::RawHost;
 pub(crate) use paths::RawPaths;
+pub(crate) use supervisor::{RawPodProbe, RawRestart, RawSupervisor};
 
 use crate::schema_values::*;
 use crate::spanned::Spanned;

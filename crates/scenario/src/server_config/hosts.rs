@@ -1,6 +1,7 @@
 //! Reads the files of each host that a scenario lists.
 
 use super::read::paths_of;
+use super::supervisor::supervisor;
 use crate::error_collector::ErrorCollector;
 use crate::raw::{RawHost, RawPaths, RawScenario};
 use crate::spanned::Spanned;
@@ -34,6 +35,10 @@ pub(crate) fn hosts(checker: &mut ErrorCollector, raw: &RawScenario, nodes: u8) 
             config: files(checker, host.config.as_ref())?,
             next_config: files(checker, host.next_config.as_ref())?,
             environment: host.environment.clone(),
+            next_environment: host.next_environment.clone(),
+            shared_names: host.shared_names.clone(),
+            supervisor: host.supervisor.as_ref().map(|raw| supervisor(checker, raw)).unwrap_or_default(),
+            is_guessed: host.guessed == Some(true),
         });
     }
     Some(hosts)

@@ -13,6 +13,7 @@ mod fit_scenario;
 mod hosts;
 mod merge_files;
 mod read;
+mod supervisor;
 #[cfg(test)]
 mod tests;
 

@@ -10,7 +10,7 @@ use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, NewSeal, Node, NodeFiles,
     NodeSeals, SealStanza, SharedStorage, Signal, UnexpectedExit, capabilities,
 };
-use crate::hosts::Host;
+use crate::hosts::{Host, Supervised};
 use crate::machine::{MountedDisk, poll_until, process_clock};
 use crate::netns::{Controller, Member};
 use async_trait::async_trait;
@@ -286,6 +286,10 @@ impl Cluster for ProcessCluster {
         Some(self.slot(id).ok()?.1.hosted.as_ref()?.host.clone())
     }
 
+    fn supervised(&self, id: &NodeId) -> Option<Arc<Supervised>> {
+        Some(self.slot(id).ok()?.1.hosted.as_ref()?.supervised.clone())
+    }
+
     fn store(&self, id: &NodeId) -> Option<DataDir> {
         Some(self.slot(id).ok()?.1.folder.store(id)).filter(|_| self.storage.is_none())
     }
@@ -355,6 +359,9 @@ impl Cluster for ProcessCluster {
         let (node, slot) = self.slot(id)?;
         let posix = match signal {
             Signal::Kill => Posix::KILL,
+            Signal::Stop if self.supervised(id).is_some_and(|own| own.supervisor.stops_by_kill) => {
+                Posix::KILL
+            }
             Signal::Stop => Posix::TERM,
             Signal::Pause => Posix::STOP,
             Signal::Resume => Posix::CONT,

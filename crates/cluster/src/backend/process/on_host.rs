@@ -1,7 +1,7 @@
 //! A node that runs on a host of the sandbox, with the user's own files.
 
 use crate::backend::licence::{Licence, licence};
-use crate::hosts::{Host, Relay};
+use crate::hosts::{Host, Relay, Supervised};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
@@ -9,11 +9,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use tokio::io::AsyncWriteExt;
+use vaultquake_model::Supervisor;
 
 const LICENCE: &str = "/.sandbox/licence";
 
 pub struct HostedNode {
     pub host: Arc<Host>,
+    pub(super) supervised: Arc<Supervised>,
     /// What its next start uses.
     pub launch: Mutex<Launch>,
     /// Leads from the node's port on this machine to its listener.
@@ -33,8 +35,9 @@ pub struct Launch {
 }
 
 impl HostedNode {
-    pub fn new(host: Arc<Host>, launch: Launch) -> Self {
-        Self { host, launch: launch.into(), relay: Mutex::default() }
+    pub fn new(host: Arc<Host>, launch: Launch, supervisor: Supervisor) -> Self {
+        let supervised = Supervised::new(host.clone(), supervisor).into();
+        Self { host, supervised, launch: launch.into(), relay: Mutex::default() }
     }
 
     pub(super) fn command(&self, binary: &Path, log: &Path) -> io::Result<Command> {
@@ -51,6 +54,7 @@ impl HostedNode {
         let mut command = self.host.command(binary, log)?;
         command.arg("server").args(configs.iter().map(|path| format!("-config={}", path.display())));
         command.envs(environment).envs(licence);
+        self.supervised.apply_to(&mut command);
         Ok(command)
     }
 

@@ -91,6 +91,11 @@ fn describe(members: &[&Server], stack: &Stack) -> Deployed {
     deployed.findings.extend(members.iter().find_map(|server| server.store_without_volume()));
     for server in members {
         server.started.add_to(&mut deployed);
+        let mut host = server.host();
+        let is_alias =
+            |name: &mut String| members.iter().filter(|own| own.container.names.contains(name)).count() > 1;
+        host.shared_names.extend(host.names.extract_if(.., is_alias));
+        deployed.hosts.push(host);
         companions::add_run(server.container, &server.run, Trigger::WithServer, None, &mut deployed);
         server.container.files.iter().for_each(|file| deployed.take(&file.path, file.taken_for));
         server.run.scripts.iter().for_each(|path| deployed.take(path, "entrypoint"));

@@ -5,10 +5,12 @@ use super::project::{Project, folder, projects};
 use crate::address::names_the_server;
 use crate::deployers::hosts::dockerfile::Image;
 use crate::operations::Trigger;
+use crate::operations::duration;
 use crate::shell::{Text, Unset, Variables, file_name, has_gap, split};
 use crate::yaml_tree::Node;
 use crate::{Fact, Placed, Source, TakenFile, Tree, UnreadFile};
 use std::path::PathBuf;
+use vaultquake_model::{RestartPolicy, Span};
 
 const SERVICES_MAX: usize = 200;
 
@@ -251,6 +253,33 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
         }
         _ => restarts,
     };
+    let process = &mut container.process;
+    process.supervisor.restart = container.restarts.known().map(|restarts| {
+        let attempts =
+            policy.strip_prefix("on-failure:").or(service.text("deploy.restart_policy.max_attempts"));
+        let attempts = attempts.and_then(|text| text.parse::<u32>().ok()).filter(|attempts| *attempts > 0);
+        let of_swarm =
+            service.text("deploy.restart_policy.delay").and_then(duration).unwrap_or(Span::from_secs(5));
+        RestartPolicy {
+            name: format!("`restart: {policy}`"),
+            delay: if is_swarm { of_swarm } else { Span::from_ms(100) },
+            max_delay: (!is_swarm).then_some(Span::from_secs(60)),
+            starts: if *restarts { attempts.map(|attempts| attempts.saturating_add(1)) } else { Some(1) },
+            within: None,
+        }
+    });
+    process.supervisor.open_files =
+        service.number("ulimits.nofile").or(service.number("ulimits.nofile.hard"));
+    process.supervisor.stops_by_kill = service.text("stop_signal") == Some("SIGKILL");
+    let in_memory = service.get("tmpfs").map(Node::words).unwrap_or_default();
+    process.supervisor.emptied =
+        in_memory.split_whitespace().filter_map(|mount| mount.split(':').next()).map(str::to_owned).collect();
+    process.may_lack_mlock = !service.mentions("IPC_LOCK") && !service.is_on("privileged");
+    // Only Swarm restarts an unhealthy container.
+    let unfollowed = ["mem_limit", "deploy.resources.limits.memory", "pids_limit", "read_only", "post_start"];
+    for key in unfollowed.into_iter().chain(is_swarm.then_some("healthcheck")) {
+        service.at(key).inspect(|written| process.skip(&written.place, key));
+    }
     if matches!(policy, "always" | "unless-stopped" | "any") {
         container.trigger = Trigger::Supervised;
     }

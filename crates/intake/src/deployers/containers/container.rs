@@ -5,7 +5,7 @@ use crate::operation_notes::Doubt;
 use crate::operations::Trigger;
 use crate::shell::{Shell, Text, file_name};
 use crate::yaml_tree::Node;
-use crate::{Fact, Place, Placed, Source, TakenFile, Tree, UnreadFile};
+use crate::{Fact, Place, Placed, ServerProcess, Source, TakenFile, Tree, UnreadFile};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_model::Product;
@@ -34,6 +34,8 @@ pub struct Container {
     pub local_config: Option<Source>,
     pub replicas: Fact<u8>,
     pub restarts: Fact<bool>,
+    /// What the format says of a server in it, apart from its command and its variables.
+    pub process: ServerProcess,
     pub trigger: Trigger,
     /// Labels, or the tags of its service in Consul, as `key=value`.
     pub labels: Vec<Placed<String>>,
@@ -63,6 +65,7 @@ impl Container {
             local_config: None,
             replicas: Fact::Read(1, place.clone()),
             restarts: Fact::Unknown,
+            process: ServerProcess::at(place),
             trigger: Trigger::Once,
             labels: Vec::new(),
             has_health_check: false,

@@ -5,8 +5,8 @@ use crate::address::names_the_server;
 use crate::deployers::hosts::started::{Started, is_configuration};
 use crate::operations::{Mode, mode};
 use crate::server::Node;
-use crate::shell::{Command, Shell, Unset, file_name, has_gap};
-use crate::{Code, Fact, Facts, Finding, Harm, SHAMIR, release};
+use crate::shell::{Command, Shell, UNKNOWN, Unset, file_name, has_gap};
+use crate::{Code, Fact, Facts, Finding, Harm, SHAMIR, ServerHost, release};
 use vaultquake_model::Product;
 
 pub struct Server<'c> {
@@ -66,6 +66,36 @@ impl<'c> Server<'c> {
             .filter(|texts| !texts.is_empty())
             .and_then(|texts| Node::read(texts).ok());
         Some(Self { container, run, started, node, command })
+    }
+
+    pub fn host(&self) -> ServerHost {
+        let mut process = self.container.process.clone();
+        self.command
+            .environment
+            .iter()
+            .chain(
+                self.run
+                    .variables
+                    .values
+                    .iter()
+                    .filter(|(name, _)| !self.command.environment.contains_key(*name)),
+            )
+            .for_each(|(name, value)| process.set_variable(name, value));
+        process.set_flags(&self.command.words);
+        // The image's entrypoint looks these addresses up.
+        for (interface, name) in
+            [("CLUSTER_INTERFACE", "VAULT_CLUSTER_ADDR"), ("REDIRECT_INTERFACE", "VAULT_API_ADDR")]
+        {
+            self.command.variable(interface).inspect(|_| process.set_variable(name, UNKNOWN));
+        }
+        let mut names = self.container.names.clone();
+        names.retain(|name| !has_gap(name));
+        let configuration = self.started.texts.iter().map(|text| text.source.clone()).collect();
+        let host = ServerHost { configuration, process, ..ServerHost::default() };
+        match self.container.replicas.value() {
+            Some(1) if !names.iter().any(|name| name.ends_with(".consul")) => ServerHost { names, ..host },
+            _ => ServerHost { shared_names: names, ..host },
+        }
     }
 
     /// The addresses in its `retry_join`. `None` if it has no such stanza.

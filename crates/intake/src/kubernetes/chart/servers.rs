@@ -190,7 +190,9 @@ impl Values {
             json!({ "path": value("path"), "port": value("port"), "scheme": self.scheme().to_uppercase() });
         let mut probe =
             command.map_or(json!({ "httpGet": request }), |words| json!({ "exec": { "command": words } }));
-        for key in ["periodSeconds", "timeoutSeconds", "failureThreshold", "successThreshold"] {
+        for key in
+            ["initialDelaySeconds", "periodSeconds", "timeoutSeconds", "failureThreshold", "successThreshold"]
+        {
             probe[key] = value(key).into();
         }
         self.is_on(&format!("server.{name}Probe.enabled")).then_some(probe)

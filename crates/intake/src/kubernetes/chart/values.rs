@@ -113,6 +113,7 @@ impl Values {
             "server.dataStorage.mountPath": format!("/{product}/data"),
             "server.ha.replicas": 3,
             "server.image.repository": if product == "vault" { "hashicorp/vault" } else { "openbao/openbao" },
+            "server.livenessProbe.initialDelaySeconds": 60,
             "server.livenessProbe.path": "/v1/sys/health?standbyok=true",
             "server.networkPolicy.ingress": [{ "ports": [{ "port": 8200 }, { "port": 8201 }] }],
             "server.preStopSleepSeconds": 5,

@@ -33,6 +33,8 @@ pub struct Process<'r> {
     pub unset_placeholders: Vec<String>,
     /// The files that the start command writes.
     pub written: BTreeMap<PathBuf, Content>,
+    /// The words after `server`.
+    pub arguments: Vec<String>,
     pub is_dev: bool,
     /// Whether the start command does something that is not understood, such as making a folder.
     pub does_more: bool,
@@ -61,6 +63,7 @@ impl<'r> Process<'r> {
             missing: Vec::new(),
             unset_placeholders: Vec::new(),
             written: BTreeMap::new(),
+            arguments: Vec::new(),
             is_dev: false,
             does_more: false,
             is_started: false,
@@ -246,6 +249,7 @@ impl<'r> Process<'r> {
     /// Given `server` as its first word, the entry point of the official images adds a folder and a file of its own.
     fn start(&mut self, arguments: &[String], by_entry_point: bool) {
         self.is_started = true;
+        self.arguments = arguments.to_vec();
         let mut paths = Vec::new();
         if by_entry_point {
             let folder = format!("/{}/config", self.installation.product.name());

@@ -9,7 +9,7 @@ mod tests;
 
 use super::certificates::certificate_paths;
 use super::config::{NodeConfig, host_name};
-use super::copies::{copy, first_label, following, is_address};
+use super::copies::{copy, copy_variables, first_label, following, is_address};
 use std::cmp::Reverse;
 use vaultquake_configcheck::{EditedFile, replace_hcl_secrets};
 use vaultquake_model::error::Result;
@@ -47,11 +47,11 @@ impl Layout {
                 .collect();
             nodes.push(NodeLayout { names, config, is_copy: own.is_none() });
         }
-        let mut layout = Self { nodes, shared: Vec::new(), assumptions: Vec::new() };
+        let mut layout = Self { nodes, shared: hosts[0].shared_names.clone(), assumptions: Vec::new() };
         layout.assign_claimed_names();
         layout.note_exceptions();
         layout.assign_peers();
-        layout.make_copies()?;
+        layout.make_copies(hosts.len())?;
         for (number, node) in (1..).zip(&mut layout.nodes) {
             if node.names.is_empty() {
                 node.names.push(format!("node-{number}"));
@@ -152,7 +152,8 @@ impl Layout {
         node.names.push(name.to_owned());
     }
 
-    fn make_copies(&mut self) -> Result<()> {
+    /// The first `listed` nodes have variables of their own.
+    fn make_copies(&mut self, listed: usize) -> Result<()> {
         for index in (1..self.nodes.len()).filter(|index| self.nodes[*index].is_copy).collect::<Vec<_>>() {
             let mut pairs = Vec::new();
             for old in self.nodes[0].names.clone() {
@@ -172,6 +173,9 @@ impl Layout {
             node.names.sort_by_key(|name| pairs.first().is_some_and(|(_, first)| first != name));
             let node_id = following(&node.config.node_id().unwrap_or_default(), index);
             node.config = copy(&node.config, &pairs, &node_id)?;
+            if index >= listed {
+                copy_variables(&mut node.config, &pairs, &node_id);
+            }
         }
         Ok(())
     }

@@ -1,0 +1,125 @@
+//! What production gives one server beside its configuration: names, variables and a supervisor.
+
+use crate::{Place, Source};
+use std::collections::BTreeMap;
+use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_model::{FileDifference, Supervisor};
+
+/// The variables of the server and of its libraries begin like this.
+const PREFIXES: &str = "VAULT_ BAO_ AWS_ GOOGLE_ GCPCKMS_ AZURE_ CONSUL_ PG GOMAXPROCS GOMEMLIMIT GOGC";
+/// Those that end like this hold no secret.
+const SETTINGS: &str = "_ADDR _ENDPOINT RAFT_PATH MOUNT_PATH NODE_ID _NAME NAMESPACE SEAL_TYPE SEAL_KEY_ID \
+                        _REGION _PROJECT KEY_RING CRYPTO_KEY LOG_LEVEL LOG_FORMAT FREELIST_TYPE _SIZE \
+                        _TIMEOUT _RETRIES KEY_LABEL CURRENT_KEY_ID PREVIOUS_KEY_ID PGHOST PGPORT \
+                        PGDATABASE PGSSLMODE GOMAXPROCS GOMEMLIMIT GOGC";
+const UNKNOWN: &str = "${unknown}";
+
+#[derive(Clone, Default)]
+pub struct ServerHost {
+    /// The first is its host name.
+    pub names: Vec<String>,
+    /// The names of the services that lead to it and to its peers.
+    pub shared_names: Vec<String>,
+    /// As its start command leaves them.
+    pub configuration: Vec<Source>,
+    pub process: ServerProcess,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ServerProcess {
+    /// That of its unit or container.
+    pub place: Option<Place>,
+    /// Without secrets. A value may have placeholders.
+    pub environment: BTreeMap<String, String>,
+    pub supervisor: Supervisor,
+    /// What the drills do not follow.
+    pub differences: Vec<FileDifference>,
+    /// Whether a guess may keep it from working.
+    pub is_guessed: bool,
+    /// Whether no file shows that it may lock its memory.
+    pub(crate) may_lack_mlock: bool,
+}
+
+impl ServerProcess {
+    pub(crate) fn at(place: &Place) -> Self {
+        Self { place: Some(place.clone()), ..Self::default() }
+    }
+
+    pub fn note(&mut self, difference: FileDifference) {
+        match self.place.clone() {
+            Some(place) => self.note_at(&place, difference),
+            None => self.differences.push(difference),
+        }
+    }
+
+    pub(crate) fn note_at(&mut self, place: &Place, difference: FileDifference) {
+        self.differences.push(FileDifference { lines: vec![place.line], ..difference.in_file(&place.file) });
+    }
+
+    pub(crate) fn skip(&mut self, place: &Place, key: &str) {
+        let done = format!("The drills do not follow `{key}`.");
+        self.note_at(place, FileDifference::decisive(done, "what it does to the server"));
+    }
+
+    /// `name` is without `VAULT_` or `BAO_`.
+    pub fn variable(&self, name: &str) -> Option<&String> {
+        ["BAO", "VAULT"].iter().find_map(|prefix| self.environment.get(&format!("{prefix}_{name}")))
+    }
+
+    /// Takes only values that are known to be no secret.
+    pub(crate) fn set_variable(&mut self, name: &str, value: &str) {
+        let ends_with =
+            |endings: &str| endings.split(' ').any(|ending| name.to_uppercase().ends_with(ending));
+        if value.is_empty() || !name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_') {
+            return;
+        }
+        if ends_with("HTTP_PROXY HTTPS_PROXY PROXY_ADDR GODEBUG") {
+            let done = format!("The servers did not get {name}.");
+            return self.note(FileDifference::decisive(done, "what it does to their connections"));
+        }
+        let withheld = FileDifference::minor(
+            "Variables that may hold a secret or name a file were replaced or left out.",
+            "their values",
+        );
+        let is_switch = matches!(value, "true" | "false" | "0" | "1") && !ends_with("PERMISSIONS_CHECK");
+        let taken = match name {
+            _ if !PREFIXES.split(' ').any(|prefix| name.starts_with(prefix)) => return,
+            _ if ends_with("_TOKEN CURRENT_KEY PREVIOUS_KEY") => STAND_IN_SECRET,
+            _ if ends_with("CONNECTION_URL") => UNKNOWN,
+            _ if !ends_with(SETTINGS) && !is_switch => return self.note(withheld),
+            _ if value.contains(['@', '?']) || value.contains("$(") => UNKNOWN,
+            // The server evaluates only its own templates.
+            _ if value.contains("{{") && !value.contains("Get") => UNKNOWN,
+            _ => value,
+        };
+        if taken != value {
+            self.note(withheld);
+        }
+        self.environment.insert(name.to_owned(), taken.to_owned());
+    }
+
+    /// `words` are those of the server's command. Other values than those for the log may be secrets.
+    pub(crate) fn set_flags(&mut self, words: &[String]) {
+        let mut words = words.iter().skip_while(|word| *word != "server").peekable();
+        while let Some(word) = words.find(|word| word.starts_with('-')) {
+            let (flag, value) = match word.split_once('=') {
+                Some((flag, value)) => (flag, Some(value)),
+                None => (&**word, words.next_if(|next| !next.starts_with(['-', '$'])).map(String::as_str)),
+            };
+            let is_word =
+                |text: &str| text.chars().all(|letter| letter.is_ascii_alphabetic() || letter == '-');
+            let done = format!("The servers did not get the flag `{flag}`.");
+            match (flag.trim_start_matches('-'), value) {
+                ("config", _) => {}
+                ("log-level" | "log-format", Some(value)) if is_word(value) => {
+                    self.supervisor.flags.push(format!("{flag}={value}"));
+                }
+                (name, None) if is_word(name) && !name.starts_with("dev") => {
+                    self.supervisor.flags.push(flag.into())
+                }
+                (name, _) if name.starts_with("log-") => self.note(FileDifference::minor(done, "their logs")),
+                _ => self.note(FileDifference::decisive(done, "what it does")),
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! Starts a node as its unit or its pod would, and leaves it down where they would.
+
+use super::{FaultContext, FaultError};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+use vaultquake_cluster::backend::ClusterError;
+use vaultquake_model::{Event, NodeId, RecoveryFailure};
+
+impl FaultContext {
+    pub(super) async fn start_process(&self, node: &NodeId) -> Result<String, ClusterError> {
+        if let Some(server) = self.cluster.supervised(node).filter(|_| self.cluster.pid(node).is_none()) {
+            let emptied = server.host.files.empty(&server.supervisor.emptied);
+            emptied
+                .map_err(|error| ClusterError::Failed(format!("cannot empty a folder of {node}: {error}")))?;
+        }
+        self.cluster.start(node).await
+    }
+
+    /// Waits for as long as the policy of a node that has exited says. `starts` count from `began`.
+    pub(super) async fn wait_for_restart(
+        &self,
+        node: &NodeId,
+        starts: &[Duration],
+        began: Instant,
+    ) -> Result<(), FaultError> {
+        let policy = self.cluster.supervised(node).and_then(|server| server.supervisor.restart.clone());
+        let policy = policy.unwrap_or_default();
+        let Some(delay) = policy.next_delay(starts, began.elapsed()) else {
+            let often = if starts.len() == 1 { String::new() } else { format!(" {} times", starts.len()) };
+            let why =
+                format!("it exited{often}, and the restart policy {} allows no further start", policy.name);
+            return Err(self.stays_down(node, why));
+        };
+        tokio::time::sleep(delay).await;
+        Ok(())
+    }
+
+    /// Records that a node needs a person, whatever else goes on.
+    pub(super) fn stays_down(&self, node: &NodeId, why: String) -> FaultError {
+        self.cluster.supervised(node).inspect(|server| server.stays_down.store(true, Ordering::Relaxed));
+        let said = self.cluster.files(node).last_words();
+        let failure = RecoveryFailure { node: node.clone(), why: why.clone(), ended: None, said };
+        self.journal.write(Event::StaysDown(failure));
+        FaultError::Failed(why)
+    }
+
+    /// Whether waiting for the whole cluster is in vain.
+    pub(crate) fn needs_person(&self) -> bool {
+        let mut server = self.cluster.nodes().iter().filter_map(|node| self.cluster.supervised(&node.id));
+        server.any(|server| server.stays_down.load(Ordering::Relaxed))
+    }
+}
