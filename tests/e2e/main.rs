@@ -22,6 +22,7 @@ mod live;
 mod netns;
 mod prometheus;
 mod scenarios;
+mod scrape_jobs;
 mod server_install;
 mod supervisor;
 mod tools;
@@ -49,6 +50,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),
     ("supervisor", supervisor::run_all),
+    ("scrape_jobs", scrape_jobs::run_all),
     ("assess", assess::run_all),
     ("docker", docker::run_all),
     ("compose", compose::run_all),

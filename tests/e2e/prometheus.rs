@@ -20,7 +20,7 @@ pub fn run_all(group: &mut Group) {
     group.run(trials);
 }
 
-fn installed() -> Result<PathBuf, vaultquake_test_support::Unmet> {
+pub fn installed() -> Result<PathBuf, vaultquake_test_support::Unmet> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     find_prometheus(&path).map_err(|error| vaultquake_test_support::Unmet::Missing(error.to_string()))
 }

@@ -131,7 +131,7 @@ impl Risk {
 
     /// Whether it puts the deployment at risk whatever the forecast says.
     pub fn is_grave(&self) -> bool {
-        self.harm <= Harm::BreaksPromise && self.is_established()
+        (self.harm <= Harm::BreaksPromise || self.code == Code::FileDoesNotWork) && self.is_established()
     }
 
     /// With its question or the reason for accepting it.

@@ -2,7 +2,7 @@
 
 use crate::assessment::{Metric, Paged};
 use crate::events::describe;
-use crate::plan::{BALANCER, Drill, Plan};
+use crate::plan::{BALANCER, Drill, Plan, SCRAPE_FILE};
 use std::path::PathBuf;
 use vaultquake_driver::laboratory::LaboratoryRun;
 use vaultquake_intake::{Deployment, Event};
@@ -32,6 +32,8 @@ pub struct Reading {
     /// What the judge says of servers that broke down, stores that differ, or a cluster that did not recover.
     pub breakdown: Option<String>,
     pub paged: Option<Paged>,
+    /// What is wrong with the scrape jobs and the alerts. `None` if Prometheus was not started.
+    pub monitoring: Option<Vec<vaultquake_model::FileFailure>>,
     /// Whether the nodes ran on another storage than the user's.
     pub has_stand_in: bool,
 }
@@ -136,7 +138,9 @@ impl Reading {
             clients: clients.collect::<Result<_, _>>()?,
             lost_writes: (lost.and_then(|row| row.measured).unwrap_or(0.0) as u64).max(u64::from(is_lossy)),
             breakdown,
-            paged: paged(result, deployment),
+            paged: paged(run, deployment),
+            monitoring: Some(run.files.monitoring.clone())
+                .filter(|failures| !failures.is_empty() || !result.alerts.is_empty()),
             has_stand_in: texts(&[Cause::StandIn]).next().is_some(),
         })
     }
@@ -213,8 +217,11 @@ fn client_reading(id: &str, result: &RunResult, meter: &Meter) -> Option<ClientR
     })
 }
 
-fn paged(result: &RunResult, deployment: &Deployment) -> Option<Paged> {
-    let incidents = &result.alert_coverage()?.incidents;
+fn paged(run: &LaboratoryRun, deployment: &Deployment) -> Option<Paged> {
+    let incidents = &run.result.alert_coverage()?.incidents;
+    // A rule that lacks data because of the user's own jobs lacks it in production too.
+    let is_blind = run.files.monitoring.iter().any(|failure| failure.file.ends_with(SCRAPE_FILE));
+    let is_missed = |verdict| verdict == Verdict::Fail || is_blind && verdict == Verdict::Inconclusive;
     let rules = &deployment.rules.as_ref()?.alerts;
     // The judge also fails an alert that ends too early. It has paged somebody, unlike one that fires at the end.
     let firings = incidents.iter().flat_map(|row| {
@@ -224,6 +231,10 @@ fn paged(result: &RunResult, deployment: &Deployment) -> Option<Paged> {
             Verdict::Fail => firing.firing_ms < middle_ms,
             Verdict::Inconclusive => false,
         })
+    });
+    // One that fires all the time also does so anew after a fault has interrupted it.
+    let firings = firings.filter(|firing| {
+        run.files.monitoring.iter().all(|failure| !failure.what.contains(&format!("alert {} ", firing.alert)))
     });
     // The second rule of a name is called `NAME#2`.
     let fired = firings.filter_map(|firing| {
@@ -236,7 +247,7 @@ fn paged(result: &RunResult, deployment: &Deployment) -> Option<Paged> {
     });
     match fired.min_by_key(|(_, wait)| *wait) {
         Some((name, wait)) => Some(Paged::Alert { name: name.clone(), waits_s: wait.0.as_secs_f64() }),
-        None if incidents.iter().any(|row| row.verdict == Verdict::Fail) => Some(Paged::Nobody),
+        None if incidents.iter().any(|row| is_missed(row.verdict)) => Some(Paged::Nobody),
         None => (!incidents.is_empty()).then_some(Paged::Undecided),
     }
 }

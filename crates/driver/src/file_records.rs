@@ -11,6 +11,7 @@ pub struct FileRecords {
     pub folder: PathBuf,
     pub differences: Vec<FileDifference>,
     pub failure: Option<FileFailure>,
+    pub monitoring: Vec<FileFailure>,
 }
 
 impl FileRecords {
@@ -23,6 +24,7 @@ impl FileRecords {
             match entry.event {
                 Event::FileDiffers(difference) => records.differences.push(*difference),
                 Event::FileFailed(failure) => records.failure = Some(*failure),
+                Event::MonitoringFailed(failure) => records.monitoring.push(*failure),
                 _ => {}
             }
         }

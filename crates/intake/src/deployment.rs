@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use vaultquake_model::{ServerConfig, Span};
+use vaultquake_model::{FileDifference, ServerConfig, Span};
 
 /// The number of leases at which the servers begin to warn.
 pub const LEASES_MAX: f64 = 256_000.0;
@@ -145,7 +145,7 @@ pub struct ClientFiles {
     pub doubts: Vec<String>,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Rules {
     pub sources: Vec<Source>,
     /// One file with all groups, without annotations.
@@ -156,6 +156,19 @@ pub struct Rules {
     pub alerts: Vec<Placed<(String, Span)>>,
     /// The names of those that page nobody for an outage.
     pub left_out: Vec<String>,
+    pub scrape: Option<Scrape>,
+    /// How the rules and the jobs of the drills differ from the given ones.
+    pub differences: Vec<FileDifference>,
+}
+
+/// The jobs with which Prometheus scrapes the cluster.
+#[derive(Clone)]
+pub struct Scrape {
+    /// That of the first.
+    pub place: Place,
+    /// A file for `alerts.scrape`, without secrets.
+    pub for_drills: String,
+    pub renames_metrics: bool,
 }
 
 /// What scripts, units and Terraform files say of how the deployment is run.

@@ -22,6 +22,7 @@ mod operation_notes;
 mod operations;
 mod release;
 mod rules;
+mod scrape;
 mod server;
 mod server_host;
 mod shell;

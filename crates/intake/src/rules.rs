@@ -1,13 +1,15 @@
 //! Reads the rules for Prometheus that are about the cluster.
 
 use crate::address::names_the_server;
-use crate::{Placed, Rules, Source};
+use crate::{Place, Placed, Rules, Source};
 use serde::Deserialize;
 use serde_json::json;
 use serde_saphyr::Spanned;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::error::Result;
-use vaultquake_model::{RuleExtras, Selector, Span, bail, prometheus_duration, scaled_expression};
+use vaultquake_model::{
+    FileDifference, RuleExtras, Selector, Span, bail, prometheus_duration, scaled_expression,
+};
 
 /// The labels that a scrape adds, unlike those that the server exports.
 const TARGET_LABELS: &str = "app app_kubernetes_io_instance app_kubernetes_io_name cluster container datacenter dc \
@@ -87,13 +89,35 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
     let alerts = alerts_of(&rules)
         .into_iter()
         .map(|it| Placed { value: (it.value.name, it.value.wait), place: it.place });
+    let mut differences = Vec::new();
+    for source in &sources {
+        let unused =
+            parse(source)?.into_iter().filter(|rule| rules.iter().all(|kept| kept.place != rule.place));
+        let done =
+            "The rules that begin here were left out, because they page nobody for an outage of the cluster.";
+        let difference = FileDifference::minor(done, "whether they fire");
+        differences.extend(unused.map(|rule| difference_at([&rule.place], difference.clone())));
+    }
     Ok(Rules {
+        scrape: None,
+        differences,
         for_drills: format!("groups:\n  - name: deployment\n    rules:\n{for_drills}"),
         labels: target_labels(&rules),
         alerts: alerts.collect(),
         left_out,
         sources,
     })
+}
+
+/// Gives a difference the file of the first place, and the lines of all places in that file.
+pub(crate) fn difference_at<'p>(
+    places: impl IntoIterator<Item = &'p Place>,
+    difference: FileDifference,
+) -> FileDifference {
+    let mut places = places.into_iter().peekable();
+    let file = places.peek().map(|place| place.file.clone());
+    let lines = places.filter(|place| Some(&place.file) == file.as_ref()).map(|place| place.line);
+    FileDifference { lines: BTreeSet::from_iter(lines).into_iter().collect(), file, ..difference }
 }
 
 /// The rules that may page somebody for an outage, and the others. If none may, all are kept.

@@ -8,6 +8,7 @@ mod client_path;
 pub mod fault;
 mod journalled_steps;
 mod log_errors;
+mod monitoring;
 pub mod observe;
 pub mod runner;
 pub mod site;

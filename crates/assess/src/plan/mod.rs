@@ -1,5 +1,6 @@
 //! Chooses the drills that a deployment can suffer, and writes them as ordinary scenarios.
 
+mod alerts;
 mod client;
 mod faults;
 mod given;
@@ -8,6 +9,7 @@ mod route;
 mod stand_in;
 mod text;
 
+pub use alerts::SCRAPE_FILE;
 pub use faults::Timing;
 pub use given::GivenFile;
 
@@ -124,7 +126,11 @@ impl Plan {
             gaps,
             assumptions,
             weight,
-            differences: given::process_differences(deployment),
+            differences: [
+                given::process_differences(deployment),
+                rules.map(alerts::differences).unwrap_or_default(),
+            ]
+            .concat(),
             given: [given::server_files(deployment, "server").concat(), route.given].concat(),
             files,
         }

@@ -3,10 +3,9 @@
 use super::faults::Fault;
 use super::given::{GivenHost, server_key};
 use super::route::ClientRoute;
-use super::{BALANCER, Setting, storage};
+use super::{BALANCER, Setting, alerts, storage};
 use crate::events::{FAILOVERS, describe};
 use crate::words::capitalised;
-use serde_json::json;
 use std::collections::BTreeMap;
 use vaultquake_intake::{AuditDevice, Deployment, Event, Rules};
 use vaultquake_model::{Storage, Workload};
@@ -15,9 +14,6 @@ use vaultquake_model::{Storage, Workload};
 const PROBE_RATE: f64 = 4.0;
 /// The most requests a second that stand for the user's traffic, so that many drills fit on the machine.
 const TRAFFIC_RATE_MAX: f64 = 4.0;
-/// The rules are sped up until the slowest waits this long.
-const ALERT_WAIT_S: f64 = 8.0;
-const ALERT_SCALE_MIN: f64 = 0.05;
 
 pub struct Writer<'w> {
     pub deployment: &'w Deployment,
@@ -30,7 +26,7 @@ impl Writer<'_> {
     pub fn shared_files(&self) -> Vec<(String, String)> {
         let mut files = vec![("blueprint.yaml".to_owned(), self.blueprint())];
         files.extend(self.route.files.iter().cloned());
-        files.extend(self.rules.map(|rules| ("files/rules.yml".to_owned(), rules.for_drills.clone())));
+        files.extend(self.rules.into_iter().flat_map(alerts::files));
         files
     }
 
@@ -113,7 +109,7 @@ assumed_failures_per_month: 1
         if let Some(rules) = self.rules.filter(|_| {
             !matches!(event, Event::RollingRestart | Event::Rollout | Event::SlowLink | Event::LeaderSlow)
         }) {
-            text += &alerts(rules);
+            text += &alerts::key(rules);
         }
         let (within, expected) = (self.setting.timing.recovery(), expected.join(", "));
         text + &format!("recovery: {{ within: {within}, hold: 4s }}\nexpect: [{expected}]\n")
@@ -149,14 +145,6 @@ assumed_failures_per_month: 1
         };
         rates.into_iter().map(line).collect()
     }
-}
-
-fn alerts(rules: &Rules) -> String {
-    let longest_s = rules.alerts.iter().map(|alert| alert.value.1.0.as_secs_f64()).fold(0.0, f64::max);
-    let scale = (ALERT_WAIT_S / longest_s).clamp(ALERT_SCALE_MIN, 1.0);
-    let labels =
-        if rules.labels.is_empty() { String::new() } else { format!(", labels: {}", json!(rules.labels)) };
-    format!("alerts: {{ rule_files: [files/rules.yml], scale: {scale:.2}{labels} }}\n")
 }
 
 fn entries(key: &str, entries: impl IntoIterator<Item = String>) -> String {

@@ -5,6 +5,7 @@
 
 mod failed_files;
 mod measured;
+mod monitoring;
 
 use crate::assessment::{Forecast, Risk};
 use crate::variant::Variant;
@@ -24,6 +25,7 @@ pub fn client_risk(id: &str) -> String {
 pub fn risks(variant: &Variant, forecast: &Forecast, others: Vec<Risk>) -> Vec<Risk> {
     let mut risks = measured::risks(variant, forecast);
     risks.extend(failed_files::risks(variant));
+    risks.extend(monitoring::risks(variant));
     let measured = risks.len();
     for finding in &variant.deployment.findings {
         let has_run = forecast.events.iter().any(|cost| Some(cost.event) == finding.shown_by);

@@ -45,7 +45,8 @@ pub use postgres::session::{Login, Session};
 pub use postgres::temp_database::{RoleFacts, SqlResult, TABLE, TempDatabase};
 pub use postgres::{Database, ServerAccess};
 pub use prometheus::{
-    ActiveAlert, Prometheus, PrometheusError, RulesSeen, SCRAPE_EVERY, Watched, find_prometheus,
+    ActiveAlert, NODE_LABEL, Prometheus, PrometheusError, RulesSeen, SCRAPE_EVERY, Scraping, Target, Watched,
+    find_prometheus,
 };
 pub use redis::{MonitorLog, Redis, RedisAddress, RedisError, RedisSession, RedisWatch, Stored, find_redis};
 pub use seal_kms::SealKms;

@@ -1,6 +1,7 @@
 //! Prometheus scrapes the nodes of a cluster and reports which alerts fire. It is found on PATH, where Debian's
 //! package installs it.
 
+use crate::hosts::{Host, Relay, WORKING_FOLDER};
 use crate::machine::ports::{self, ReservedPort};
 use crate::machine::{ChildProcess, describe};
 use crate::server::find_in_path;
@@ -10,10 +11,12 @@ use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::fmt::Display;
 use std::fs::{self, DirBuilder, OpenOptions};
-use std::io::{self, Write};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::external_http;
 use vaultquake_model::record::put_whole;
@@ -26,8 +29,16 @@ const JOB: &str = "vault";
 const JOINED: &str = "joined.json";
 /// The time between two scrapes of a node, and between two evaluations of the rules.
 pub const SCRAPE_EVERY: Span = Span::from_secs(1);
+/// The label of a target that has the id of its node. Series do not get it.
+pub const NODE_LABEL: &str = "__meta_vaultquake_node";
+const RULES: &str = "rules.yml";
+const TOKEN: &str = "token";
+/// A target that fails for this long after the first scrape stays down.
+const FAILS_FOR: Duration = Duration::from_secs(4);
+/// Prometheus takes up its targets within this time.
+const DISCOVERS_WITHIN: Duration = Duration::from_secs(15);
 const READY_WITHIN: Duration = Duration::from_secs(30);
-const ASK_EVERY: Duration = Duration::from_millis(50);
+const ASK_EVERY: Duration = Duration::from_millis(200);
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
@@ -77,12 +88,95 @@ pub struct RulesSeen {
     pub broken: Vec<String>,
 }
 
+/// What Prometheus scrapes, and from where.
+#[derive(Default)]
+pub struct Scraping {
+    /// It must have the configuration. Without one, Prometheus runs on this machine.
+    pub host: Option<Arc<Host>>,
+    pub jobs: Vec<Value>,
+    /// For each discovery that finds only the leader, the target group of every node.
+    pub of_leader: Vec<Vec<Value>>,
+    /// Those that the targets need.
+    pub relays: Vec<Relay>,
+    pub token: Option<String>,
+}
+
+impl Scraping {
+    /// In Prometheus' working folder.
+    pub const CONFIGURATION: &str = "prometheus.yml";
+
+    /// One job for all nodes.
+    pub fn of_nodes(watched: &Watched, labels: &Labels, only_leader: bool) -> Self {
+        let mut scraping = Self { token: watched.token.map(String::from), ..Self::default() };
+        let mut job = json!({
+            "job_name": JOB,
+            "metrics_path": "/v1/sys/metrics",
+            "params": { "format": ["prometheus"] },
+            // Prometheus' default. Vault's standbys redirect a scrape with a token, so they show the leader's metrics.
+            "follow_redirects": true,
+            "file_sd_configs": [watched_file(JOINED)],
+        });
+        if only_leader {
+            job["file_sd_configs"][0] = scraping.follow_leader(groups(&watched.nodes, labels));
+        } else {
+            job["static_configs"] = groups(&watched.nodes, labels).into();
+        }
+        if watched.token.is_some() {
+            job["authorization"] = json!({ "credentials_file": TOKEN });
+        }
+        if let Some(ca) = watched.ca_file {
+            job["scheme"] = json!("https");
+            job["tls_config"] = json!({ "ca_file": ca });
+            if let Some((certificate, key)) = watched.client {
+                job["tls_config"]["cert_file"] = json!(certificate);
+                job["tls_config"]["key_file"] = json!(key);
+            }
+        }
+        Self { jobs: vec![job], ..scraping }
+    }
+
+    /// Returns an entry of `file_sd_configs` that finds the leader's group.
+    pub fn follow_leader(&mut self, groups: Vec<Value>) -> Value {
+        self.of_leader.push(groups);
+        watched_file(&leader_file(self.of_leader.len() - 1))
+    }
+
+    /// It is JSON, which is also valid YAML.
+    pub fn configuration(&self) -> String {
+        let every = SCRAPE_EVERY.to_string();
+        let global =
+            json!({ "scrape_interval": every, "scrape_timeout": every, "evaluation_interval": every });
+        json!({ "global": global, "rule_files": [RULES], "scrape_configs": self.jobs }).to_string()
+    }
+}
+
+fn watched_file(name: &str) -> Value {
+    json!({ "files": [name], "refresh_interval": "1s" })
+}
+
+fn leader_file(index: usize) -> String {
+    format!("leader-{index}.json")
+}
+
+/// A target, and how its last scrape ended.
+#[derive(Default)]
+pub struct Target {
+    pub job: String,
+    pub instance: String,
+    pub node: Option<String>,
+    /// Without the query.
+    pub url: String,
+    pub is_up: bool,
+    pub error: String,
+}
+
 /// Dropping this ends Prometheus and removes its data.
 pub struct Prometheus {
     process: ChildProcess,
     port: ReservedPort,
     folder: PathBuf,
     http: reqwest::Client,
+    scraping: Scraping,
 }
 
 impl Prometheus {
@@ -105,63 +199,131 @@ impl Prometheus {
         watched: &Watched<'_>,
         extras: &RuleExtras,
     ) -> Result<Self, PrometheusError> {
+        let scraping = Scraping::of_nodes(watched, &extras.target_labels, false);
+        let mut prometheus = Self::spawn(program, private, scraping, watched.rules, extras)?;
+        let (targets, nodes) = (prometheus.first_scrapes(true).await?, watched.nodes.len());
+        let why = match targets.iter().find(|target| !target.is_up) {
+            Some(Target { instance, error, .. }) => format!("{instance}: {error}"),
+            None if targets.len() == nodes => return Ok(prometheus),
+            None => format!("only {} of {nodes} nodes are known", targets.len()),
+        };
+        Err(failed("scrape every node")(&why))
+    }
+
+    /// Does not wait for anything.
+    #[doc(hidden)]
+    pub fn spawn(
+        program: &Path,
+        private: &Path,
+        mut scraping: Scraping,
+        rules: &[LoadedRule],
+        extras: &RuleExtras,
+    ) -> Result<Self, PrometheusError> {
         tracing::info!("starting Prometheus");
-        let folder = private.join("prometheus");
-        let make = failed("make its folder");
-        DirBuilder::new().mode(0o700).create(&folder).map_err(|error| make(&error))?;
         let reserve = failed("reserve a port");
         let port = ports::reserve(1).map_err(|error| reserve(&error))?.remove(0);
-        let configuration = write_files(&folder, watched, extras).map_err(|error| make(&error))?;
-        let mut command = Command::new(program);
+        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port.port()));
+        let make = failed("make its folder");
+        let (mut command, folder) =
+            prepare(program, private, address, &mut scraping).map_err(|error| make(&error))?;
+        put_whole(&folder.join(RULES), rule_file(rules, extras).as_bytes(), 0o600)
+            .map_err(|error| make(&error))?;
         command
-            .arg(format!("--config.file={}", configuration.display()))
-            .arg(format!("--storage.tsdb.path={}", folder.join("data").display()))
-            .arg(format!("--web.listen-address=127.0.0.1:{}", port.port()))
-            .env_clear()
-            .current_dir(&folder);
-        let log = OpenOptions::new().create(true).append(true).mode(0o600).open(folder.join("log"));
-        let log = log.map_err(|error| make(&error))?;
-        command.stdout(log.try_clone().map_err(|error| make(&error))?).stderr(log);
+            .arg(format!("--config.file={}", Scraping::CONFIGURATION))
+            .arg(format!("--web.listen-address={address}"))
+            .arg("--storage.tsdb.path=data")
+            .args((!scraping.of_leader.is_empty()).then_some("--scrape.discovery-reload-interval=1s"))
+            // Idle threads would take processor time from the servers.
+            .env("GOMAXPROCS", "1");
         let start = failed("start it");
         let process = ChildProcess::spawn(command, Signal::KILL).map_err(|error| start(&error))?;
         let client = external_http::client(RootCertStore::empty()).map_err(|error| start(&error))?;
         let http = client.no_proxy().timeout(ANSWER_WITHIN).build().map_err(|error| start(&error))?;
-        let mut prometheus = Self { process, port, folder, http };
-        prometheus.ready(watched.nodes.len()).await?;
-        Ok(prometheus)
+        Ok(Self { process, port, folder, http, scraping })
     }
 
-    async fn ready(&mut self, nodes: usize) -> Result<(), PrometheusError> {
-        let began = Instant::now();
+    /// Waits until every target has been up, or until the others are seen to stay down.
+    #[doc(hidden)]
+    pub async fn first_scrapes(&mut self, is_patient: bool) -> Result<Vec<Target>, PrometheusError> {
+        let (began, mut were_up) = (Instant::now(), std::collections::BTreeSet::new());
+        let (mut responded, mut discovered) = (None, None);
         loop {
-            let why = match self.unscraped(nodes).await {
-                Ok(None) => return Ok(()),
-                Ok(Some(why)) => why,
-                Err(error) => error.to_string(),
-            };
+            let asked = self.targets().await;
             if let Some(status) = self.process.ended() {
                 let reason = first_error(&self.folder.join("log"));
                 return Err(failed("start it")(&format!("{}: {reason}", describe(status))));
             }
-            if began.elapsed() >= READY_WITHIN {
-                return Err(failed("scrape every node")(&why));
+            let is_late = began.elapsed() >= READY_WITHIN;
+            if asked.is_ok() || is_late {
+                let mut targets = asked?;
+                for target in &mut targets {
+                    let key = (target.job.clone(), target.url.clone());
+                    were_up.extend(target.is_up.then(|| key.clone()));
+                    target.is_up = were_up.contains(&key);
+                }
+                let since = if targets.is_empty() { &mut responded } else { &mut discovered };
+                let waited = since.get_or_insert_with(Instant::now).elapsed();
+                // A timeout may be due to this machine.
+                let is_settled = |target: &Target| {
+                    let is_refused = !target.error.is_empty() && !target.error.contains("deadline");
+                    target.is_up || is_refused && !is_patient && waited >= FAILS_FOR
+                };
+                if is_late
+                    || !is_patient && waited >= DISCOVERS_WITHIN
+                    || !targets.is_empty() && targets.iter().all(is_settled)
+                {
+                    return Ok(targets);
+                }
             }
             tokio::time::sleep(ASK_EVERY).await;
         }
     }
 
-    /// The reason why not every node has been scraped yet; `None` if all have.
-    async fn unscraped(&self, nodes: usize) -> Result<Option<String>, PrometheusError> {
+    /// Prometheus' own words, if it has ended because of its configuration.
+    #[doc(hidden)]
+    pub fn refusal(&self) -> Option<String> {
+        let log = fs::read_to_string(self.folder.join("log")).ok()?;
+        let (_, words) =
+            log.lines().find(|line| line.contains("Error loading config"))?.split_once("err=")?;
+        let words = serde_json::from_str(words).unwrap_or_else(|_| words.to_owned());
+        // The configuration that ran has only one line.
+        Some(words.replace("\n  line 1:", ""))
+    }
+
+    #[doc(hidden)]
+    pub async fn targets(&self) -> Result<Vec<Target>, PrometheusError> {
         let data = self.ask("targets?state=active").await?;
-        let targets = data["activeTargets"].as_array().cloned().unwrap_or_default();
-        let down = targets.iter().find(|target| target["health"] != "up").map(|target| {
-            let [node, why] = [&target["labels"]["instance"], &target["lastError"]]
-                .map(|word| word.as_str().unwrap_or_default().to_owned());
-            format!("{node}: {why}")
-        });
-        Ok(down
-            .or((targets.len() != nodes)
-                .then(|| format!("only {} of {nodes} nodes are known", targets.len()))))
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+        let target = |target: &Value| {
+            let whole = text(&target["scrapeUrl"]);
+            let url = whole.split('?').next().unwrap_or_default();
+            Target {
+                job: text(&target["labels"]["job"]),
+                instance: text(&target["labels"]["instance"]),
+                node: target["discoveredLabels"][NODE_LABEL].as_str().map(String::from),
+                url: url.to_owned(),
+                is_up: target["health"] == "up",
+                error: text(&target["lastError"]).replace(&whole, url),
+            }
+        };
+        Ok(data["activeTargets"].as_array().into_iter().flatten().map(target).collect())
+    }
+
+    /// Makes this node the target of the discoveries that find only the leader.
+    #[doc(hidden)]
+    pub fn follow(&self, leader: Option<usize>) -> Result<(), PrometheusError> {
+        self.scraping.of_leader.iter().enumerate().try_for_each(|(index, groups)| {
+            let text = json!(leader.and_then(|leader| groups.get(leader)).as_slice()).to_string();
+            put_whole(&self.folder.join(leader_file(index)), text.as_bytes(), 0o600)
+                .map_err(|error| failed("follow the leader")(&error))
+        })
+    }
+
+    /// Whether the expression has a result now.
+    #[doc(hidden)]
+    pub async fn holds(&self, expr: &str) -> Result<bool, PrometheusError> {
+        let data = self.ask(&format!("query?query={}", encoded(expr))).await?;
+        Ok(data["result"].as_array().is_some_and(|series| !series.is_empty()))
     }
 
     /// # Errors
@@ -205,15 +367,14 @@ impl Prometheus {
     /// Whether any series has matched this selector so far.
     #[doc(hidden)]
     pub async fn has_series(&self, selector: &str) -> Result<bool, PrometheusError> {
-        let encoded: String = selector.bytes().map(|byte| format!("%{byte:02x}")).collect();
-        let data = self.ask(&format!("series?match[]={encoded}")).await?;
+        let data = self.ask(&format!("series?match[]={}", encoded(selector))).await?;
         Ok(data.as_array().is_some_and(|series| !series.is_empty()))
     }
 
     /// Scrapes these nodes too. The list replaces that of an earlier call.
     #[doc(hidden)]
     pub fn also_scrape(&self, nodes: &[(String, String)], labels: &Labels) -> Result<(), PrometheusError> {
-        let text = targets(nodes, labels).to_string();
+        let text = json!(groups(nodes, labels)).to_string();
         put_whole(&self.folder.join(JOINED), text.as_bytes(), 0o600)
             .map_err(|error| failed("add a node")(&error))
     }
@@ -232,14 +393,42 @@ impl Prometheus {
     }
 }
 
-/// Writes the configuration, the rules and the token. The files are JSON, which is also valid YAML.
-fn write_files(folder: &Path, watched: &Watched<'_>, extras: &RuleExtras) -> io::Result<PathBuf> {
-    let write = |name: &str, text: String| {
-        let path = folder.join(name);
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path)?;
-        file.write_all(text.as_bytes()).map(|()| path)
-    };
-    let alerts = watched.rules.iter().map(|rule| {
+fn encoded(text: &str) -> String {
+    text.bytes().map(|byte| format!("%{byte:02x}")).collect()
+}
+
+/// The command without its arguments, and its working folder.
+fn prepare(
+    program: &Path,
+    private: &Path,
+    address: SocketAddr,
+    scraping: &mut Scraping,
+) -> io::Result<(Command, PathBuf)> {
+    if let Some(host) = scraping.host.clone() {
+        let folder = host.files.outside(WORKING_FOLDER);
+        let command = host.command(program, &folder.join("log"))?;
+        scraping.relays.push(Relay::new(TcpListener::bind(address)?, move || {
+            let host = host.clone();
+            async move { host.connect(address).await }
+        })?);
+        return Ok((command, folder));
+    }
+    let folder = private.join("prometheus");
+    DirBuilder::new().mode(0o700).create(&folder)?;
+    let token = scraping.token.clone().unwrap_or_default();
+    for (name, text) in
+        [(Scraping::CONFIGURATION, scraping.configuration()), (JOINED, "[]".into()), (TOKEN, token)]
+    {
+        put_whole(&folder.join(name), text.as_bytes(), 0o600)?;
+    }
+    let log = OpenOptions::new().create(true).append(true).mode(0o600).open(folder.join("log"))?;
+    let mut command = Command::new(program);
+    command.env_clear().current_dir(&folder).stdout(log.try_clone()?).stderr(log);
+    Ok((command, folder))
+}
+
+fn rule_file(rules: &[LoadedRule], extras: &RuleExtras) -> String {
+    let alerts = rules.iter().map(|rule| {
         let options = extras.options.get(&rule.alert).cloned().unwrap_or_default();
         let wait = format!("{}ms", rule.wait_ms.round());
         let mut alert =
@@ -253,36 +442,10 @@ fn write_files(folder: &Path, watched: &Watched<'_>, extras: &RuleExtras) -> io:
     });
     // The rules of a group are evaluated in order.
     let rules: Vec<_> = extras.recordings.iter().map(|rule| json!(rule)).chain(alerts).collect();
-    let rules =
-        write("rules.yml", json!({ "groups": [{ "name": "documented", "rules": rules }] }).to_string())?;
-    let mut scrape = json!({
-        "job_name": JOB,
-        "metrics_path": "/v1/sys/metrics",
-        "params": { "format": ["prometheus"] },
-        // Prometheus' default. Vault's standbys redirect a scrape with a token, so they show the leader's metrics.
-        "follow_redirects": true,
-        "static_configs": targets(&watched.nodes, &extras.target_labels),
-        "file_sd_configs": [{ "files": [write(JOINED, "[]".to_owned())?], "refresh_interval": "1s" }],
-    });
-    if let Some(token) = watched.token {
-        let file = write("token", token.to_owned())?;
-        scrape["authorization"] = json!({ "credentials_file": file });
-    }
-    if let Some(ca) = watched.ca_file {
-        scrape["scheme"] = json!("https");
-        scrape["tls_config"] = json!({ "ca_file": ca });
-        if let Some((certificate, key)) = watched.client {
-            scrape["tls_config"]["cert_file"] = json!(certificate);
-            scrape["tls_config"]["key_file"] = json!(key);
-        }
-    }
-    let every = SCRAPE_EVERY.to_string();
-    let global = json!({ "scrape_interval": every, "scrape_timeout": every, "evaluation_interval": every });
-    let whole = json!({ "global": global, "rule_files": [rules], "scrape_configs": [scrape] });
-    write("prometheus.yml", whole.to_string())
+    json!({ "groups": [{ "name": "documented", "rules": rules }] }).to_string()
 }
 
-fn targets(nodes: &[(String, String)], labels: &Labels) -> Value {
+fn groups(nodes: &[(String, String)], labels: &Labels) -> Vec<Value> {
     let target = |(name, url): &(String, String)| {
         let address = url.split_once("://").map_or(url.as_str(), |(_, address)| address);
         let mut target = json!({ "targets": [address], "labels": labels });

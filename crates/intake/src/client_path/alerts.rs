@@ -5,7 +5,7 @@ use super::telemetry::DEFAULT_PREFIX;
 use crate::rules::{self, Alert, is_of_the_server};
 use crate::{Code, Finding, Harm, Place, Placed, Rules};
 use regex_lite::Regex;
-use vaultquake_model::{Product, Span};
+use vaultquake_model::{FileDifference, Product, Span};
 
 /// Nearly half of what an SLO of 99.95 % allows in a month.
 const LATE: Span = Span::from_secs(600);
@@ -31,16 +31,23 @@ const SEALED_RULE: &str = "`up{job=\"JOB\"} == 1 unless on (instance) vault_core
 pub(super) fn findings(rules: &Rules, server: &ServerFiles, product: Option<Product>) -> Vec<Finding> {
     let alerts = rules::alerts(rules);
     let of_metrics = without_metrics(&alerts, server)
-        .or_else(|| renamed(&alerts, server))
+        .or_else(|| renamed(&alerts, server).filter(|_| !are_renamed_by_job(rules)))
         .or_else(|| blind_to_sealed(&alerts, server, product))
         .or_else(|| fires_when_unsealed(&alerts, server));
     late(&alerts).into_iter().chain(of_metrics).collect()
 }
 
-/// The nodes of a drill have no second sink, so their gauges keep the usual names. Rules must miss them there
-/// too.
+fn are_renamed_by_job(rules: &Rules) -> bool {
+    rules.scrape.as_ref().is_some_and(|scrape| scrape.renames_metrics)
+}
+
+/// Rewritten files have no second sink, so their gauges keep the usual names. Rules must miss them there too.
 pub(super) fn miss_renamed_gauges(rules: &mut Rules, server: &ServerFiles) {
-    if server.telemetry().is_some_and(|telemetry| telemetry.value.adds_host_name().is_some()) {
+    if server.telemetry().is_some_and(|telemetry| telemetry.value.adds_host_name().is_some())
+        && !are_renamed_by_job(rules)
+    {
+        let done = "The rules got no gauge under its usual name, because your servers add that of the host.";
+        rules.differences.push(FileDifference::minor(done, "a renaming that no file shows"));
         for gauge in GAUGES {
             rules.for_drills =
                 rules.for_drills.replace(gauge, &gauge.replacen('_', "_without_host_name_", 1));

@@ -12,7 +12,9 @@ pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
     let (lines, list) = lists.max_by_key(|(_, list)| list.is_about_servers)?;
     let real: Vec<&str> =
         files.iter().flat_map(|it| (0..it.text.len()).map(|index| it.real(index))).collect();
-    let job = job_matcher(&real, rules.labels.get("job").map(String::as_str));
+    let label = rules.labels.get("job").map(String::as_str);
+    let scraped = label.filter(|_| rules.scrape.is_some()).map(|job| format!("job={job:?}"));
+    let job = scraped.or_else(|| job_matcher(&real, label));
 
     let (dash, key) = (&list.dash, " ".repeat(list.dash.len()));
     let (mut names, mut inserted) = (Vec::new(), Vec::new());

@@ -137,11 +137,10 @@ fn alerts(source: Source) -> Option<Fix> {
     let place = Place { file: source.file.clone(), line: 1 };
     alert_on_outage(
         &Rules {
-            left_out: Vec::new(),
             sources: vec![source],
-            for_drills: String::new(),
             labels: BTreeMap::from([("job".to_owned(), "kms".to_owned())]),
             alerts: vec![Placed { value: ("VaultNodeDown".to_owned(), Span::default()), place }],
+            ..Rules::default()
         },
         "vault",
     )

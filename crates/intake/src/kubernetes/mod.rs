@@ -55,12 +55,7 @@ pub(crate) fn complete(deployment: &mut Deployment) {
             finding.harm = harm_with_unsealer(finding.code).unwrap_or(finding.harm);
         }
     }
-    let Some(rules) = &mut deployment.rules else {
-        return deployment.findings.retain(|finding| finding.code != Code::OnlyLeaderScraped);
-    };
-    if deployment.findings.iter().any(|finding| finding.code == Code::OnlyLeaderScraped)
-        && let Some(narrowed) = monitors::rules_for_leader(&rules.for_drills)
-    {
-        rules.for_drills = narrowed;
+    if deployment.rules.is_none() {
+        deployment.findings.retain(|finding| finding.code != Code::OnlyLeaderScraped);
     }
 }

@@ -1,10 +1,13 @@
-//! Which servers Prometheus scrapes. With `ha`, the ServiceMonitor of the charts selects only the leader.
+//! Makes scrape jobs of ServiceMonitors and PodMonitors, as the operator of Prometheus does. With `ha`, the
+//! ServiceMonitor of the charts selects only the leader.
 
-use super::objects::{kind, may_be_in, namespace};
-use crate::yaml_tree::{self, Node};
+use super::objects::{is_empty, kind, may_be_in, name, namespace};
+use crate::deployed::Deployed;
+use crate::scrape::typed;
+use crate::yaml_tree::Node;
 use crate::{Code, Finding, Harm, Source};
 use k8s_openapi::api::core::v1::Service;
-use regex_lite::{Captures, Regex};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use vaultquake_kubecheck::check::Server;
 use vaultquake_kubecheck::installation::active_selector;
@@ -12,56 +15,158 @@ use vaultquake_kubecheck::resources::selects;
 
 /// The annotation by which a Prometheus without an operator finds its targets.
 pub const SCRAPE: &str = "prometheus.io/scrape";
-/// A string, or a name with its labels and with what may only follow a selector.
-const TERM: &str = r#""[^"]*"|'[^']*'|([\w:]*)\s*(?:\{(?:"[^"]*"|[^}])*\})?(\s*(?:\[|@|offset))?"#;
+/// The options of an endpoint, and those of a job that they become.
+const OPTIONS: [(&str, &str); 11] = [
+    ("path", "metrics_path"),
+    ("params", "params"),
+    ("interval", "scrape_interval"),
+    ("scrapeTimeout", "scrape_timeout"),
+    ("honorLabels", "honor_labels"),
+    ("followRedirects", "follow_redirects"),
+    ("proxyUrl", "proxy_url"),
+    ("oauth2", "oauth2"),
+    ("bearerTokenFile", "bearer_token_file"),
+    ("tlsConfig.serverName", "tls_config.server_name"),
+    ("tlsConfig.insecureSkipVerify", "tls_config.insecure_skip_verify"),
+];
+/// The same for those that refer to a Secret or a file, with the name of that file.
+const FILES: [(&str, &str, &str); 4] = [
+    ("authorization.credentials bearerTokenSecret.name", "authorization.credentials_file", "token"),
+    ("tlsConfig.ca tlsConfig.caFile", "tls_config.ca_file", "ca.pem"),
+    ("tlsConfig.cert tlsConfig.certFile", "tls_config.cert_file", "cert.pem"),
+    ("tlsConfig.keySecret tlsConfig.keyFile", "tls_config.key_file", "key.pem"),
+];
 
-pub fn only_leader(server: &Server, workload: &Node, objects: &[&Node]) -> Option<Finding> {
-    let monitor = |kinds: [&str; 2], labels: &BTreeMap<String, String>| {
-        objects.iter().filter(|object| kinds.contains(&kind(object))).find(|object| {
-            let selector = object.at("spec.selector").map(Node::to_json).unwrap_or_default();
-            (may_be_in(object, namespace(workload)) || object.at("spec.namespaceSelector").is_some())
-                && serde_json::from_value(selector).is_ok_and(|selector| selects(&selector, labels))
-        })
+/// A monitor, and the service through which it finds the servers.
+struct Selection<'s> {
+    monitor: &'s Node,
+    service: Option<&'s Service>,
+    only_leader: bool,
+}
+
+pub fn add(server: &Server, workload: &Node, objects: &[&Node], deployed: &mut Deployed) {
+    let of_kinds = |kinds: [&'static str; 2]| {
+        objects.iter().copied().filter(move |object| kinds.contains(&kind(object)))
     };
-    let of_service =
-        |service: &Service| monitor(["ServiceMonitor", "VMServiceScrape"], service.metadata.labels.as_ref()?);
-    let is_annotated =
-        |service: &Service| service.metadata.annotations.as_ref().is_some_and(|all| all.contains_key(SCRAPE));
-    let (of_leader, others): (Vec<_>, Vec<_>) = server.services().into_iter().partition(|service| {
-        active_selector(service)
-            .is_some_and(|(label, value)| value == "true" && !server.pod_labels().contains_key(label))
-    });
-    let sees_standbys =
-        others.into_iter().any(|service| of_service(service).is_some() || is_annotated(service))
-            || monitor(["PodMonitor", "VMPodScrape"], server.pod_labels()).is_some()
-            || workload.mentions(SCRAPE);
-    let monitor = of_leader.into_iter().find_map(of_service).filter(|_| !sees_standbys)?;
+    let (of_services, of_pods) =
+        (of_kinds(["ServiceMonitor", "VMServiceScrape"]), of_kinds(["PodMonitor", "VMPodScrape"]));
+    let finds = |monitor: &Node, labels: &BTreeMap<String, String>| {
+        let selector = monitor.at("spec.selector").map(Node::to_json).unwrap_or_default();
+        (may_be_in(monitor, namespace(workload)) || monitor.at("spec.namespaceSelector").is_some())
+            && serde_json::from_value(selector).is_ok_and(|selector| selects(&selector, labels))
+    };
+    let (mut selections, mut is_annotated) = (Vec::new(), workload.mentions(SCRAPE));
+    for service in server.services() {
+        let only_leader = active_selector(service)
+            .is_some_and(|(label, value)| value == "true" && !server.pod_labels().contains_key(label));
+        is_annotated |=
+            !only_leader && service.metadata.annotations.iter().any(|all| all.contains_key(SCRAPE));
+        let own = of_services
+            .clone()
+            .filter(|monitor| service.metadata.labels.iter().any(|all| finds(monitor, all)));
+        selections.extend(own.map(|monitor| Selection { monitor, service: Some(service), only_leader }));
+    }
+    let mut of_leader = server.pod_labels().clone();
+    of_leader.extend(["vault-active", "openbao-active"].map(|label| (label.to_owned(), "true".to_owned())));
+    for monitor in of_pods.clone().filter(|monitor| finds(monitor, &of_leader)) {
+        selections.push(Selection {
+            monitor,
+            service: None,
+            only_leader: !finds(monitor, server.pod_labels()),
+        });
+    }
+    if selections.iter().all(|selection| selection.only_leader) {
+        if is_annotated {
+            return;
+        }
+        deployed.findings.extend(selections.first().map(|selection| only_leader(selection.monitor)));
+    }
+    let mut jobs = Vec::from_iter(selections.iter().flat_map(|selection| selection.jobs(workload)));
+    if jobs.is_empty() {
+        let astray = of_services.chain(of_pods).filter(|monitor| monitor.mentions("sys/metrics"));
+        jobs.extend(astray.map(|monitor| Node::from_json(&json!({ "node_sd_configs": [] }), &monitor.place)));
+    }
+    let as_file = |job: &Node| Source::implied(&job.place, format!("scrape_configs: [{}]\n", typed(job)));
+    deployed.installed.extend(jobs.iter().map(as_file));
+}
+
+impl Selection<'_> {
+    fn jobs(&self, workload: &Node) -> Vec<Node> {
+        let endpoints =
+            ["spec.endpoints", "spec.podMetricsEndpoints"].into_iter().flat_map(|key| self.monitor.list(key));
+        let job = |(index, endpoint): (usize, &Node)| {
+            // A sidecar may have an endpoint too.
+            let port =
+                self.port(endpoint, workload).filter(|port| *port == 8200 || endpoint.mentions("/v1/"))?;
+            let service = self.service.and_then(|service| service.metadata.name.as_deref());
+            let outline = json!({
+                "job_name": format!("{}/{}/{index}", name(self.monitor), service.unwrap_or("pods")),
+                "scheme": endpoint.text("scheme").unwrap_or("http").to_lowercase(),
+                "relabel_configs": relabelling(endpoint.list("relabelings")),
+                "metric_relabel_configs": relabelling(endpoint.list("metricRelabelings")),
+                "node_sd_configs": [{
+                    "port": port, "only_leader": self.only_leader, "labels": { "job": self.label(workload) },
+                }],
+            });
+            let mut job = Node::from_json(&outline, &endpoint.place);
+            let given = |key: &str| endpoint.at(key).filter(|node| !is_empty(node));
+            for (node, option) in OPTIONS.iter().filter_map(|(key, option)| Some((given(key)?, option))) {
+                job.set(option, node.clone());
+            }
+            for (_, option, file) in
+                FILES.iter().filter(|(keys, ..)| keys.split(' ').any(|key| given(key).is_some()))
+            {
+                job.set(option, Node::from_text(*file, &endpoint.place));
+            }
+            Some(job)
+        };
+        endpoints.enumerate().filter_map(job).collect()
+    }
+
+    /// The label `job` of the targets.
+    fn label(&self, workload: &Node) -> Option<String> {
+        let key = self.monitor.text("spec.jobLabel").unwrap_or_default();
+        if let Some(Service { metadata, .. }) = self.service {
+            return metadata.labels.as_ref().and_then(|all| all.get(key)).or(metadata.name.as_ref()).cloned();
+        }
+        let own = workload.at("spec.template.metadata.labels").and_then(|all| all.get(key)).map(Node::words);
+        own.or(Some(format!("{}/{}", namespace(self.monitor).unwrap_or("default"), name(self.monitor))))
+    }
+
+    fn port(&self, endpoint: &Node, workload: &Node) -> Option<u16> {
+        let mut wanted =
+            ["port", "targetPort", "portNumber"].iter().find_map(|key| endpoint.text(key))?.to_owned();
+        if let Some(service) = self.service.filter(|_| endpoint.text("port").is_some()) {
+            let port = service
+                .spec
+                .as_ref()?
+                .ports
+                .iter()
+                .flatten()
+                .find(|port| port.name.as_ref() == Some(&wanted))?;
+            let target = port.target_port.as_ref().map_or(json!(port.port), |target| json!(target));
+            wanted = target.as_str().map_or_else(|| target.to_string(), String::from);
+        }
+        let mut ports =
+            workload.list("spec.template.spec.containers").iter().flat_map(|own| own.list("ports"));
+        wanted
+            .parse()
+            .ok()
+            .or_else(|| ports.find(|port| port.text("name") == Some(&wanted))?.number("containerPort"))
+    }
+}
+
+fn relabelling(steps: &[Node]) -> Value {
+    let option = |(key, node): &(String, Node)| (key.replace("Label", "_label"), node.to_json());
+    steps.iter().map(|step| Value::from_iter(step.entries().iter().map(option))).collect()
+}
+
+fn only_leader(monitor: &Node) -> Finding {
     let what = "The ServiceMonitor selects only the leader's service. A server that is sealed or stands by is \
                 no target, so neither `vault_core_unsealed == 0` nor `up == 0` fires for it.";
     let advice = "Scrape all servers instead, with a PodMonitor or with a ServiceMonitor of the headless \
                   service. Standbys answer only with `unauthenticated_metrics_access`, which shows the \
                   metrics to all who reach that listener.";
     let finding = Finding::of_harm(Code::OnlyLeaderScraped, Harm::Unnoticed, what);
-    Some(finding.at([monitor.place.clone()]).advising(advice))
-}
-
-/// Drills scrape every node. These rules see a node's present values only while it leads.
-pub fn rules_for_leader(rules: &str) -> Option<String> {
-    let term = Regex::new(TERM).ok()?;
-    let narrow = |found: &Captures| {
-        let name = found.get(1).map_or("", |name| name.as_str());
-        if (name == "up" || name.starts_with("vault_core_")) && found.get(2).is_none() {
-            format!("({} and on (instance) vault_core_active == 1)", &found[0])
-        } else {
-            found[0].to_owned()
-        }
-    };
-    let mut file = yaml_tree::documents(&Source::whole("rules".into(), rules)).ok()?.pop()?.to_json();
-    for group in file.get_mut("groups")?.as_array_mut()? {
-        for rule in group.get_mut("rules")?.as_array_mut()? {
-            let expression = rule.get_mut("expr")?;
-            *expression = term.replace_all(expression.as_str()?, narrow).into_owned().into();
-        }
-    }
-    Some(format!("{file:#}\n"))
+    finding.at([monitor.place.clone()]).advising(advice)
 }

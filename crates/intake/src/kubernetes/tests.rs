@@ -421,10 +421,6 @@ fn the_monitor_of_the_chart_sees_only_the_leader() {
     ] {
         assert_eq!(codes(&[VALUES, monitor, of_all]), "", "{of_all}");
     }
-    let rules = r#"groups: [{ rules: [{ expr: "up{a='up'} == 0 or changes(up{a='b'}[1m]) or setup" }] }]"#;
-    let narrowed =
-        "(up{a='up'} and on (instance) vault_core_active == 1) == 0 or changes(up{a='b'}[1m]) or setup";
-    assert!(monitors::rules_for_leader(rules).unwrap().contains(narrowed));
 }
 
 #[test]
@@ -480,10 +476,10 @@ fn findings_are_weighed_by_the_rules_and_by_a_stated_unsealer() {
     let deployment = crate::survey(&[folder.path().into()], &[]).unwrap().deployments.remove(0);
     let budget = deployment.findings.iter().find(|finding| finding.code == Code::NoBudget);
     assert_eq!(budget.unwrap().harm, Harm::Outage);
-    let (rules, path) = (deployment.rules.unwrap().for_drills, folder.path().join("rules.yml"));
-    assert!(rules.contains("vault_core_active == 1"), "{rules}");
-    std::fs::write(&path, rules).unwrap();
-    assert_eq!(vaultquake_scenario::load_rules(&[path]).unwrap().alerts.len(), 1);
+    let rules = deployment.rules.unwrap();
+    assert_eq!(rules.labels["job"], "vault-active");
+    let jobs = rules.scrape.unwrap().for_drills;
+    assert!(jobs.contains("only_leader\": true") && jobs.contains("skip_verify\": true"), "{jobs}");
 }
 
 #[test]

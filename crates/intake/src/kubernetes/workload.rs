@@ -127,7 +127,7 @@ impl Workload<'_> {
         let entrances = route::add(server, object, objects, deployed);
         jobs::add(server, object, &entrances, objects, deployed);
         alerts::add(objects, deployed);
-        deployed.findings.extend(monitors::only_leader(server, object, objects));
+        monitors::add(server, object, objects, deployed);
         for budget in &server.resources.budgets {
             let own = referred(objects, object, "PodDisruptionBudget", resources::name(budget));
             if let Some(own) = own.filter(|_| budget.spec.iter().any(|spec| self.is_selected(&spec.selector)))

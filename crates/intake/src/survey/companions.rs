@@ -4,7 +4,7 @@ use super::recognise::{File, Kind, of_text};
 use crate::address::Address;
 use crate::client_path::ServerFiles;
 use crate::{Balancer, Deployment, Fact, Facts, Monitoring, Place, Placed, Route, Source, Tree};
-use crate::{balancer, operations, rules, traefik};
+use crate::{balancer, operations, rules, scrape, traefik};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -38,7 +38,7 @@ impl Companions<'_> {
                 _ => take(deployment, path, kind),
             }
         }
-        take_rules(deployment, rule_files);
+        self.add_monitoring(deployment, rule_files);
         crate::client_path::find_templates(deployment, self.installed, self.tree);
 
         let texts = installed.into_iter().filter_map(|(_, kind)| match kind {
@@ -56,6 +56,21 @@ impl Companions<'_> {
             deployment.take(&place.file, "load balancer");
         }
         facts
+    }
+
+    fn add_monitoring(&self, deployment: &mut Deployment, mut rule_files: Vec<Source>) {
+        let is_other = deployment.facts.monitoring.known().is_some_and(|own| *own != Monitoring::Rules);
+        if rule_files.is_empty() || is_other {
+            return take_rules(deployment, rule_files);
+        }
+        let texts = self.installed.iter().chain(self.loose.iter().filter_map(|file| file.source()));
+        let configurations = scrape::configurations(texts, deployment);
+        let doubts = scrape::keep_loaded(&mut rule_files, &configurations, self.tree, deployment);
+        take_rules(deployment, rule_files);
+        if let Some(rules) = &mut deployment.rules {
+            rules.differences.extend(doubts);
+        }
+        scrape::add(&configurations, self.tree, deployment);
     }
 
     fn facts(&self, deployment: &Deployment) -> Facts {

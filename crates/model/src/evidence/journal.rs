@@ -583,4 +583,6 @@ pub enum Event {
         node: NodeId,
         why: String,
     },
+    /// A scrape job or an alert of the user does not work with a healthy cluster. The run goes on.
+    MonitoringFailed(Box<crate::FileFailure>),
 }

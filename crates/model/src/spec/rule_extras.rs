@@ -1,7 +1,7 @@
 //! What rules for Prometheus can say beyond an `AlertRule`, and which series an alert depends on.
 
 use super::promql::{Selector, lookback, selectors_of};
-use crate::Span;
+use crate::{ConfigFile, Span};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -17,6 +17,9 @@ pub struct RuleExtras {
     pub options: BTreeMap<String, AlertOptions>,
     /// The labels that every scraped series gets, such as `job`.
     pub target_labels: Labels,
+    /// The user's own scrape jobs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scrape: Option<ConfigFile>,
     /// The scenario does not say which alerts must fire, so any may fire after a fault.
     pub any_may_fire: bool,
 }

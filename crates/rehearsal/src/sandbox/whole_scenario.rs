@@ -19,6 +19,7 @@ struct Unstored {
     programs: Vec<(Option<PathBuf>, Option<PathBuf>)>,
     /// The text of each configuration of a balancer or a client.
     client_configs: Vec<String>,
+    scrape_jobs: String,
 }
 
 impl Unstored {
@@ -30,6 +31,9 @@ impl Unstored {
         for ((found, server), program) in self.programs.iter_mut().zip(scenario.programs_mut()) {
             swap(found, &mut program.found);
             swap(server, &mut program.server);
+        }
+        if let Some(file) = &mut scenario.deployment.rules.scrape {
+            swap(&mut self.scrape_jobs, &mut file.text);
         }
         let path = &mut scenario.deployment.client_path;
         let of_balancers = path.balancers.iter_mut().filter_map(|balancer| match &mut balancer.kind {

@@ -1,5 +1,6 @@
 //! Asks Prometheus which alerts are pending or firing, and writes the changes to the journal.
 
+use crate::monitoring::Review;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,9 +9,13 @@ use tokio::task::JoinHandle;
 use vaultquake_cluster::backend::{ClusterView, Presence};
 use vaultquake_cluster::services::{ActiveAlert, Prometheus, PrometheusError, RulesSeen, SCRAPE_EVERY};
 use vaultquake_model::record::Journal;
-use vaultquake_model::{AlertForm, AlertState, Event, LoadedRule, RuleExtras, Selector};
+use vaultquake_model::{AlertForm, AlertState, Event, FileFailure, LoadedRule, RuleExtras, Selector};
 
 const EVERY: Duration = Duration::from_millis(200);
+/// While other runs share the machine.
+const EVERY_IF_CROWDED: Duration = Duration::from_millis(500);
+/// By then, the rules have been evaluated with the first scrapes.
+const SETTLED_MS: f64 = 3_000.0;
 /// The maximum number of different problems. A repeated one is reported once.
 const ERRORS_MAX: usize = 10;
 
@@ -25,6 +30,11 @@ pub(crate) struct AlertSources {
     pub extras: RuleExtras,
     /// The nodes that are scraped once they have joined.
     pub later: Option<(Arc<ClusterView>, LaterTargets)>,
+    /// Present for a deployment of the user.
+    pub review: Option<Review>,
+    /// Those that the first scrapes have shown.
+    pub failures: Vec<FileFailure>,
+    pub only_leader: bool,
 }
 
 impl AlertSources {
@@ -86,8 +96,21 @@ async fn watch(
             errors.insert(error);
         }
     };
+    for failure in &sources.failures {
+        note(format!("{}: {}", failure.what, failure.cause), &mut errors);
+    }
+    let view = sources.later.as_ref().map(|(view, _)| view);
+    let (began_ms, mut followed, mut nodes) = (seen_ms, None, BTreeMap::new());
+    // The alerts of the healthy cluster, and whether each has been active in every look since.
+    let mut early: Option<BTreeMap<_, bool>> = None;
     let mut scraped = Vec::new();
     loop {
+        let leader = view.and_then(|view| view.leader());
+        if followed.replace(leader) != Some(leader)
+            && let Err(error) = prometheus.follow(leader)
+        {
+            note(error.to_string(), &mut errors);
+        }
         let joined = sources.joined();
         if joined != scraped {
             if let Err(error) = prometheus.also_scrape(&joined, &sources.extras.target_labels) {
@@ -97,9 +120,22 @@ async fn watch(
         }
         let asked_ms = journal.now_ms();
         match prometheus.rules().await {
-            Ok(RulesSeen { active: now, broken }) => {
+            Ok(RulesSeen { active: mut now, broken }) => {
                 broken.into_iter().for_each(|error| note(error, &mut errors));
+                if sources.extras.scrape.is_some() {
+                    name_nodes(&prometheus, &mut now, &mut nodes).await;
+                }
+                if let Some(view) = view.filter(|_| sources.only_leader) {
+                    // Prometheus needs seconds to drop a target, which is longer than a scaled rule waits.
+                    let index = |instance: &str| view.ids().iter().position(|id| id.as_str() == instance);
+                    now.retain(|alert| index(&alert.instance).is_none_or(|own| Some(own) == leader));
+                }
                 let now = by_name(now);
+                if asked_ms - began_ms >= SETTLED_MS {
+                    let early =
+                        early.get_or_insert_with(|| now.keys().map(|key| (key.clone(), true)).collect());
+                    early.iter_mut().for_each(|(key, has_lasted)| *has_lasted &= now.contains_key(key));
+                }
                 changes(&active, &now, seen_ms).into_iter().for_each(|event| journal.write(event));
                 (active, looks) = (now, looks + 1);
                 longest_gap_ms = longest_gap_ms.max(asked_ms - seen_ms);
@@ -107,8 +143,9 @@ async fn watch(
             }
             Err(error) => note(error.to_string(), &mut errors),
         }
+        let pause = if view.is_some_and(|view| view.is_crowded()) { EVERY_IF_CROWDED } else { EVERY };
         tokio::select! {
-            () = tokio::time::sleep(EVERY) => {}
+            () = tokio::time::sleep(pause) => {}
             _ = &mut stopped => break,
         }
     }
@@ -117,8 +154,50 @@ async fn watch(
         note(error.to_string(), &mut errors);
         Vec::new()
     });
+    let mut failures = sources.failures.clone();
+    // Without their metrics, the rules would only repeat that failure.
+    if let Some(review) = sources.review.as_ref().filter(|_| failures.is_empty()) {
+        for rule in &rules {
+            let mut own = early.iter().flatten().filter(|(key, _)| key.0 == rule.alert);
+            // A fault may interrupt it. Only the state of a node is sure to be as before after the recovery.
+            let is_state =
+                |metric: &str| metric == "up" || metric.ends_with("_unsealed") || metric.ends_with("_active");
+            let is_back = sources.extras.selectors_behind(&rule.expr).iter().all(|own| is_state(&own.metric))
+                && active.keys().any(|key| key.0 == rule.alert);
+            // A longer window still has the setup in it.
+            let is_constant = own.any(|(key, has_lasted)| {
+                is_back || *has_lasted && active.get(key) == Some(&AlertState::Firing)
+            }) && sources.extras.lookback_ms(&rule.expr, 1.0) < (seen_ms - began_ms) / 2.0;
+            match review.of_rule(&prometheus, rule, &sources.extras, is_constant).await {
+                Ok(found) => {
+                    failures.extend(found.filter(|new| failures.iter().all(|known| known.what != new.what)))
+                }
+                Err(error) => note(error.to_string(), &mut errors),
+            }
+        }
+    }
+    failures.into_iter().for_each(|failure| journal.write(Event::MonitoringFailed(failure.into())));
     let troubles = errors.into_iter().collect();
     journal.write(Event::AlertsWatched { looks, longest_gap_ms, missing, troubles });
+}
+
+/// Replaces each instance that stands for one node by its id, as the judge expects. `known` remembers them.
+async fn name_nodes(
+    prometheus: &Prometheus,
+    alerts: &mut [ActiveAlert],
+    known: &mut BTreeMap<String, String>,
+) {
+    for alert in alerts {
+        if !known.contains_key(&alert.instance)
+            && let Ok(targets) = prometheus.targets().await
+        {
+            let own = targets.into_iter().filter(|target| target.instance == alert.instance);
+            let mut nodes = BTreeSet::from_iter(own.filter_map(|target| target.node));
+            let only = nodes.pop_first().filter(|_| nodes.is_empty());
+            known.insert(alert.instance.clone(), only.unwrap_or_else(|| alert.instance.clone()));
+        }
+        alert.instance = known.get(&alert.instance).unwrap_or(&alert.instance).clone();
+    }
 }
 
 fn by_name(active: Vec<ActiveAlert>) -> Active {

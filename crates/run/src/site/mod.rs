@@ -20,9 +20,9 @@ mod services;
 mod surroundings;
 
 pub use account::Account;
-pub(crate) use certificates::{certificate_paths, provide};
+pub(crate) use certificates::{CertificatePaths, Pem, certificate_paths, provide};
 pub(crate) use forming::form;
-pub(crate) use nodes::HostedNodes;
+pub(crate) use nodes::{HostedNodes, SiteNode, scheme};
 pub use placement::choose_placement;
 pub(crate) use services::Services;
 pub(crate) use surroundings::Site;

@@ -188,6 +188,9 @@ pub(super) struct RawAlerts {
     #[serde(default)]
     #[schemars(with = "Option<BTreeMap<String, String>>")]
     pub labels: Option<rules::RawLabels>,
+    /// A file whose `scrape_configs` run in place of a scrape of every node, if the nodes run on hosts.
+    /// Relative to this file.
+    pub scrape: Option<Text>,
 }
 
 /// One alert that must fire.

@@ -35,6 +35,9 @@ pub(crate) fn of_scenario(
         None => Some(1.0),
         Some(text) => checker.decimal(text, SCALE_MIN..=1.0),
     };
+    if let Some(name) = &raw.scrape {
+        extras.scrape = Some(super::client_path::read(checker, name)?);
+    }
     extras.target_labels = rule::labels(checker, raw.labels.as_ref());
     if let Some(text) = raw.labels.as_ref().and_then(|labels| labels.get("instance")) {
         checker.error(text, "`instance` is the id of each node", "remove this label");

@@ -350,7 +350,7 @@ fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: 
 }
 
 /// The path is absolute, so that a schedule in a run folder finds the file too.
-fn read(checker: &mut ErrorCollector, text: &Text) -> Option<ConfigFile> {
+pub(super) fn read(checker: &mut ErrorCollector, text: &Text) -> Option<ConfigFile> {
     let path = checker.folder.join(&text.value);
     let read = vaultquake_model::input::read_text(&path);
     let help = "the path is relative to the folder of this file";

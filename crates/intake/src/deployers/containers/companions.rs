@@ -13,7 +13,7 @@ use crate::{Fact, Placed, Source, rules, yaml_tree};
 pub fn add(container: &Container, members: &[&Server], deployed: &mut Deployed) {
     let run = container.run();
     if container.is_of("prometheus") {
-        return deployed.installed.extend(rule_files(&run).into_iter().cloned());
+        return deployed.installed.extend(monitoring_files(&run).into_iter().cloned());
     }
     let client = run.commands.iter().find(|command| mode(command) == Some(Mode::Client));
     if let Some(command) = client {
@@ -98,8 +98,8 @@ fn is_cron(command: &Command) -> bool {
     matches!(command.program(), "cron" | "crond" | "supercronic")
 }
 
-/// Those that the `rule_files` of Prometheus name, if it has an Alertmanager.
-fn rule_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
+/// Those that the `rule_files` of Prometheus name, if it has an Alertmanager, and then its configuration.
+fn monitoring_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
     let given = machine.commands.iter().find_map(|command| option(&command.words, "--config.file"));
     let path = machine.files.absolute(given.unwrap_or("/etc/prometheus/prometheus.yml"));
     let documents = machine.files.placed.get(&path).and_then(|text| yaml_tree::documents(&text.source).ok());
@@ -116,5 +116,8 @@ fn rule_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
         })
     };
     let named = machine.files.placed.iter().filter(|(own, _)| is_named(&own.to_string_lossy()));
-    named.map(|(_, text)| &text.source).filter(|source| rules::is_rule_file(source)).collect()
+    let mut files =
+        Vec::from_iter(named.map(|(_, text)| &text.source).filter(|source| rules::is_rule_file(source)));
+    files.extend(machine.files.placed.get(&path).filter(|_| !files.is_empty()).map(|text| &text.source));
+    files
 }

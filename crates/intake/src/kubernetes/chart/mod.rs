@@ -49,7 +49,22 @@ impl Values {
     fn monitor(&self) -> Option<Node> {
         let key = "serverTelemetry.serviceMonitor";
         let default = self.service_labels(if self.is_ha() { "-active" } else { "-internal" });
-        let spec = json!({ "selector": { "matchLabels": self.or(&format!("{key}.matchLabels"), default) } });
+        let value = |name: &str, default: Value| self.or(&format!("{key}.{name}"), default);
+        let mut endpoint = json!({
+            "port": self.scheme(), "scheme": self.scheme(),
+            "path": "/v1/sys/metrics", "params": { "format": ["prometheus"] },
+            "interval": "30s", "scrapeTimeout": "10s", "tlsConfig": { "insecureSkipVerify": true },
+        });
+        let own = if self.chart.product == Product::OpenBao {
+            "port scheme bearerTokenFile"
+        } else {
+            "metricRelabelings"
+        };
+        for name in own.split(' ').chain(["interval", "scrapeTimeout", "tlsConfig", "authorization"]) {
+            endpoint[name] = value(name, endpoint[name].clone());
+        }
+        let spec =
+            json!({ "selector": { "matchLabels": value("matchLabels", default) }, "endpoints": [endpoint] });
         let is_on =
             self.is_on(&format!("{key}.enabled")) || self.is_on("global.serverTelemetry.prometheusOperator");
         is_on.then(|| self.object("ServiceMonitor", "", key, json!({ "spec": spec })))

@@ -1,0 +1,88 @@
+//! Which of the user's rule files Prometheus loads.
+
+use crate::rules::difference_at;
+use crate::tree::normalised;
+use crate::yaml_tree::Node;
+use crate::{Code, Deployment, Finding, Harm, Source, Tree};
+use regex_lite::Regex;
+use std::path::Path;
+use vaultquake_model::FileDifference;
+
+/// Removes the files that no `rule_files` names. Returns the doubts about the others.
+pub fn keep_loaded(
+    sources: &mut Vec<Source>,
+    configurations: &[Node],
+    tree: &Tree,
+    deployment: &mut Deployment,
+) -> Vec<FileDifference> {
+    // A file with nothing but jobs is a part of another, and with `remote_write` rules may run elsewhere.
+    let evaluates = |file: &&Node| {
+        file.get("rule_files").is_some() || file.entries().len() > 1 && file.get("remote_write").is_none()
+    };
+    let Some(file) = configurations.iter().find(evaluates) else { return Vec::new() };
+    let place = file.place_of("rule_files");
+    let patterns = Vec::from_iter(configurations.iter().flat_map(|file| file.list("rule_files")));
+    let mut doubts = Vec::new();
+    sources.retain(|source| {
+        let is_object = source.first_line > 1 || !source.text.lines().any(|line| line.starts_with("groups:"));
+        let named =
+            Vec::from_iter(patterns.iter().filter(|pattern| has_name(&pattern.words(), &source.file)));
+        if is_object
+            || named.iter().any(|pattern| may_be_in_folder(pattern, source))
+            || patterns.iter().any(|pattern| is_installed_as(pattern, source, tree))
+        {
+            return true;
+        }
+        if named.is_empty() {
+            let why =
+                format!("the `rule_files` of {place} do not name it; add it, or list it under `reviewed`");
+            deployment.leave(&source.file, &why);
+        } else {
+            let done = format!("{} was loaded, although this names another folder.", source.file.display());
+            doubts.push(difference_at(
+                [&named[0].place],
+                FileDifference::decisive(done, "whether it is there"),
+            ));
+        }
+        !named.is_empty()
+    });
+    if sources.is_empty() {
+        let what = "Prometheus loads none of the alerts about the cluster, so an outage pages nobody.";
+        let finding = Finding::of_harm(Code::FileDoesNotWork, Harm::Unnoticed, what);
+        deployment.take(&place.file, "scrape configuration");
+        deployment.findings.push(finding.at([place]).advising("Name their file under `rule_files`."));
+    }
+    doubts
+}
+
+/// Whether the last part of the pattern fits the file, or what its template becomes.
+pub fn has_name(pattern: &str, file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    let name = [".j2", ".tpl", ".tmpl", ".tftpl"].iter().fold(&*name, |name, end| name.trim_end_matches(end));
+    let pattern = pattern.rsplit('/').next().unwrap_or_default();
+    if !pattern.contains(['*', '?', '[']) {
+        return pattern == name;
+    }
+    let expression = pattern.replace('.', r"\.").replace('*', ".*").replace('?', ".");
+    Regex::new(&format!("^{expression}$")).is_ok_and(|expression| expression.is_match(name))
+}
+
+/// Only a relative pattern can be compared, and only for a file that lies with the configuration.
+fn may_be_in_folder(pattern: &Node, source: &Source) -> bool {
+    let (text, folder) = (pattern.words(), normalised(&pattern.place.file.with_file_name("")));
+    let own = normalised(&source.file);
+    text.starts_with('/')
+        || text.contains("*/")
+        || !own.starts_with(&folder)
+        || normalised(&folder.join(text)).parent() == own.parent()
+}
+
+/// Whether a mount, a task or a command names the file, and then a path that fits.
+fn is_installed_as(pattern: &Node, source: &Source, tree: &Tree) -> bool {
+    let name = source.file.file_name().unwrap_or_default().to_string_lossy();
+    let others = tree.sources().filter(|other| other.file != pattern.place.file);
+    others.flat_map(|other| other.text.split(&*name).skip(1)).any(|rest| {
+        let mut words = rest.lines().take(2).flat_map(|line| line.split([' ', ':', '"', '\'', '=']));
+        words.find(|word| word.contains('/')).is_some_and(|path| has_name(&pattern.words(), path.as_ref()))
+    })
+}

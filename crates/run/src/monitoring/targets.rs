@@ -1,0 +1,97 @@
+//! Decides which host each target of a job means. A name that the site lacks leads nowhere, unless the files
+//! leave room for it.
+
+use std::net::IpAddr;
+
+/// The names and addresses of a node.
+pub struct Names {
+    pub all: Vec<String>,
+    /// Those that a file has. Vaultquake has made up the others.
+    pub given: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Meaning {
+    Node(usize),
+    /// No file shows that it is this node.
+    Assumed {
+        node: usize,
+        is_doubtful: bool,
+    },
+    /// The cluster as a whole.
+    Entrance,
+    /// All nodes are targets under other names.
+    Surplus,
+    Nothing,
+}
+
+/// `front` are the names of the balancer.
+pub fn meanings(hosts: &[String], nodes: &[Names], front: &[String]) -> Vec<Meaning> {
+    let is_short_for = |short: &str, long: &str| long.starts_with(&format!("{short}."));
+    let by_name = |host: &String| {
+        let is_alike = |name: &String| is_short_for(host, name) || is_short_for(name, host);
+        let alike = nodes.iter().position(|node| node.all.iter().any(is_alike));
+        match (nodes.iter().position(|node| node.all.contains(host)), alike) {
+            (Some(node), _) => Meaning::Node(node),
+            _ if front.contains(host) => Meaning::Entrance,
+            (_, Some(node)) => {
+                let is_doubtful = hosts.iter().any(|other| domain(other) != domain(host));
+                Meaning::Assumed { node, is_doubtful }
+            }
+            _ => Meaning::Nothing,
+        }
+    };
+    let mut found = Vec::from_iter(hosts.iter().map(by_name));
+    let mut free =
+        Vec::from_iter((0..nodes.len()).filter(|index| found.iter().all(|own| own.node() != Some(*index))));
+    let knows_none = free.len() == nodes.len();
+    for (meaning, host) in found.iter_mut().zip(hosts).filter(|(meaning, _)| **meaning == Meaning::Nothing) {
+        let has_rival =
+            |node: usize| nodes[node].given.iter().any(|name| is_address(name) == is_address(host));
+        *meaning = match free.iter().position(|node| knows_none || !has_rival(*node)) {
+            _ if hosts.len() == 1 && nodes.len() > 1 => Meaning::Entrance,
+            Some(position) => {
+                let node = free.remove(position);
+                let is_odd = hosts.iter().any(|other| domain(other) != domain(host));
+                Meaning::Assumed { node, is_doubtful: has_rival(node) || is_odd }
+            }
+            None if free.is_empty() => Meaning::Surplus,
+            None => Meaning::Nothing,
+        };
+    }
+    found
+}
+
+impl Meaning {
+    pub fn node(self) -> Option<usize> {
+        if let Self::Node(node) | Self::Assumed { node, .. } = self { Some(node) } else { None }
+    }
+}
+
+fn is_address(name: &str) -> bool {
+    name.parse::<IpAddr>().is_ok()
+}
+
+pub fn domain(name: &str) -> Option<&str> {
+    name.split_once('.').filter(|_| !is_address(name)).map(|(_, domain)| domain)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Meaning::*;
+    use super::*;
+
+    #[test]
+    fn a_misspelt_target_never_works_in_silence() {
+        let nodes =
+            ["a.corp", "b.corp"].map(|name| Names { all: vec![name.into()], given: vec![name.into()] });
+        let of = |hosts: &str| meanings(&Vec::from_iter(hosts.split(' ').map(String::from)), &nodes, &[]);
+        let both = |is_doubtful| [0, 1].map(|node| Assumed { node, is_doubtful });
+        assert_eq!(of("b.corp a.crop"), [Node(1), Nothing]);
+        assert_eq!(of("a.crop b.crop"), both(true));
+        assert_eq!(of("a b"), both(false));
+        assert_eq!(of("10.0.0.1 10.0.1.1"), both(false));
+        assert_eq!(of("a.corp b.corp c.corp")[2], Surplus);
+        assert_eq!(of("vault.corp"), [Entrance]);
+    }
+}
