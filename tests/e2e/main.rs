@@ -10,6 +10,7 @@ mod compose;
 mod config_check;
 mod config_service;
 mod conformance;
+mod differences;
 mod docker;
 mod field;
 mod group;
@@ -46,6 +47,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("config_check", config_check::run_all),
     ("config_service", config_service::run_all),
     ("live", live::run_all),
+    ("differences", differences::run_all),
     ("hosts", hosts::run_all),
     ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),

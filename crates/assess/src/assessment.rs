@@ -2,6 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_configcheck::Subject;
 use vaultquake_intake::{Code, Event, Finding, Harm, MentioningFile, Place, SheetRow, TakenFile};
@@ -39,6 +40,8 @@ pub struct Assessment {
     pub statements: Vec<Statement>,
     /// What keeps the deployment from being on track even without a risk, each with a way out.
     pub undecided: Vec<String>,
+    /// What did not run as the files have it. Those that can change a result come first.
+    pub differences: Vec<Difference>,
     pub forecast: Forecast,
     /// The drills that this deployment does not need or that could not run.
     pub not_run: Vec<NotRun>,
@@ -117,6 +120,31 @@ pub struct Risk {
     pub object: Option<Subject>,
     #[serde(skip)]
     pub shown_by: Option<Event>,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Difference {
+    /// As `--accept` takes it.
+    #[serde(serialize_with = "code_name")]
+    #[schemars(with = "String")]
+    pub code: Code,
+    /// Empty if it concerns the surroundings of all files.
+    pub places: Vec<FileLines>,
+    /// What was done, in sentences.
+    pub done: String,
+    /// What therefore was not tested.
+    pub untested: String,
+    /// If so, the verdict is at best undecided until you accept it.
+    pub can_change_result: bool,
+    /// The reason with which you accept it.
+    pub accepted: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct FileLines {
+    pub file: PathBuf,
+    /// Counted from 1. Empty if it concerns no line in particular.
+    pub lines: BTreeSet<usize>,
 }
 
 fn code_name<S: serde::Serializer>(code: &Code, serializer: S) -> Result<S::Ok, S::Error> {
@@ -271,6 +299,10 @@ pub struct Change {
     /// `at-risk` if something is worse.
     pub standing: Standing,
     pub headline: String,
+    /// Everything that is worse, in sentences.
+    pub worse: Vec<String>,
+    /// The changed lines that reached no drill, and the differences that bear on the comparison.
+    pub untested: Vec<Difference>,
     pub comparisons: Vec<Comparison>,
     /// The ids of the risks that only the new files have.
     pub new_risks: Vec<String>,

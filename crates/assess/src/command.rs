@@ -2,7 +2,7 @@
 
 use crate::assessment::{Assessment, Change, Metric, Patch, Risk, TriedFix, VERSION};
 use crate::bench::Bench;
-use crate::change::{Side, judge_change};
+use crate::change::{Reach, Side, judge_change, lost_backup};
 use crate::comparison::PAIRS_MIN;
 use crate::equipment::{Equipment, open_laboratory, other_server, server_candidates, state_server};
 use crate::experiments::{compare_all, doubtful, try_fixes};
@@ -14,7 +14,7 @@ use crate::risks::{accept, risks};
 use crate::schedule::Places;
 use crate::statements::Statements;
 use crate::variant::Variant;
-use crate::{conclusion, doubts, inputs, page, questions, rollout, scope};
+use crate::{conclusion, differences, doubts, inputs, page, questions, rollout, scope};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use vaultquake_driver::accept_file::{AcceptFile, AcceptedFinding};
@@ -29,7 +29,7 @@ use vaultquake_driver::writable_folders::check_out;
 use vaultquake_intake::{Deployment, Edit, Event, Facts, Place, UnreadFile};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Product, Storage, Verdict, Version};
+use vaultquake_model::{Storage, Verdict, Version};
 use vaultquake_run::runner::Stop;
 
 const PATCH: &str = "fixes.patch";
@@ -59,11 +59,10 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let old =
         (!options.against.is_empty()).then(|| inputs::read(&options.against, options.env.as_deref(), &[]));
     let mut old = old.transpose().map_err(|error| usage(format!("--against: {error}")))?.map(|(old, _)| old);
-    let mut setting = Setting {
+    let setting = Setting {
         equipment: Equipment::of_this_machine(),
         timing: Timing::longest(old.iter().chain([&deployment])),
         traffic: read_traffic(&mut deployment, &console),
-        is_vault: false,
     };
     let planned = Variant::new(None, deployment.clone(), &setting, PathBuf::new());
     let servers = server_candidates(options, &deployment.facts);
@@ -87,7 +86,6 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let needs_postgres = old.iter().chain([&deployment]).any(|it| storage(it) == Storage::Postgresql);
     let (laboratory, server) =
         open_laboratory(options, servers, needs_postgres, &folder.join("runs"), &console)?;
-    setting.is_vault = laboratory.server().product == Product::Vault.to_string();
     for own in old.iter_mut().chain([&mut deployment]).filter(|_| options.server.is_some()) {
         state_server(&mut own.facts, &laboratory.server().product, Some(&laboratory.server().version));
     }
@@ -155,6 +153,11 @@ fn risks_so_far(
     all
 }
 
+/// Those that neither side has alone.
+fn risks_of_change(old: &Variant, new: &Variant) -> Vec<Risk> {
+    lost_backup(&old.deployment, &new.deployment).into_iter().chain(rollout::judge(old, new).risk()).collect()
+}
+
 /// A log that cannot be used is named like any other file, and the assessment goes on without it.
 fn read_traffic(deployment: &mut Deployment, console: &Console) -> Option<Rates> {
     let path = deployment.audit_logs.first()?.clone();
@@ -196,14 +199,14 @@ impl Session<'_> {
 
         let lock = self.bench.console.lock_machine().map_err(|error| error.why)?;
         let (mut fixes, mut patch, mut change) = (Vec::new(), None, None);
-        let mut of_rollout = None;
+        let mut of_change = Vec::new();
         match old {
             Some(old) => {
                 let mut old = self.variant(Some("old files"), old)?;
                 old.plan.add_rollout(&old.deployment, deployment, &self.setting);
                 old.plan.write(&old.folder)?;
                 change = Some(self.compare_with(&old, &own));
-                of_rollout = rollout::judge(&old, &own).risk();
+                of_change = risks_of_change(&old, &own);
             }
             None => {
                 self.run_drills(&own);
@@ -219,14 +222,19 @@ impl Session<'_> {
         let forecast = forecast(&own, options.slo);
         let mut statements = Statements::new(deployment, &forecast, &restored, self.setting.traffic.as_ref());
         statements.add_calendar(&calendar);
-        statements.risks.extend(of_rollout);
+        statements.risks.extend(of_change);
         let mut risks = risks(&own, &forecast, statements.risks);
+        let differences = differences::list(&own, &self.accepted);
         for entry in accept(&mut risks, &self.accepted) {
-            self.bench.console.line(&entry.stale_remark());
+            let mut listed = differences.iter().chain(change.iter().flat_map(|change| &change.untested));
+            if !listed.any(|own| own.code == entry.code && own.accepted.as_ref() == Some(&entry.reason)) {
+                self.bench.console.line(&entry.stale_remark());
+            }
         }
         let not_run = own.not_run();
         let server = self.bench.laboratory.server();
         let mut undecided = doubts::undecided(&own, &not_run);
+        undecided.extend(differences::doubt(&differences));
         undecided.extend(doubts::unmeasured(&own, &risks));
         undecided.extend(other_server(&deployment.facts, server, options.server.is_some()));
         undecided.extend(statements.undecided);
@@ -251,6 +259,7 @@ impl Session<'_> {
             risks,
             statements: statements.all,
             undecided,
+            differences,
             forecast,
             not_run,
             fixes,
@@ -293,13 +302,15 @@ impl Session<'_> {
         rollout::confirm(&self.bench, old);
         let comparisons = differs.then(|| compare_all(&self.bench, "comparing", [old, new], PAIRS_MIN));
         self.run_drills(new);
-        let mut new_risks =
-            Vec::from_iter(rollout::judge(old, new).risk().into_iter().chain(self.risks(new)));
+        let mut new_risks = [risks_of_change(old, new), self.risks(new)].concat();
         accept(&mut new_risks, &self.accepted);
+        let paths = [&self.options.against[..], &self.options.paths];
+        let reach = Reach { variants: [old, new], paths, setting: &self.setting, accepted: &self.accepted };
         judge_change(
             &Side { variant: old, risks: &self.risks(old) },
             &Side { variant: new, risks: &new_risks },
             comparisons,
+            reach.untested(differs),
         )
     }
 

@@ -238,7 +238,7 @@ fn assumptions(variant: &Variant, slo_percent: Option<f64>, events: &[EventCost]
     if deployment.facts.unseal.value() == Some(&Unsealer::Program) {
         all.push(ours("Your program unseals every node at once. The drills do not run it.".to_owned()));
     }
-    all.extend(variant.plan.assumptions.iter().chain(&deployment.assumptions).cloned().map(ours));
+    all.extend(deployment.assumptions.iter().cloned().map(ours));
     all
 }
 

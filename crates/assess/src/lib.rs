@@ -11,6 +11,7 @@ mod change;
 mod command;
 mod comparison;
 mod conclusion;
+mod differences;
 mod doubts;
 mod equipment;
 mod events;

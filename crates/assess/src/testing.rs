@@ -4,6 +4,7 @@ use crate::equipment::Equipment;
 use crate::plan::{Setting, Timing};
 use crate::reading::{Disruption, Reading};
 use crate::variant::Variant;
+use vaultquake_driver::accept_file::{AcceptFile, AcceptedFinding};
 
 pub const RAFT: (&str, &str) = (
     "vault.hcl",
@@ -62,7 +63,7 @@ pub fn equipped() -> Equipment {
 }
 
 pub fn setting(deployment: &vaultquake_intake::Deployment) -> Setting {
-    Setting { equipment: equipped(), timing: Timing::longest([deployment]), traffic: None, is_vault: true }
+    Setting { equipment: equipped(), timing: Timing::longest([deployment]), traffic: None }
 }
 
 pub fn variant(files: &[(&str, &str)]) -> Variant {
@@ -75,6 +76,13 @@ pub fn variant_on(equipment: Equipment, files: &[(&str, &str)]) -> Variant {
     let (deployment, _) = crate::inputs::read(&[folder.path().to_owned()], None, &[]).unwrap();
     let setting = Setting { equipment, ..setting(&deployment) };
     Variant::new(None, deployment, &setting, "drills".into())
+}
+
+/// `keys` are those of one entry of `--accept`, without its reason.
+pub fn accepting(keys: &str) -> Vec<AcceptedFinding> {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, format!("accept: [{{ {keys}, reason: checked }}]")).unwrap();
+    AcceptFile::read(file.path()).unwrap().findings
 }
 
 /// A run whose outage ended by itself.

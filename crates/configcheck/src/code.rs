@@ -110,6 +110,8 @@ codes! {
         ClientRepeats "client-repeats",
         FileDoesNotWork "file-does-not-work",
         RolloutFails "rollout-fails",
+        DrillDiffers "drill-differs",
+        UntestedChange "untested-change",
         CostlyEvent "costly-event",
         OutagePagesNobody "outage-pages-nobody",
         BackupDoesNotRestore "backup-does-not-restore",

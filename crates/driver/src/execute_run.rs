@@ -87,6 +87,9 @@ pub fn execute_run(
         &mut drawn,
         snapshot.is_none() && matches!(target.backend, BackendChoice::Process { .. }),
     );
+    if target.server.is_vault() && !planned.scenario.deployment.hosts.listed.is_empty() {
+        vaultquake_run::site::disable_mlock(&mut drawn);
+    }
     describe_config(&drawn).iter().for_each(|line| lines.line(line));
     let has_hosts = drawn.deployment.hosts.are_used() || drawn.deployment.client_path.has_hosts;
     let mut request =

@@ -20,6 +20,8 @@ impl FileRecords {
         let lines = File::open(folder.journal())
             .into_iter()
             .flat_map(|file| BufReader::new(file).lines().map_while(Result::ok));
+        // A long run has millions of other events.
+        let lines = lines.filter(|line| line.contains("\"file\""));
         for entry in lines.filter_map(|line| serde_json::from_str::<Entry>(&line).ok()) {
             match entry.event {
                 Event::FileDiffers(difference) => records.differences.push(*difference),

@@ -1,6 +1,7 @@
 //! Judges a run folder and writes its reports. New runs, `recheck` and `report` use the same code.
 
 use crate::exit::Exit;
+use crate::file_records::FileRecords;
 use crate::frontend::errln;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -154,7 +155,8 @@ pub(crate) fn write_reports(
     picture: &ChartData,
     result: &RunResult,
 ) -> Result<(), RecordError> {
-    folder.write_whole("report.html", report::html(result, picture).as_bytes())?;
+    let page = report::html_with_differences(result, picture, &FileRecords::read(folder).differences);
+    folder.write_whole("report.html", page.as_bytes())?;
     folder.write_whole("junit.xml", report::junit(result).as_bytes())?;
     folder.write_whole("summary.md", report::markdown(result).as_bytes())?;
     Ok(())

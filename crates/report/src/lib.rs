@@ -33,6 +33,8 @@ pub use rehearsal::{
     copy_markdown, copy_terminal, rehearsal_html, rehearsal_markdown, rehearsal_terminal, restore_html,
     restore_junit, restore_markdown, restore_terminal,
 };
-pub use run::{html, markdown, terminal, terminal_brief, terminal_many};
+pub use run::{
+    file_with_lines, html, html_with_differences, markdown, terminal, terminal_brief, terminal_many,
+};
 pub use suite::{Shards, said, shards_markdown, shards_terminal, suite_markdown, suite_terminal};
 pub use trend::{index, shards_index, trends};

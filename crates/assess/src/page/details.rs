@@ -1,7 +1,7 @@
 //! The sections below the first screen. Each figure links to the runs that it comes from.
 
-use super::facts;
 use super::summary::{link, outcome, remedy, with_code};
+use super::{differences, facts};
 use crate::assessment::{
     Assessment, Assumption, Comparison, EventCost, Forecast, Outcome, Paged, Risk, TriedFix,
 };
@@ -89,15 +89,18 @@ pub fn change(assessment: &Assessment) -> Option<Block> {
         new.map(|risk| (with_code(&risk.what, Format::Html), remedy(risk, assessment, Format::Html))),
     );
     let gone = list(change.gone_risks.iter().map(|what| with_code(what, Format::Html)));
+    let accepted = Vec::from_iter(change.untested.iter().filter(|entry| !entry.is_open()));
     let method = "A drill that looks worse is repeated. A time counts as the same if it differs by less than a quarter, or by less than 2 s.";
     Some(Main.titled(
         "The change",
         group![
-            (!new.is_empty()).then(|| Sub.titled("New risks", Block::List(new))),
-            (!change.gone_risks.is_empty()).then(|| Sub.titled("Risks that are gone", gone)),
-            comparisons(&change.comparisons),
-            Small.text(if change.comparisons.is_empty() { "No drill was compared." } else { method }),
-        ],
+                (!new.is_empty()).then(|| Sub.titled("New risks", Block::List(new))),
+                (!change.gone_risks.is_empty()).then(|| Sub.titled("Risks that are gone", gone)),
+                (!accepted.is_empty())
+                    .then(|| Sub.titled("Accepted without a test", differences::entries(accepted))),
+                comparisons(&change.comparisons),
+                Small.text(if change.comparisons.is_empty() { "No drill was compared." } else { method }),
+            ],
     ))
 }
 

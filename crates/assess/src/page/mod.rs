@@ -1,6 +1,7 @@
 //! An assessment as a page, as Markdown, for a terminal and as JUnit. All begin with the same summary.
 
 mod details;
+mod differences;
 mod facts;
 mod junit;
 mod outline;
@@ -29,6 +30,7 @@ pub fn html(assessment: &Assessment) -> String {
         details::risks(assessment),
         details::fixes(assessment),
         details::forecast(assessment),
+        differences::section(&assessment.differences, Format::Html),
         details::scope(assessment),
         about(assessment),
     ];
@@ -43,6 +45,7 @@ pub fn markdown(assessment: &Assessment) -> String {
         details::change(assessment),
         summary::undecided(assessment, Format::Markdown),
         details::fixes(assessment),
+        differences::section(&assessment.differences, Format::Markdown),
         document::SectionKind::Folded.titled("Facts", facts::sheet(&assessment.facts, Format::Markdown)),
         document::SectionKind::Folded.titled("Each kind of event", details::events(&assessment.forecast)),
         about(assessment),
@@ -55,7 +58,8 @@ pub fn terminal(assessment: &Assessment, colour: bool) -> String {
     let text = group![
         summary::head(assessment, Format::Terminal),
         statements,
-        summary::undecided(assessment, Format::Terminal)
+        summary::undecided(assessment, Format::Terminal),
+        differences::section(&assessment.differences, Format::Terminal)
     ];
     document::terminal::render(&text, colour)
 }

@@ -55,13 +55,18 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
     let scope = (!assessment.forecast.events.is_empty())
         .then(|| Normal.text(format!("{} {}", assessment.tested, assessment.not_tested)));
     if let Some(change) = &assessment.change {
-        let now = Normal.text(format!("With the change: {}", assessment.headline));
-        return banner(
-            change.standing.into(),
-            word(assessment),
-            title,
-            group![Lead.text(with_code(&change.headline, format)), now, scope],
-        );
+        let now = (assessment.headline != change.headline)
+            .then(|| Normal.text(format!("With the change: {}", assessment.headline)));
+        let item = |cause: &String| (with_code(cause, format), group![]);
+        let lead = match &change.worse[..] {
+            [] => Lead.text(with_code(&change.headline, format)),
+            [cause] => Lead.text(with_code(cause, format)),
+            causes => group![
+                Lead.text(format!("The change makes {} things worse.", causes.len())),
+                Block::Numbered(causes.iter().map(item).collect())
+            ],
+        };
+        return banner(change.standing.into(), word(assessment), title, group![lead, now, scope]);
     }
     let item = |risk: &Risk| {
         let run = risk

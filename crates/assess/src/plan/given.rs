@@ -16,6 +16,11 @@ pub struct GivenFile {
 }
 
 impl GivenFile {
+    /// Whether it belongs to the other side of a change, and is here only to be rolled out.
+    pub fn is_next(&self) -> bool {
+        self.name.starts_with("files/next-")
+    }
+
     pub fn new(name: String, source: &Source, replace_secrets: fn(&mut EditedFile)) -> Self {
         let mut edited =
             EditedFile::new(&ConfigFile { path: name.clone().into(), text: source.text.clone() });

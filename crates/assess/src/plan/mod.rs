@@ -43,6 +43,8 @@ pub struct Plan {
     pub route: String,
     /// Whether the load goes through a balancer.
     pub has_entrance: bool,
+    /// Whether the user's alert rules run.
+    pub has_rules: bool,
     /// The ids of the clients that run in the drills.
     pub clients: Vec<String>,
     /// What the drills leave out of the deployment, each with a way out.
@@ -72,7 +74,6 @@ pub struct Setting {
     pub equipment: Equipment,
     pub timing: Timing,
     pub traffic: Option<Rates>,
-    pub is_vault: bool,
 }
 
 impl Plan {
@@ -122,6 +123,7 @@ impl Plan {
             not_run,
             route: route.words,
             has_entrance: route.has_entrance,
+            has_rules: rules.is_some(),
             clients,
             gaps,
             assumptions,
@@ -165,7 +167,12 @@ impl Plan {
 
     /// Whether no difference between the two deployments reaches a drill.
     pub fn has_same_files(&self, other: &Self) -> bool {
-        self.texts().eq(other.texts())
+        // Comments have left blank lines behind. HAProxy refuses a last line without an end.
+        let content = |(name, text): (&String, &String)| {
+            let lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
+            (name.clone(), Vec::from_iter(lines).join("\n"), text.ends_with('\n'))
+        };
+        self.texts().map(content).eq(other.texts().map(content))
     }
 
     pub fn write(&self, folder: &Path) -> Result<()> {

@@ -12,7 +12,14 @@ pub(crate) fn facts_of(deployment: &Deployment) -> Facts {
     of(&deployment.operations, &Setting::of(deployment))
 }
 
-/// The same while only the type of the storage is known.
+impl Deployment {
+    /// What its jobs show of the backup, whatever the user states.
+    pub fn backup_of_jobs(&self) -> Fact<Backup> {
+        facts_of(self).backup
+    }
+}
+
+/// Like [`facts_of`], while only the type of the storage is known.
 pub(crate) fn facts(operations: &Operations, storage: &str) -> Facts {
     of(operations, &Setting { storage: storage.to_owned(), ..Setting::default() })
 }

@@ -2,11 +2,13 @@
 
 mod charts;
 mod environment;
+mod file_differences;
 mod markdown;
 mod page;
 mod sections;
 mod terminal;
 
+pub use file_differences::file_with_lines;
 pub use markdown::markdown;
-pub use page::html;
+pub use page::{html, html_with_differences};
 pub use terminal::{terminal, terminal_brief, terminal_many};

@@ -1,6 +1,6 @@
 //! The whole report of a run, as one page.
 
-use super::{charts, environment, sections};
+use super::{charts, environment, file_differences, sections};
 use crate::document::ParagraphKind::{Caption, Lead, Normal, Small};
 use crate::document::SectionKind::{Article, Folded, Main, Sub, Unfolded};
 use crate::document::Shape::{Number, Prose, Short};
@@ -10,7 +10,7 @@ use crate::number_format::{count, counted, latency, moment};
 use crate::styled_labels::{badge, title_with_id};
 use crate::violations::{Kind, headline, kinds};
 use crate::{labels, notable, result_rows, summary_sentence};
-use vaultquake_model::{ChartData, FaultKind, InvariantRow, Outcome, RunResult};
+use vaultquake_model::{ChartData, FaultKind, FileDifference, InvariantRow, Outcome, RunResult};
 
 const BYTES_MAX: usize = 1_000_000;
 /// Longer lists are cut. `result.json` has all rows.
@@ -44,11 +44,20 @@ impl Detail {
 
 /// The whole report as one HTML page. If it would exceed a megabyte, its lists are shorter.
 pub fn html(result: &RunResult, picture: &ChartData) -> String {
-    let full = page(result, picture, Detail::FULL);
-    if full.len() < BYTES_MAX { full } else { page(result, picture, Detail::BRIEF) }
+    html_with_differences(result, picture, &[])
 }
 
-fn page(result: &RunResult, picture: &ChartData, detail: Detail) -> String {
+/// The same for a run with files of the user.
+pub fn html_with_differences(
+    result: &RunResult,
+    picture: &ChartData,
+    differences: &[FileDifference],
+) -> String {
+    let full = page(result, picture, differences, Detail::FULL);
+    if full.len() < BYTES_MAX { full } else { page(result, picture, differences, Detail::BRIEF) }
+}
+
+fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference], detail: Detail) -> String {
     let joins = result.faults.iter().filter(|fault| fault.kind == FaultKind::Join).count();
     let nodes = (!picture.lanes.is_empty()).then_some(picture.lanes.len().saturating_sub(joins));
     let head = group![
@@ -82,6 +91,7 @@ fn page(result: &RunResult, picture: &ChartData, detail: Detail) -> String {
         charts::percentiles(result, picture),
         errors(picture),
         load(result),
+        file_differences::section(differences),
         environment::sections(result, picture),
     ];
     document::html::render(&format!("{word}: {}", result.scenario), &page)

@@ -131,6 +131,9 @@ async fn set_up_and_run(
         removed: &removed,
     };
     let result = noting_quotas(progress.as_ref(), nodes, run_on_testbed(&run, run_id)).await;
+    if result.is_ok() && !testbed.is_attached() {
+        account.note(crate::site::rewritten_differences(scenario, &folder.private()));
+    }
     account.write_to(journal);
     let looked = inspect_copy_after_run(&run).await;
     let remains = file_scan::remains(&testbed, scenario);

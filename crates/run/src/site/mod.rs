@@ -16,6 +16,7 @@ mod layout;
 mod nodes;
 mod placement;
 mod pod_api;
+mod rewritten;
 mod services;
 mod surroundings;
 
@@ -24,5 +25,6 @@ pub(crate) use certificates::{CertificatePaths, Pem, certificate_paths, provide}
 pub(crate) use forming::form;
 pub(crate) use nodes::{HostedNodes, SiteNode, scheme};
 pub use placement::choose_placement;
+pub use rewritten::{disable_mlock, rewritten_differences};
 pub(crate) use services::Services;
 pub(crate) use surroundings::Site;

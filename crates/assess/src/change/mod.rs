@@ -1,11 +1,20 @@
 //! The verdict on the user's own change.
 
-use crate::assessment::{Change, Comparison, NotRun, Outcome, Risk, Standing};
+mod facts;
+mod lines;
+mod reach;
+#[cfg(test)]
+mod reach_tests;
+
+pub use facts::lost_backup;
+pub use reach::Reach;
+
+use crate::assessment::{Change, Comparison, Difference, NotRun, Outcome, Risk, Standing};
 use crate::events::describe;
 use crate::rollout::{self, Rollout};
 use crate::variant::Variant;
 use std::collections::BTreeSet;
-use vaultquake_intake::{Harm, MentioningFile};
+use vaultquake_intake::{Code, Harm, MentioningFile};
 use vaultquake_model::counted;
 
 pub struct Side<'s> {
@@ -14,11 +23,17 @@ pub struct Side<'s> {
 }
 
 /// `comparisons` is `None` if the change reaches no drill, so that the old files did not run.
-pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>) -> Change {
+pub fn judge_change(
+    old: &Side,
+    new: &Side,
+    comparisons: Option<Vec<Comparison>>,
+    untested: Vec<Difference>,
+) -> Change {
     let both_ran = comparisons.is_some();
     // An outage that ends by itself varies between runs, so the comparisons decide on it.
     let is_certain = |risk: &&Risk| {
-        risk.accepted.is_none() && (risk.events.is_empty() || both_ran && risk.harm <= Harm::BreaksPromise)
+        let needs_no_run = risk.events.is_empty() && risk.code != Code::FileDoesNotWork;
+        risk.accepted.is_none() && (needs_no_run || both_ran && risk.harm <= Harm::BreaksPromise)
     };
     let only_in = |side: &Side, other: &Side| {
         let is_known =
@@ -41,6 +56,7 @@ pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>
     let unclear = comparisons.iter().filter(|it| it.outcome == Outcome::Unclear && it.looks_worse());
     let mut undecided =
         Vec::from_iter(unclear.map(|it| sentence(it) + " That may be worse, but the runs do not agree."));
+    undecided.extend(untested.iter().filter(|entry| entry.is_open()).map(Difference::with_way_out));
     if both_ran {
         let guards = new.variant.plan.guards.iter();
         let missed =
@@ -77,7 +93,9 @@ pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>
     undecided.extend(
         new_files.unread.iter().map(|file| format!("{} was not compared: {}", file.path.display(), file.why)),
     );
-    let mut lost_kinds = Vec::from_iter(old_files.files.iter().map(|file| file.taken_for));
+    let named = Vec::from_iter(untested.iter().flat_map(|entry| &entry.places).map(|place| &place.file));
+    let unnamed = old_files.files.iter().filter(|file| !named.contains(&&file.path));
+    let mut lost_kinds = Vec::from_iter(unnamed.map(|file| file.taken_for));
     lost_kinds.retain(|kind| !new_files.files.iter().any(|file| file.taken_for == *kind));
     lost_kinds.dedup();
     undecided.extend(
@@ -106,9 +124,14 @@ pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>
                 "The files show no new risk, and the drills get the same files as before.".to_owned(),
             )
         };
+    let with_causes = |risk: &Risk| [std::slice::from_ref(&risk.what), &risk.causes].concat().join(" ");
+    let is_explained = |event| new_risks.iter().any(|risk| risk.events.contains(&event));
+    let measured = comparisons.iter().filter(|own| own.outcome == Outcome::Worse && !is_explained(own.event));
     Change {
         standing,
         headline,
+        worse: new_risks.iter().map(with_causes).chain(measured.map(sentence)).collect(),
+        untested,
         comparisons,
         new_risks: new_risks.into_iter().map(|risk| risk.id).collect(),
         gone_risks: gone_risks.into_iter().map(|risk| risk.what).collect(),
@@ -138,7 +161,7 @@ mod tests {
     use crate::comparison::compare;
     use crate::equipment::Equipment;
     use crate::testing::{HAPROXY, RAFT, SOUND, equipped, outage, variant, variant_on};
-    use vaultquake_intake::{Code, Event};
+    use vaultquake_intake::Event;
 
     /// Every drill has run once, and a lost leader with these outages.
     fn measured(outages_s: &[f64]) -> Variant {
@@ -158,6 +181,7 @@ mod tests {
             &Side { variant: &old, risks: &[] },
             &Side { variant: &new, risks: new_risks },
             Some(comparisons),
+            Vec::new(),
         )
         .standing
     }
@@ -175,9 +199,23 @@ mod tests {
         );
     }
 
+    #[test]
+    fn every_cause_is_listed_and_an_untested_line_does_not_pass() {
+        let variant = &measured(&[2.0]);
+        let judged = |risks, untested| {
+            judge_change(&Side { variant, risks: &[] }, &Side { variant, risks }, None, untested)
+        };
+        let risks =
+            [Code::NoVolume, Code::NoBackup].map(|code| Risk::new(code, Harm::LosesData, code.name().into()));
+        assert_eq!(judged(&risks, Vec::new()).worse, ["no-volume", "no-backup"]);
+        let line = Difference::new(vaultquake_model::FileDifference::decisive("Left out.", "it"));
+        assert_eq!(judged(&[], vec![line]).standing, Standing::Undecided);
+    }
+
     fn without_drills(old: &Variant, new: &Variant) -> Standing {
         assert!(old.plan.has_same_files(&new.plan));
-        judge_change(&Side { variant: old, risks: &[] }, &Side { variant: new, risks: &[] }, None).standing
+        judge_change(&Side { variant: old, risks: &[] }, &Side { variant: new, risks: &[] }, None, Vec::new())
+            .standing
     }
 
     #[test]
@@ -187,16 +225,6 @@ mod tests {
         };
         assert_eq!(
             without_drills(&bare(HAPROXY.1), &bare(&HAPROXY.1.replace("bind :8200", "bind :8300"))),
-            Standing::Undecided
-        );
-
-        let nodes = |more: &str| {
-            let second = RAFT.1.replace("_addr = \"http://vault-1", "_addr = \"http://vault-2") + more;
-            variant(&[("vault-1.hcl", RAFT.1), ("vault-2.hcl", &second)])
-        };
-        assert_eq!(without_drills(&nodes(""), &nodes("# a remark\n")), Standing::OnTrack);
-        assert_eq!(
-            without_drills(&nodes(""), &nodes("default_max_request_duration = \"1s\"\n")),
             Standing::Undecided
         );
     }
@@ -224,6 +252,7 @@ mod tests {
             &Side { variant: &old, risks: &[] },
             &Side { variant: &new, risks: &[] },
             Some(Vec::new()),
+            Vec::new(),
         );
         assert_eq!((change.standing, change.undecided.len()), (Standing::Undecided, 1));
     }

@@ -1,0 +1,67 @@
+//! What a change does to the facts that no drill measures.
+
+use super::lines::{ChangedLine, Line};
+use crate::assessment::Risk;
+use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring, Place};
+
+const SCHEDULE_KEYS: [&str; 6] = ["schedule", "oncalendar", "onunit", "interval", "hour", "minute"];
+
+/// Files that are silent about a backup leave it unknown. Here they had one, and a file of it is gone.
+pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
+    let (Fact::Read(Backup::Every(interval), place), Fact::Unknown) =
+        (old.backup_of_jobs(), new.backup_of_jobs())
+    else {
+        return None;
+    };
+    let files = |own: &Deployment| own.files.iter().filter(|file| file.taken_for.contains("backup")).count();
+    let what =
+        format!("The change removes the backup that ran every {interval}, and the files show no other.");
+    let advice = "Keep it. If something else makes the backups now, give --accept `code: no-backup`.";
+    let is_stated = |own: &Deployment| matches!(own.facts.backup, Fact::Stated(..));
+    (files(new) < files(old) && (is_stated(old) || !is_stated(new)))
+        .then(|| Risk::new(Code::NoBackup, Harm::LosesData, what).at([place]).advising(advice))
+}
+
+/// The facts that may have got worse, each with a sentence.
+pub fn not_compared(old: &Deployment, new: &Deployment) -> Vec<(Place, String)> {
+    let (before, after, mut found) = (&old.facts, &new.facts, Vec::new());
+    let backups = [old, new].map(|own| match own.backup_of_jobs() {
+        Fact::Unknown => own.facts.backup.clone(),
+        of_jobs => of_jobs,
+    });
+    if let (Some(Backup::Every(was)), Some(Backup::Every(is))) = (backups[0].value(), backups[1].value())
+        && is > was
+        && new.promises.rpo.is_none_or(|rpo| *is > rpo)
+    {
+        let done = format!("The backup runs every {is} instead of every {was}, and no `rpo` allows that.");
+        found.push((backups[1].place(), done));
+    }
+    if let (Some(Monitoring::PagesAfter(was)), Some(Monitoring::PagesAfter(is))) =
+        (before.monitoring.value(), after.monitoring.value())
+        && is > was
+    {
+        found.push((after.monitoring.place(), format!("An outage pages after {is} instead of {was}.")));
+    }
+    if before.version.known().zip(after.version.known()).is_some_and(|(was, is)| was != is) {
+        let done =
+            "The version changes, but both sides ran on one server. `vaultquake rehearse` tries an upgrade.";
+        found.push((after.version.place(), done.to_owned()));
+    }
+    found.into_iter().map(|(place, done)| (place.unwrap_or(&new.place).clone(), done)).collect()
+}
+
+/// Whether the backup's interval was read from this line, and nothing else changed in it.
+pub fn only_schedules_backup(pair: &ChangedLine, place: &Place, deployment: &Deployment) -> bool {
+    let [Some(old), Some(new)] = pair else { return false };
+    after_schedule(old) == after_schedule(new) && deployment.backup_of_jobs().place() == Some(place)
+}
+
+fn after_schedule(line: &Line) -> &[String] {
+    let fields = match line.words[0].chars().next() {
+        Some('@') => 1,
+        Some('*' | '0'..='9') => 5,
+        _ if SCHEDULE_KEYS.iter().any(|key| line.key().contains(key)) => line.words.len(),
+        _ => 0,
+    };
+    line.words.get(fields..).unwrap_or_default()
+}

@@ -1,0 +1,172 @@
+//! The lines in which two versions of a file differ, apart from comments, blank lines and layout.
+
+use std::path::Path;
+use vaultquake_model::input::client_path::is_in;
+
+/// Beyond so many pairs of lines, all between the first and the last change counts as changed.
+const PAIRS_MAX: usize = 16_000_000;
+
+#[derive(Clone, Debug)]
+pub struct Line {
+    pub number: usize,
+    pub text: String,
+    /// Never empty.
+    pub words: Vec<String>,
+    /// The keys under which it stands in YAML.
+    pub parents: Vec<String>,
+}
+
+impl PartialEq for Line {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.words, &self.parents) == (&other.words, &other.parents)
+    }
+}
+
+impl Line {
+    /// The name of what it sets, in lower case.
+    pub fn key(&self) -> String {
+        let start = self.text.trim_start_matches([' ', '\t', '-', '"']);
+        start.split([' ', '\t', '"', ':', '=']).next().unwrap_or_default().to_lowercase()
+    }
+}
+
+/// A line before and after the change. It lacks one side if it was added or removed.
+pub type ChangedLine = [Option<Line>; 2];
+
+/// The name of the file tells its syntax.
+pub fn significant(path: &Path, text: &str) -> Vec<Line> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let is_of = |endings| name.split('.').skip(1).any(|ending| is_in(endings, ending));
+    let (is_yaml, is_hcl) = (is_of("yaml yml rules"), is_of("hcl json tf tfvars nomad"));
+    let is_unit = is_of("service timer");
+    let (mut lines, mut open, mut is_in_comment) = (Vec::new(), Vec::<(usize, String)>::new(), false);
+    for (number, text) in (1..).zip(text.lines()) {
+        let mut rest = text.trim_start();
+        if is_in_comment || is_hcl && rest.starts_with("/*") {
+            is_in_comment = !rest.contains("*/");
+            rest = rest.split_once("*/").map_or("", |(_, after)| after);
+        }
+        let mut words = words(rest, if is_hcl { "={}[]:," } else { "" });
+        let is_directive = number == 1 && (rest.starts_with("#!") || rest.starts_with("#cloud-config"));
+        let comment = words.iter().position(|word| {
+            word.starts_with('#') || is_hcl && word.starts_with("//") || is_unit && word.starts_with(';')
+        });
+        // systemd takes a comment behind a value for a part of it.
+        words.truncate(comment.filter(|at| !is_directive && (*at == 0 || !is_unit)).unwrap_or(usize::MAX));
+        if words.is_empty() {
+            continue;
+        }
+        let mut line = Line { number, text: text.to_owned(), words, parents: Vec::new() };
+        if is_yaml {
+            let indent = text.len() - text.trim_start_matches([' ', '-']).len();
+            open.retain(|(outer, _)| *outer < indent);
+            line.parents = open.iter().map(|(_, key)| key.clone()).collect();
+            open.push((indent, line.key()));
+        }
+        lines.push(line);
+    }
+    lines
+}
+
+/// White space separates them, except in quotes. Each character of `punctuation` is a word.
+fn words(line: &str, punctuation: &str) -> Vec<String> {
+    let (mut words, mut word, mut quote) = (Vec::new(), String::new(), None);
+    for character in line.chars() {
+        if quote.is_none() && (character.is_whitespace() || punctuation.contains(character)) {
+            words.extend([std::mem::take(&mut word), character.to_string()]);
+            continue;
+        }
+        if "\"'".contains(character) && !word.ends_with('\\') && quote.is_none_or(|open| open == character) {
+            quote = quote.xor(Some(character));
+        }
+        word.push(character);
+    }
+    words.into_iter().chain([word]).filter(|word| !word.trim().is_empty()).collect()
+}
+
+pub fn changed(mut old: &[Line], mut new: &[Line]) -> Vec<ChangedLine> {
+    while !old.is_empty() && old.first() == new.first() {
+        (old, new) = (&old[1..], &new[1..]);
+    }
+    while !old.is_empty() && old.last() == new.last() {
+        (old, new) = (&old[..old.len() - 1], &new[..new.len() - 1]);
+    }
+    let (mut found, mut from) = (Vec::new(), (0, 0));
+    for to in longest_common(old, new).into_iter().chain([(old.len(), new.len())]) {
+        found.extend(paired(&old[from.0..to.0], &new[from.1..to.1]));
+        from = (to.0 + 1, to.1 + 1);
+    }
+    found
+}
+
+/// The indices of a longest common subsequence.
+fn longest_common(old: &[Line], new: &[Line]) -> Vec<(usize, usize)> {
+    if old.len().saturating_mul(new.len()) > PAIRS_MAX {
+        return Vec::new();
+    }
+    let mut lengths = vec![vec![0_u16; new.len() + 1]; old.len() + 1];
+    for (row, before) in old.iter().enumerate().rev() {
+        for (column, after) in new.iter().enumerate().rev() {
+            let with_both = lengths[row + 1][column + 1] + u16::from(before == after);
+            lengths[row][column] = with_both.max(lengths[row + 1][column]).max(lengths[row][column + 1]);
+        }
+    }
+    let (mut common, mut row, mut column) = (Vec::new(), 0, 0);
+    while row < old.len() && column < new.len() {
+        if old[row] == new[column] {
+            common.push((row, column));
+            (row, column) = (row + 1, column + 1);
+        } else if lengths[row + 1][column] >= lengths[row][column + 1] {
+            row += 1;
+        } else {
+            column += 1;
+        }
+    }
+    common
+}
+
+/// Finds out which of the new lines took the place of which old one.
+fn paired(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
+    if is_rewrapped(old, new) {
+        return Vec::new();
+    }
+    let mut rest = old.to_vec();
+    let mut pairs = Vec::from_iter(new.iter().map(|line| {
+        let index = rest.iter().position(|other| old.len() + new.len() == 2 || other.key() == line.key());
+        [index.map(|index| rest.remove(index)), Some(line.clone())]
+    }));
+    pairs.extend(rest.into_iter().map(|line| [Some(line), None]));
+    pairs
+}
+
+/// Whether only such line breaks differ as end no statement: behind a backslash, or at a bracket or a comma.
+fn is_rewrapped(old: &[Line], new: &[Line]) -> bool {
+    let flow = |lines: &[Line]| {
+        let text = Vec::from_iter(lines.iter().map(|line| line.words.join(" "))).join("\n");
+        let breaks = [" \\\n", "{\n", "[\n", ",\n", "\n}", "\n]"];
+        breaks.iter().fold(text, |text, at| text.replace(at, &at.replace("\\\n", "").replace('\n', " ")))
+    };
+    old.len() != new.len() && flow(old) == flow(new)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn comments_and_layout_count_only_where_they_have_a_meaning() {
+        for (name, old, new, count) in [
+            ("a.tf", "a { b=1 }", "/* c\n*/\na {\r\n  b = 1 // d\n}", 0),
+            ("a.tf", "a = \"b # c\"", "a = \"b # d\"", 1),
+            ("a.yml", "a:\n- b: 1\n  c: 2", "a:\n    - b: 1 # d\n\n      c: 2", 0),
+            ("a.yml", "a:\n  b: 1\n  c: 2", "a:\n  b: 1\nc: 2", 1),
+            ("a.sh", "a b", "a \\\n  b", 0),
+            ("a.sh", "a b", "a\n  b", 2),
+            ("a.sh", "#!/bin/bash\nb\na=1", "#!/bin/sh\nb\na = 1", 2),
+            ("a.service", "User=a", "; b\nUser=a # c", 1),
+        ] {
+            let [old, new] = [old, new].map(|text| significant(name.as_ref(), text));
+            assert_eq!(changed(&old, &new).len(), count, "{new:?}");
+        }
+    }
+}

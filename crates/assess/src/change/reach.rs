@@ -1,0 +1,240 @@
+//! The parts of a change that no drill has tested.
+//!
+//! * **A line of a program's file** has reached the drills, unless what changed in it was replaced or left out.
+//! * **Any other line** has reached them if undoing it alone gives other drills. So no reader has to say what it used.
+//! * **A line needs no drill** if it only describes, or if all that it says is a fact, which is compared as such.
+
+use super::facts;
+use super::lines::{ChangedLine, Line, changed, significant};
+use crate::assessment::Difference;
+use crate::differences;
+use crate::plan::{GivenFile, Plan, Setting};
+use crate::variant::Variant;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use vaultquake_driver::accept_file::AcceptedFinding;
+use vaultquake_intake::{Code, Deployment, Edit, Place, TakenFile};
+use vaultquake_model::FileDifference;
+use vaultquake_model::input::client_path::is_in;
+
+/// Each reads all files again. Further lines count as not tested.
+const TRIALS_MAX: usize = 100;
+
+/// Each pair has the old side first.
+pub struct Reach<'r> {
+    pub variants: [&'r Variant; 2],
+    /// From which they were read.
+    pub paths: [&'r [PathBuf]; 2],
+    pub setting: &'r Setting,
+    pub accepted: &'r [AcceptedFinding],
+}
+
+impl Reach<'_> {
+    /// `both_ran` tells whether the old files had drills too.
+    pub fn untested(&self, both_ran: bool) -> Vec<Difference> {
+        let [old, new] = self.variants.map(|variant| &variant.deployment);
+        let mut touched = BTreeSet::new();
+        let replaced = self.in_files_of_programs(&mut touched).into_iter();
+        let only_read = self.in_other_files(&touched).into_iter();
+        let lines = (replaced
+            .map(|place| (place, "What changed here was replaced or left out in the drills.".into())))
+        .chain(only_read.map(|place| (place, "What changed here reached no drill.".into())))
+        .chain(facts::not_compared(old, new));
+        let entries = lines.map(|(place, done): (Place, String)| {
+            let found = Difference::new(FileDifference::decisive(done, "its effect"));
+            let mut entry = Difference { code: Code::UntestedChange, ..found.at([place]) };
+            entry.accept(self.accepted);
+            entry
+        });
+        let mut untested = differences::merged_by(entries.collect(), |one, other| {
+            (&one.done, &one.places[0].file) == (&other.done, &other.places[0].file)
+        });
+        untested.extend(self.uneven_differences(&touched).into_iter().filter(|_| both_ran));
+        untested
+    }
+
+    /// Those that can change a result, and that only one side has or that concern a changed file as a whole.
+    fn uneven_differences(&self, touched: &BTreeSet<Place>) -> Vec<Difference> {
+        let [old, new] = self.variants.map(|variant| differences::list(variant, self.accepted));
+        let lacks = |list: &[Difference], own: &Difference| list.iter().all(|other| other.done != own.done);
+        let is_touched = |own: &Difference| {
+            own.places.iter().any(|at| at.lines.is_empty() && touched.iter().any(|line| line.file == at.file))
+        };
+        let of_new = new.iter().filter(|own| lacks(&old, own) || is_touched(own));
+        let uneven = of_new.chain(old.iter().filter(|own| lacks(&new, own)));
+        uneven.filter(|own| own.can_change_result).cloned().collect()
+    }
+
+    /// Adds every changed line to `touched`.
+    fn in_files_of_programs(&self, touched: &mut BTreeSet<Place>) -> Vec<Place> {
+        let all = self.variants.iter().flat_map(|variant| &variant.plan.given).filter(|file| !file.is_next());
+        let mut found = Vec::new();
+        for name in BTreeSet::from_iter(all.map(|file| Path::new(&file.name))) {
+            let files = self.variants.map(|variant| variant.plan.given_file(name));
+            let texts = files.map(|file| file.map(|file| file.edited.without_comments()).unwrap_or_default());
+            let [old, new] = texts.map(|text| significant(name, &text));
+            for pair in changed(&old, &new) {
+                let sides = [0, 1].map(|side| files[side].zip(pair[side].as_ref()));
+                let places = sides.iter().flatten().map(|(file, line)| file.source.place(line.number));
+                touched.extend(places.clone());
+                let [before, after] = [0, 1].map(|side| {
+                    sides[side]
+                        .map(|(file, line)| withheld(line, file, self.variants[side]))
+                        .unwrap_or_default()
+                });
+                if before != after && !only_describes(&pair) {
+                    found.extend(places.rev().take(1));
+                }
+            }
+        }
+        found
+    }
+
+    /// `judged` are the changed lines that belong to the file of a program.
+    fn in_other_files(&self, judged: &BTreeSet<Place>) -> Vec<Place> {
+        let deployments = self.variants.map(|variant| &variant.deployment);
+        let plans = deployments.map(|deployment| Plan::new(deployment, self.setting));
+        let mut trials = 0..if plans[0].has_same_files(&plans[1]) { 0 } else { TRIALS_MAX };
+        let mut found = Vec::new();
+        for files in paired_files(deployments) {
+            let [old, new] =
+                [0, 1].map(|side| files[side].map(|file| read(file, &plans[side])).unwrap_or_default());
+            for pair in changed(&old, &without_further_alerts(new, &old)) {
+                let places = [0, 1].map(|side| {
+                    Some(Place { file: files[side]?.to_owned(), line: pair[side].as_ref()?.number })
+                });
+                let side = usize::from(places[1].is_some());
+                let Some(place) = places[side].clone() else { continue };
+                let inserted = Vec::from_iter(pair[1 - side].iter().map(|line| line.text.clone()));
+                let undoing = Edit { file: place.file.clone(), line: place.line, removed: 1, inserted };
+                let is_settled = judged.contains(&place)
+                    || only_describes(&pair)
+                    || facts::only_schedules_backup(&pair, &place, deployments[side])
+                    || !is_doubted(&place, &plans[side])
+                        && (is_timeout_of_unit(&pair, &place, deployments[side])
+                            || trials.next().is_some() && self.changes_drills(side, undoing, &plans[side]));
+                found.extend((!is_settled).then_some(place));
+            }
+        }
+        found
+    }
+
+    fn changes_drills(&self, side: usize, edit: Edit, plan: &Plan) -> bool {
+        let own = &self.variants[side].deployment;
+        crate::inputs::read(self.paths[side], Some(&own.name), &[edit]).is_ok_and(|(mut edited, _)| {
+            // `--server` may have overruled them.
+            (edited.facts.product, edited.facts.version) =
+                (own.facts.product.clone(), own.facts.version.clone());
+            !Plan::new(&edited, self.setting).has_same_files(plan)
+        })
+    }
+}
+
+/// Whether the drills follow this line only in part.
+fn is_doubted(place: &Place, plan: &Plan) -> bool {
+    plan.differences.iter().any(|found| {
+        found.can_change_result
+            && found.file.as_ref() == Some(&place.file)
+            && found.lines.contains(&place.line)
+    })
+}
+
+/// The reader of the unit doubts one that is short enough to matter.
+fn is_timeout_of_unit(pair: &ChangedLine, place: &Place, deployment: &Deployment) -> bool {
+    deployment.files.contains(&TakenFile { path: place.file.clone(), taken_for: "unit of the server" })
+        && pair.iter().flatten().all(|line| is_in("timeoutsec timeoutstartsec timeoutstopsec", &line.key()))
+}
+
+/// The part of a line that its program did not get.
+fn withheld(line: &Line, file: &GivenFile, variant: &Variant) -> String {
+    let is_left_out = variant.differences.lock().unwrap().iter().any(|found| {
+        found.lines.contains(&line.number)
+            && found.file.as_ref().is_some_and(|path| path.ends_with(&file.name))
+    });
+    if is_left_out {
+        return line.words.join(" ");
+    }
+    let kept = file.edited.text.lines().nth(line.number - 1).unwrap_or_default();
+    let [given, kept] = [line.text.as_str(), kept].map(|text| Vec::from_iter(text.trim().chars()));
+    let is_same = |(one, other): &(&char, &char)| one == other;
+    let start = given.iter().zip(&kept).take_while(is_same).count();
+    let end = given[start..].iter().rev().zip(kept[start..].iter().rev()).take_while(is_same).count();
+    given[start..given.len() - end].iter().collect()
+}
+
+/// Whether it is only for people to read, or only chooses how much is logged.
+fn only_describes(pair: &ChangedLine) -> bool {
+    pair.iter().flatten().all(|line| {
+        let keys = [line.parents.clone(), vec![line.key()]].concat();
+        let is_level = |word: &str| is_in("trace debug info warn error", word);
+        keys.iter().any(|key| is_in("description documentation", key))
+            || keys.windows(2).any(|path| path == ["rules", "annotations"])
+            || line.words.len() <= 2
+                && line.words.concat().to_lowercase().rsplit_once([':', '=']).is_some_and(|(name, value)| {
+                    name.replace('_', "").ends_with("loglevel") && is_level(value.trim_matches(['"', '\'']))
+                })
+    })
+}
+
+/// A further alert can only page more. It may replace an old one, unless those are all still there.
+fn without_further_alerts(mut new: Vec<Line>, old: &[Line]) -> Vec<Line> {
+    let begins_alert = |line: &Line| line.words[0] == "-" && line.key() == "alert";
+    if old.iter().all(|line| !begins_alert(line) || new.contains(line)) {
+        let mut further_depth = None;
+        new.retain(|line| {
+            let own = line.parents.len();
+            further_depth.take_if(|depth| own < *depth || own == *depth && line.words[0] == "-");
+            if begins_alert(line) && !old.contains(line) {
+                further_depth = Some(own);
+            }
+            further_depth.is_none()
+        });
+    }
+    new
+}
+
+/// No lines if a program gets the whole file.
+fn read(path: &Path, plan: &Plan) -> Vec<Line> {
+    let bytes = std::fs::read(path).unwrap_or_default();
+    let text =
+        vaultquake_model::input::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into());
+    let is_whole = |file: &GivenFile| file.source.file == path && file.source.text.lines().eq(text.lines());
+    if plan.given.iter().any(is_whole) { Vec::new() } else { significant(path, &text) }
+}
+
+/// Two files are versions of one if their paths end most alike, or else if they are of one kind.
+fn paired_files(deployments: [&Deployment; 2]) -> Vec<[Option<&Path>; 2]> {
+    let [old, new] = deployments.map(deployed_files);
+    let mut candidates = Vec::from_iter(old.iter().flat_map(|one| {
+        new.iter().map(move |other| {
+            let ends = one.path.iter().rev().zip(other.path.iter().rev());
+            let likeness =
+                (ends.take_while(|(one, other)| one == other).count(), one.taken_for == other.taken_for);
+            (likeness, [Some(one.path.as_path()), Some(other.path.as_path())])
+        })
+    }));
+    candidates.retain(|(likeness, _)| *likeness > (0, false));
+    candidates.sort_by_key(|(likeness, _)| std::cmp::Reverse(*likeness));
+    let mut pairs = Vec::from_iter(candidates.into_iter().map(|(_, pair)| pair));
+    pairs.extend(old.iter().map(|file| [Some(file.path.as_path()), None]));
+    pairs.extend(new.iter().map(|file| [None, Some(file.path.as_path())]));
+    let mut used = BTreeSet::new();
+    pairs.retain(|pair| {
+        let own = BTreeSet::from_iter([0, 1].into_iter().filter_map(|side| Some((side, pair[side]?))));
+        let is_free = used.is_disjoint(&own);
+        used.extend(own.into_iter().filter(|_| is_free));
+        is_free
+    });
+    pairs
+}
+
+/// Without the data, and without the statements about the deployment.
+fn deployed_files(deployment: &Deployment) -> Vec<&TakenFile> {
+    let data =
+        Vec::from_iter(deployment.snapshots.iter().chain(&deployment.audit_logs).chain(&deployment.keys));
+    deployment
+        .files
+        .iter()
+        .filter(|file| file.taken_for != "promises" && !data.contains(&&file.path))
+        .collect()
+}

@@ -1,0 +1,197 @@
+//! The one list of what differs between the user's files and what ran.
+//!
+//! A file is compared twice: with its copy among the drills, and in each run with what its program got.
+
+use crate::assessment::{Difference, FileLines};
+use crate::variant::Variant;
+use crate::words::listed;
+use std::collections::BTreeSet;
+use vaultquake_driver::accept_file::AcceptedFinding;
+use vaultquake_intake::{Code, Configuration, Finding, Harm, Place, Source};
+use vaultquake_model::{FileDifference, counted};
+use vaultquake_report::file_with_lines;
+
+const FILES_NAMED_MAX: usize = 3;
+
+/// Those that can change a result come first.
+pub fn list(variant: &Variant, accepted: &[AcceptedFinding]) -> Vec<Difference> {
+    let of_copies = variant.plan.given.iter().flat_map(|file| file.edited.differences(&file.edited.text));
+    let of_runs = variant.differences.lock().unwrap().clone();
+    let of_stand_ins = variant
+        .plan
+        .assumptions
+        .iter()
+        .map(|done| FileDifference::minor(done, "whether that holds in production"));
+    let reported =
+        of_runs.into_iter().chain(of_copies).chain(variant.plan.differences.clone()).chain(of_stand_ins);
+    let mut all = Vec::from_iter(reported.filter_map(|found| placed(found, variant)).chain(not_run(variant)));
+    all.iter_mut().for_each(|difference| difference.accept(accepted));
+    all.sort_by_key(|own| (!own.can_change_result, own.places.iter().any(|place| !place.lines.is_empty())));
+    merged(all)
+}
+
+/// Gives it its place in the user's file. `None` if it is not about this variant's own lines.
+fn placed(found: FileDifference, variant: &Variant) -> Option<Difference> {
+    let Some(path) = found.file.clone() else { return Some(Difference::new(found)) };
+    let given = variant.plan.given_file(&path);
+    let has_defaults = variant.deployment.facts.configuration.value() == Some(&Configuration::Defaults);
+    match given {
+        Some(file) if file.is_next() => None,
+        Some(file) if has_defaults && file.name.starts_with("files/server-") => {
+            found.lines.is_empty().then(|| Difference { can_change_result: false, ..Difference::new(found) })
+        }
+        Some(file) => {
+            let lines = Vec::from_iter(found.lines.iter().map(|line| file.source.place(*line)));
+            Some(Difference::new(found).at([whole(&file.source)]).at(lines))
+        }
+        None if variant.plan.differences.contains(&found) => {
+            let place = FileLines { file: path, lines: found.lines.iter().copied().collect() };
+            Some(Difference { places: vec![place], ..Difference::new(found) })
+        }
+        None => found.lines.is_empty().then(|| Difference::new(found)),
+    }
+}
+
+fn whole(source: &Source) -> Place {
+    Place { file: source.file.clone(), line: 0 }
+}
+
+/// The files of programs that no drill has.
+fn not_run(Variant { deployment, plan, .. }: &Variant) -> Option<Difference> {
+    let is_given = |source: &Source| plan.given.iter().any(|file| file.source.place(1) == source.place(1));
+    let servers = deployment.server.configurations.iter().flatten();
+    let balancer = deployment.balancer.iter().map(|balancer| &balancer.source);
+    let clients = deployment
+        .clients
+        .iter()
+        .filter(|client| !plan.clients.contains(&client.id))
+        .map(|client| &client.source);
+    let rules = deployment.rules.iter().filter(|_| !plan.has_rules).flat_map(|rules| &rules.sources);
+    let missing = servers.chain(balancer).chain(clients).chain(rules).filter(|source| !is_given(source));
+    let found = FileDifference::decisive("A file of a program reached no drill.", "all that it configures");
+    Some(Difference::new(found).at(missing.map(whole))).filter(|difference| !difference.places.is_empty())
+}
+
+/// Joins the entries that say the same of several files, and those that leave the same untested in one file.
+fn merged(all: Vec<Difference>) -> Vec<Difference> {
+    let same_files = |one: &Difference, other: &Difference| {
+        one.places.iter().map(|place| &place.file).eq(other.places.iter().map(|place| &place.file))
+    };
+    merged_by(merged_by(all, |one, other| one.done == other.done), same_files)
+}
+
+pub fn merged_by(all: Vec<Difference>, is_alike: fn(&Difference, &Difference) -> bool) -> Vec<Difference> {
+    let kind = |own: &Difference| (own.untested.clone(), own.can_change_result, own.accepted.clone());
+    let mut merged: Vec<Difference> = Vec::new();
+    for next in all {
+        let Some(known) =
+            merged.iter_mut().find(|known| kind(known) == kind(&next) && is_alike(known, &next))
+        else {
+            merged.push(next);
+            continue;
+        };
+        for sentence in next.done.split_inclusive(". ").map(str::trim_end) {
+            if !known.done.contains(sentence) {
+                known.done += &format!(" {sentence}");
+            }
+        }
+        next.places.into_iter().for_each(|place| known.add(place));
+    }
+    merged
+}
+
+/// One entry for all that keep the verdict undecided, because the list has the details.
+pub fn doubt(differences: &[Difference]) -> Option<String> {
+    let mut open = differences.iter().filter(|difference| difference.is_open());
+    let first = open.next()?.with_way_out();
+    Some(match open.count() as u64 {
+        0 => first,
+        more => format!("{first} The same holds for {} in the list.", counted(more, "other difference")),
+    })
+}
+
+impl Difference {
+    pub fn new(FileDifference { done, untested, can_change_result, .. }: FileDifference) -> Self {
+        Self {
+            code: Code::DrillDiffers,
+            places: Vec::new(),
+            done,
+            untested,
+            can_change_result,
+            accepted: None,
+        }
+    }
+
+    /// Line 0 stands for no line in particular.
+    pub fn at(mut self, places: impl IntoIterator<Item = Place>) -> Self {
+        for Place { file, line } in places {
+            self.add(FileLines { file, lines: BTreeSet::from_iter((line > 0).then_some(line)) });
+        }
+        self
+    }
+
+    fn add(&mut self, place: FileLines) {
+        match self.places.iter_mut().find(|known| known.file == place.file) {
+            Some(known) => known.lines.extend(place.lines),
+            None => self.places.push(place),
+        }
+    }
+
+    /// An entry's `match` can name a file, or words of what was done.
+    pub fn accept(&mut self, entries: &[AcceptedFinding]) {
+        let finding =
+            Finding::of_harm(self.code, Harm::Unnoticed, format!("{}: {}", self.place(), self.done));
+        let entry = entries.iter().find(|entry| self.can_change_result && entry.covers(&finding));
+        self.accepted = entry.map(|entry| entry.reason.clone());
+    }
+
+    /// Whether it keeps the verdict undecided.
+    pub fn is_open(&self) -> bool {
+        self.can_change_result && self.accepted.is_none()
+    }
+
+    /// Empty if it concerns the surroundings of all files.
+    pub fn place(&self) -> String {
+        let (named, rest) = self.places.split_at(self.places.len().min(FILES_NAMED_MAX));
+        let named = named.iter().map(|own| file_with_lines(&own.file, &Vec::from_iter(own.lines.clone())));
+        listed(named.chain((!rest.is_empty()).then(|| counted(rest.len() as u64, "other file"))), "and")
+    }
+
+    pub fn with_way_out(&self) -> String {
+        let (place, Self { done, untested, code, .. }) = (self.place(), self);
+        format!(
+            "{place}{}{done} Not tested: {untested}. If you have checked that, give --accept an entry with \
+             `code: {}`.",
+            if place.is_empty() { "" } else { ": " },
+            code.name()
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::equipment::Equipment;
+    use crate::testing::{HAPROXY, RAFT, SOUND, accepting, equipped, variant, variant_on};
+
+    #[test]
+    fn a_difference_has_the_users_place_and_is_a_doubt_until_it_is_accepted() {
+        let variant = variant(&SOUND);
+        let sound = list(&variant, &[]);
+        assert!(sound[0].place().ends_with("/seal.hcl:3") && doubt(&sound).is_none(), "{sound:?}");
+
+        let assumed = FileDifference::decisive("A name was assumed.", "the name");
+        let files = variant.plan.given.iter().map(|file| format!("/drills/{}", file.name));
+        variant.differences.lock().unwrap().extend(files.map(|file| assumed.clone().in_file(file)));
+        assert_eq!(list(&variant, &[]).len(), sound.len() + 1);
+        let doubt_with = |entry| doubt(&list(&variant, &accepting(entry)));
+        assert!(doubt_with("code: drill-differs, match: seal.hcl").unwrap().contains("vault.hcl: A name"));
+        assert_eq!(doubt_with("code: drill-differs, match: A name"), None);
+    }
+
+    #[test]
+    fn a_file_that_reached_no_drill_is_listed() {
+        let variant = variant_on(Equipment { has_haproxy: false, ..equipped() }, &[RAFT, HAPROXY]);
+        assert!(doubt(&list(&variant, &[])).unwrap().contains("haproxy.cfg: A file of a program reached no"));
+    }
+}

@@ -1,0 +1,37 @@
+//! What differs between the user's files and what ran.
+
+use super::summary::with_code;
+use crate::assessment::Difference;
+use vaultquake_model::{Verdict, counted};
+use vaultquake_report::document::ParagraphKind::{Normal, Small};
+use vaultquake_report::document::SectionKind::{Folded, Main};
+use vaultquake_report::document::Style::QuietBadge;
+use vaultquake_report::document::{Block, Format, Text, group};
+
+const TITLE: &str = "What differs from your files";
+
+pub fn section(differences: &[Difference], format: Format) -> Option<Block> {
+    let decisive = differences.iter().filter(|difference| difference.can_change_result).count();
+    let summary = format!(
+        "The drills differ from your files in {}, of which {} can change a result.",
+        counted(differences.len() as u64, "way"),
+        if decisive == 0 { "none".to_owned() } else { decisive.to_string() }
+    );
+    (!differences.is_empty()).then(|| match format {
+        Format::Terminal => group![Block::Gap, Normal.text(summary + " The page lists them.")],
+        Format::Markdown if decisive == 0 => Folded.titled(TITLE, entries(differences)),
+        _ => Main.titled(TITLE, group![Normal.text(summary), entries(differences)]),
+    })
+}
+
+pub fn entries<'d>(differences: impl IntoIterator<Item = &'d Difference>) -> Block {
+    let entry = |own: &Difference| {
+        let mark =
+            QuietBadge(Verdict::Inconclusive).text(if own.is_open() { "can change a result" } else { "" });
+        let details = Text::from(own.place()).between("In ", ". ")
+            + with_code(&format!("Not tested: {}.", own.untested), Format::Html)
+            + Text::from(own.accepted.clone().unwrap_or_default()).between(" You accept this: ", "");
+        (mark.between("", " ") + with_code(&own.done, Format::Html), Small.text(details))
+    };
+    Block::List(differences.into_iter().map(entry).collect())
+}
