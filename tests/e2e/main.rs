@@ -15,6 +15,7 @@ mod docker;
 mod field;
 mod group;
 mod harness;
+mod hosted_balancer;
 mod hosts;
 #[cfg(feature = "kubernetes")]
 mod kubernetes;
@@ -54,6 +55,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("supervisor", supervisor::run_all),
     ("scrape_jobs", scrape_jobs::run_all),
     ("assess", assess::run_all),
+    ("hosted_balancer", hosted_balancer::run_all),
     ("docker", docker::run_all),
     ("compose", compose::run_all),
     ("scenarios", scenarios::run_all),

@@ -141,8 +141,8 @@ impl Client {
 
     pub(super) fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
         let mut headers = HeaderMap::new();
-        self.carried.add_to(&mut headers, path);
         headers.extend(self.host.clone().map(|host| (HOST, host)));
+        self.carried.add_to(&mut headers, path);
         let request = self.http.request(method, format!("{}/v1/{path}", self.base)).headers(headers);
         match &self.token {
             Some(token) => request.header("X-Vault-Token", token),

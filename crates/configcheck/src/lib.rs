@@ -5,6 +5,7 @@
 //! Internal: the library is the crate `vaultquake`.
 
 pub mod agent;
+mod balancer_secrets;
 mod checked;
 mod code;
 mod edited;
@@ -23,6 +24,7 @@ mod syntax;
 mod text_coverage;
 mod trial;
 
+pub use balancer_secrets::{replace_haproxy_secrets, replace_nginx_secrets};
 pub use checked::{Checked, Doubt, Place, Unverified};
 pub use code::Code;
 pub use edited::EditedFile;

@@ -100,8 +100,6 @@ pub struct Server {
 pub struct Balancer {
     pub program: BalancerProgram,
     pub source: Source,
-    /// The text that a drill gets: the same behaviour, and no secret.
-    pub for_drills: String,
     /// The value for `section` in a scenario, if the file needs one.
     pub section: Option<String>,
     /// The number of servers that it lists. `None` if it finds them itself.

@@ -178,7 +178,13 @@ fn check(
         assertion::check(checker, &raw.expect.value.own, members::with_joining(nodes, raw_steps(raw)));
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
     let tags = tags(checker, raw);
-    let client_path = client_path::check(checker, raw, tested, recovery.as_ref().map(|it| it.within));
+    let client_path = client_path::check(
+        checker,
+        raw,
+        tested,
+        recovery.as_ref().map(|it| it.within),
+        matches!(config, Some(Some(_))),
+    );
     let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
     let (client_path, membership) = (client_path?, Membership { autopilot, spare_nodes: 0 });

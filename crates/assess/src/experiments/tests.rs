@@ -23,7 +23,7 @@ impl RunsDrills for Scripted {
             let run = Run {
                 event,
                 turn: variant.readings(event).len(),
-                has_quick_checks: deployment.balancer.as_ref().unwrap().for_drills.contains("fastinter"),
+                has_quick_checks: deployment.balancer.as_ref().unwrap().source.text.contains("fastinter"),
                 has_quick_election: variant
                     .plan
                     .given

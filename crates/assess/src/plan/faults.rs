@@ -49,6 +49,8 @@ impl Timing {
                 Some(Route::Balanced { check: Some(check), .. }) => {
                     Some(super::stand_in::switch_time(check).0.as_secs())
                 }
+                Some(Route::Leader) => (deployment.facts.leader_service.as_ref())
+                    .and_then(|service| Some(service.readiness.as_ref()?.drops_after().0.as_secs())),
                 _ => None,
             };
             let of_balancer = deployment.balancer.as_ref().map(|it| it.switch_time.0.as_secs());

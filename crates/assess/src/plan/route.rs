@@ -1,10 +1,14 @@
 //! The way of the clients' requests in a drill: the user's balancer and clients, and stand-ins for what
 //! cannot run here.
 
+use super::given::GivenFile;
 use super::{BALANCER, stand_in};
 use crate::equipment::Equipment;
 use serde_json::json;
-use vaultquake_intake::{BalancerProgram, Client, Code, Deployment, HealthCheck, Route};
+use vaultquake_configcheck::{replace_haproxy_secrets, replace_nginx_secrets};
+use vaultquake_intake::{Balancer, BalancerProgram, Client, Code, Deployment, HealthCheck, Route};
+use vaultquake_model::input::client_path::{BalancerAddresses, ConfigError, balancer_config};
+use vaultquake_model::{BalancerKind, ConfigFile};
 
 /// Each client is a process in every drill.
 const CLIENTS_MAX: usize = 3;
@@ -20,7 +24,7 @@ pub struct ClientRoute<'d> {
     /// Each with its entry of `clients`.
     pub clients: Vec<(&'d Client, String)>,
     pub files: Vec<(String, String)>,
-    pub given: Vec<super::given::GivenFile>,
+    pub given: Vec<GivenFile>,
     pub gaps: Vec<String>,
     pub assumptions: Vec<String>,
 }
@@ -53,27 +57,45 @@ impl<'d> ClientRoute<'d> {
 
     fn add_entrance(&mut self, deployment: &Deployment, equipment: &Equipment) {
         let nodes = deployment.facts.node_count();
-        let never_passes = deployment
-            .findings
-            .iter()
-            .any(|finding| matches!(finding.code, Code::BalancerCheckNeverPasses | Code::ProbeNeverPasses));
+        let has = |code| deployment.findings.iter().any(|finding| finding.code == code);
+        let never_passes = has(Code::BalancerCheckNeverPasses);
+        // A rewritten file gets a check that fits, and so does the stand-in of a readiness probe.
+        let would_repair =
+            never_passes && equipment.lacks_namespaces.is_some() || has(Code::ProbeNeverPasses);
         match deployment.facts.route.value() {
-            Some(Route::Balanced { name, check: Some(check) }) if never_passes && check.fails_open => {
-                self.add_balanced(name, None, nodes, equipment);
-            }
-            // A drill would either not start, or repair the check.
-            Some(Route::Program(_) | Route::Balanced { check: Some(_), .. }) if never_passes => {
+            Some(
+                Route::Program(_)
+                | Route::Balanced { check: Some(HealthCheck { fails_open: false, .. }), .. },
+            ) if would_repair => {
                 let gap =
                     "The balancer was not tested, because its health check cannot pass. Correct that first.";
                 self.gaps.push(gap.to_owned());
             }
             Some(Route::Program(program)) => self.add_program(*program, deployment, equipment),
             Some(Route::Balanced { name, check }) if nodes > 1 || check.is_some() => {
-                self.add_balanced(name, check.as_ref(), nodes, equipment);
+                let rule = if check.is_some() {
+                    "has the same health check"
+                } else {
+                    "sends requests to every node"
+                };
+                // Otherwise its protocol fits, is a guess, or is that of another listener.
+                let text = stand_in::balancing(nodes, check.as_ref(), never_passes);
+                self.add_balanced(name, rule, text, equipment);
             }
-            Some(Route::Leader) if nodes > 1 => {
-                self.assumptions.push("The service of the leader follows a new one at once.".to_owned());
-            }
+            Some(Route::Leader) if nodes > 1 => match &deployment.facts.leader_service {
+                Some(service) => {
+                    let rule = "follows what each node last said of its role";
+                    self.add_balanced(
+                        "the leader's service",
+                        rule,
+                        stand_in::leader_service(nodes, service),
+                        equipment,
+                    );
+                }
+                None => {
+                    self.assumptions.push("The service of the leader follows a new one at once.".to_owned())
+                }
+            },
             _ => {}
         }
     }
@@ -94,20 +116,37 @@ impl<'d> ClientRoute<'d> {
             let file = balancer.source.file.display();
             return self.gaps.push(format!("{file} was not tested, because `{command}` is not installed."));
         }
-        self.add_balancer(&command, file, balancer.for_drills.clone(), balancer.section.as_deref());
+        if let Some(lack) = &equipment.lacks_namespaces
+            && let Some(ConfigError { line, why, .. }) = rewriting_error(balancer)
+        {
+            let place = balancer.source.place(line);
+            return self
+                .gaps
+                .push(format!("{name} was not tested. {place}: {why} without hosts, and {lack}."));
+        }
+        let mut source = balancer.source.clone();
+        // HAProxy demands a final line end, which a text may lose when we render or unwrap it.
+        if !source.text.ends_with('\n')
+            && (!source.is_editable || source.file.extension().is_none_or(|ending| ending != "cfg"))
+        {
+            source.text.push('\n');
+        }
+        let replace_secrets =
+            if program == BalancerProgram::Nginx { replace_nginx_secrets } else { replace_haproxy_secrets };
+        self.given.push(GivenFile::new(format!("files/{file}"), &source, replace_secrets));
+        self.add_balancer(&command, file, balancer.section.as_deref());
         self.enter_through(name);
     }
 
-    fn add_balanced(&mut self, name: &str, check: Option<&HealthCheck>, nodes: u8, equipment: &Equipment) {
+    fn add_balanced(&mut self, name: &str, rule: &str, text: String, equipment: &Equipment) {
         if !equipment.has_haproxy {
             return self.gaps.push(format!(
                 "The route through {name} was not tested, because `haproxy`, which stands in for it, is not \
                  installed."
             ));
         }
-        self.add_stand_in(stand_in::balancing(nodes, check));
+        self.add_stand_in(text);
         self.enter_through(name);
-        let rule = if check.is_some() { "has the same health check" } else { "sends requests to every node" };
         self.assumptions.push(format!("An HAProxy that {rule} stands in for {name}."));
     }
 
@@ -117,14 +156,14 @@ impl<'d> ClientRoute<'d> {
     }
 
     fn add_stand_in(&mut self, text: String) {
-        self.add_balancer("haproxy", "stand-in.cfg", text, None);
+        self.add_balancer("haproxy", "stand-in.cfg", None);
+        self.files.push(("files/stand-in.cfg".to_owned(), text));
     }
 
-    fn add_balancer(&mut self, program: &str, file: &str, text: String, section: Option<&str>) {
+    fn add_balancer(&mut self, program: &str, file: &str, section: Option<&str>) {
         let section = section.map(|name| format!(", section: {}", json!(name))).unwrap_or_default();
         self.balancer =
             Some(format!("{{ id: {BALANCER}, program: {program}, config: files/{file}{section} }}"));
-        self.files.push((format!("files/{file}"), text));
     }
 
     fn add_client(&mut self, client: &'d Client, uses_balancer: bool) {
@@ -141,10 +180,20 @@ impl<'d> ClientRoute<'d> {
     }
 }
 
+fn rewriting_error(balancer: &Balancer) -> Option<ConfigError> {
+    let (config, section) =
+        (ConfigFile { path: "".into(), text: balancer.source.text.clone() }, balancer.section.clone());
+    let kind = match balancer.program {
+        BalancerProgram::Haproxy => BalancerKind::HaproxyConfig { config, section },
+        BalancerProgram::Nginx => BalancerKind::NginxConfig { config, section },
+    };
+    balancer_config(&kind, &BalancerAddresses { is_lenient: true, ..Default::default() }).err()
+}
+
 #[cfg(test)]
 mod tests {
     use crate::plan::Plan;
-    use crate::testing::{HAPROXY, RAFT, variant};
+    use crate::testing::{HAPROXY, RAFT, equipped, variant, variant_on};
 
     fn plan(route: &str) -> Plan {
         variant(&[RAFT, ("vaultquake.yaml", &format!("route: {route}"))]).plan
@@ -174,9 +223,30 @@ mod tests {
     #[test]
     fn no_drill_runs_behind_a_better_balancer_than_the_real_one() {
         let wrong_tls = HAPROXY.1.replace(" check ", " check check-ssl ");
-        for plan in [plan("haproxy"), variant(&[RAFT, (HAPROXY.0, &wrong_tls)]).plan] {
+        let files = [RAFT, (HAPROXY.0, &wrong_tls)];
+        let locked = super::Equipment { lacks_namespaces: Some(String::new()), ..equipped() };
+        for plan in [plan("haproxy"), variant_on(locked, &files).plan] {
             assert!(!plan.has_entrance && plan.gaps.len() == 1, "{:?}", plan.gaps);
         }
-        assert!(!stand_in("check: https, fails_open: true").contains(" check "));
+        assert!(variant(&files).plan.given.iter().any(|file| file.edited.text == wrong_tls));
+        assert!(stand_in("check: https").contains("check-ssl"));
+    }
+
+    #[test]
+    fn a_service_of_a_chart_drops_a_dead_pod_only_if_it_waits_for_readiness() {
+        for (is_of_leader, publishes) in [(true, true), (true, false), (false, true), (false, false)] {
+            let values = format!(
+                "server:\n  image: {{ repository: hashicorp/vault }}\n  \
+                 ha: {{ enabled: true, raft: {{ enabled: true }} }}\n  \
+                 ingress: {{ enabled: true, activeService: {is_of_leader} }}\n  \
+                 service: {{ publishNotReadyAddresses: {publishes} }}\n"
+            );
+            let files = variant(&[("values.yaml", &values)]).plan.files;
+            let (_, text) = files.iter().find(|(name, _)| name.ends_with("stand-in.cfg")).unwrap();
+            assert_eq!(
+                (text.contains("disable-on-404"), text.contains("fall 2 ")),
+                (is_of_leader, !publishes)
+            );
+        }
     }
 }

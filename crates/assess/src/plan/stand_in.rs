@@ -1,11 +1,12 @@
 //! Writes the HAProxy that stands in for a balancer that cannot run here.
 
-use vaultquake_intake::{CheckProtocol, HealthCheck};
+use vaultquake_intake::{CheckProtocol, HealthCheck, LeaderService};
 use vaultquake_model::Span;
+use vaultquake_model::input::client_path::{FIXED_CHECK_MARK, STAND_IN_MARK};
 
 /// It does not retry, as the balancers of the clouds do not. Its first checks come soon, so that a drill can
 /// start.
-const HEAD: &str = "# This stands in for what leads clients to the nodes.
+const HEAD: &str = "
 global
   max-spread-checks 10s
 defaults
@@ -19,18 +20,43 @@ defaults
 /// Only the leader passes it, and a new one within a second.
 pub fn following_the_leader(nodes: u8) -> String {
     format!(
-        "{HEAD}listen nodes
+        "{STAND_IN_MARK}{HEAD}listen nodes
   option httpchk GET /v1/sys/health
   server-template n {nodes} - check inter 500ms fall 1 rise 1
 "
     )
 }
 
-/// Without a check, every node gets requests.
-pub fn balancing(nodes: u8, check: Option<&HealthCheck>) -> String {
+/// A node that says that it does not lead gets no new connection. One that says nothing keeps its state until its
+/// readiness probe has failed.
+pub fn leader_service(nodes: u8, service: &LeaderService) -> String {
+    let states = ["standby", "performancestandby", "sealed", "uninit", "haunhealthy", "removed"];
+    let query = states.map(|state| format!("{state}code=404")).join("&");
+    let mode = if service.balances_requests { "http" } else { "tcp" };
+    let (interval, fall) = service.readiness.as_ref().map_or((1_000, 1_000_000), |probe| {
+        (probe.interval.0.as_millis().clamp(100, 86_400_000), probe.unhealthy_after.clamp(1, 10_000))
+    });
+    format!(
+        "{STAND_IN_MARK}{HEAD}listen nodes
+  mode {mode}
+  option httpchk GET /v1/sys/health?{query}
+  http-check disable-on-404
+  server-template n {nodes} - check inter 1s fastinter {interval}ms fall {fall} rise 1
+"
+    )
+}
+
+/// Without a check, every node gets requests. The check has the protocol of the nodes, unless it `is_fixed`.
+pub fn balancing(nodes: u8, check: Option<&HealthCheck>, is_fixed: bool) -> String {
     let servers = format!("  server-template n {nodes} -");
-    let Some(check) = check else { return format!("{HEAD}listen nodes\n{servers}\n") };
-    let mut text = HEAD.to_owned();
+    let Some(check) = check else { return format!("{STAND_IN_MARK}{HEAD}listen nodes\n{servers}\n") };
+    let mut text = format!("{STAND_IN_MARK}{HEAD}");
+    if is_fixed {
+        text += &format!("{FIXED_CHECK_MARK}\n");
+        if check.protocol == CheckProtocol::Https {
+            text += "  default-server check-ssl verify none\n";
+        }
+    }
     if check.fails_open {
         // A connection that was opened while no node passed must not stay with its node.
         if check.closes_connections {

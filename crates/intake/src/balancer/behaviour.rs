@@ -44,8 +44,8 @@ pub(crate) struct Probe {
     pub passes_plain_to_tls: bool,
 }
 
-/// What a reader gives: the behaviour, the text for drills and its `section`.
-pub(super) type Read = (Behaviour, String, Option<String>);
+/// What a reader gives: the behaviour, and the `section` for a scenario.
+pub(super) type Read = (Behaviour, Option<String>);
 
 impl Behaviour {
     pub fn count(&self) -> Option<usize> {
@@ -56,9 +56,4 @@ impl Behaviour {
 /// A bare number has the given unit: `ms` for HAProxy, `s` for nginx.
 pub(crate) fn duration(text: &str, unit: &str) -> Option<Span> {
     text.parse().or_else(|_| format!("{text}{unit}").parse()).ok()
-}
-
-/// Stand-ins for the addresses of as many nodes.
-pub(super) fn nodes(count: usize) -> Vec<String> {
-    (1..=count).map(|number| format!("n{number}:{}", Address::API_PORT)).collect()
 }

@@ -1,22 +1,13 @@
-//! Finds the cluster's backend in a haproxy.cfg, and writes the part of the file that a drill needs.
+//! Finds the cluster's backend in a haproxy.cfg.
 
-use super::behaviour::{Behaviour, Check, Probe, Read, duration, nodes};
+use super::behaviour::{Behaviour, Check, Probe, Read, duration};
 use super::haproxy_check::{HttpCheck, value_of};
 use super::responses::PLAIN_TO_TLS;
 use crate::address::{Address, names_the_server};
 use std::collections::BTreeSet;
-use vaultquake_model::input::client_path::{
-    BalancerAddresses, ConfigError, Line, Section, Sections, balancer_config, is_in,
-};
-use vaultquake_model::{BalancerKind, ConfigFile, Span};
+use vaultquake_model::Span;
+use vaultquake_model::input::client_path::{ConfigError, Line, Section, Sections};
 
-/// These decide which node gets a request, and how long it may take.
-const FOR_DRILLS: &str = "acl backlog balance bind clitimeout contimeout default-server default_backend fullconn \
-                          hash-type http-check http-reuse maxconn maxconnrate maxsessrate mode no option rate-limit \
-                          retries retry-on server server-template spread-checks srvtimeout stick stick-table \
-                          tcp-check timeout use_backend";
-/// They may have secrets, and would turn the clients of a drill away.
-const RULES: &str = "http-request http-response redirect tcp-request";
 /// Conditions on these may have secrets, or hold only in production.
 const OF_PRODUCTION: [&str; 10] =
     ["hdr", "cook", "param", "urlp", "auth", "src", "dst", "ssl_", "var(", "map"];
@@ -38,20 +29,7 @@ pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
     let Some(backend) = Backend::find(&sections) else { return Ok(None) };
     let entrance = backend.entrance();
     let section = Some(sections.0[entrance].name().to_owned());
-    let used = sections.in_use(section.as_deref())?;
-    let nodes = nodes(used.iter().map(|it| sections.0[*it].servers().count()).max().unwrap_or(1));
-    let accept = |text: String| {
-        let kind = BalancerKind::HaproxyConfig {
-            config: ConfigFile { path: "".into(), text },
-            section: section.clone(),
-        };
-        balancer_config(&kind, &BalancerAddresses { nodes: &nodes, ..BalancerAddresses::default() })
-    };
-    // What the run would refuse must not be left out silently.
-    accept(without_rules(text))?;
-    let for_drills = for_drills(&sections, &used);
-    accept(for_drills.clone()).map_err(|error| ConfigError { line: 0, ..error })?;
-    Ok(Some((backend.behaviour(), for_drills, section)))
+    Ok(Some((backend.behaviour(), section)))
 }
 
 /// The `backend` or `listen` that serves the API.
@@ -210,7 +188,7 @@ impl<'s> Backend<'s> {
         2 * usize::from(has_port) + 2 * usize::from(asks) + usize::from(names_the_server(section.name()))
     }
 
-    /// A frontend that leads only to the cluster, by conditions that hold in a drill too; or else the backend
+    /// A frontend that leads only to the cluster, by conditions that hold in a rewritten file too; or else the backend
     /// itself.
     fn entrance(&self) -> usize {
         let (sections, name) = (self.sections, self.section().name());
@@ -245,52 +223,4 @@ fn conditions<'s>(section: &'s Section<'s>) -> impl Iterator<Item = &'s Line<'s>
 fn chooses_as_in_production<'s>(section: &'s Section<'s>) -> bool {
     let mut words = conditions(section).flat_map(|line| line.words.iter().skip(2));
     words.any(|word| *word == "-f" || OF_PRODUCTION.iter().any(|it| word.contains(it)))
-}
-
-/// Each line keeps its number.
-fn without_rules(text: &str) -> String {
-    let is_a_rule = |line: &str| {
-        let chooses_a_node = line.contains("lua.") || line.contains("set-dst");
-        line.split_whitespace().next().is_some_and(|word| is_in(RULES, word)) && !chooses_a_node
-    };
-    text.split_inclusive('\n').map(|line| if is_a_rule(line) { "\n" } else { line }).collect()
-}
-
-fn for_drills(sections: &Sections, used: &[usize]) -> String {
-    let needed: BTreeSet<_> = used.iter().flat_map(|index| sections.lineage(*index)).collect();
-    let mut text = String::new();
-    for (_, section) in
-        sections.0.iter().enumerate().filter(|(index, it)| it.kind() == "global" || needed.contains(index))
-    {
-        text += &(section.head.words.join(" ") + "\n");
-        let is_kept = !chooses_as_in_production(section);
-        let conditions: BTreeSet<_> =
-            conditions(section).filter(|_| is_kept).map(|line| line.number).collect();
-        let lines = section
-            .with(FOR_DRILLS)
-            .filter(|line| !is_in("acl use_backend", line.word(0)) || conditions.contains(&line.number));
-        text.extend(lines.filter_map(without_headers).map(|words| format!("  {}\n", words.join(" "))));
-    }
-    text
-}
-
-/// A health check may send a token.
-fn without_headers<'s>(line: &'s Line<'s>) -> Option<Vec<&'s str>> {
-    let words = line.words.iter().copied();
-    match (line.word(0), line.word(1)) {
-        ("option", "httpchk") => Some(words.take(4).collect()),
-        ("http-check", "send") => {
-            let pairs = line.words.windows(2).filter(|pair| is_in("meth uri", pair[0]));
-            Some(words.take(2).chain(pairs.flatten().copied()).collect())
-        }
-        ("http-check" | "tcp-check", "comment") => None,
-        ("http-check" | "tcp-check", action) if action.starts_with("set-var") => None,
-        ("tcp-check", "send")
-            if line.word(2).contains(':')
-                && !line.word(2).to_lowercase().trim_start_matches(['"', '\'']).starts_with("host:") =>
-        {
-            None
-        }
-        _ => Some(words.collect()),
-    }
 }

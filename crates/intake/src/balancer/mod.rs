@@ -26,12 +26,11 @@ pub(crate) fn recognise(source: &Source) -> Option<Result<Balancer>> {
         BalancerProgram::Haproxy => haproxy::read(&source.text),
         BalancerProgram::Nginx => nginx::read(&source.text),
     };
-    let balancer = read.transpose()?.and_then(|(behaviour, for_drills, section)| {
+    let balancer = read.transpose()?.and_then(|(behaviour, section)| {
         behaviour.check_that_it_chooses()?;
         Ok(Balancer {
             program,
             source: source.clone(),
-            for_drills,
             section,
             servers: behaviour.count().map(|count| u8::try_from(count).unwrap_or(u8::MAX)),
             switch_time: behaviour.switch_time,
@@ -53,15 +52,12 @@ pub(crate) fn behaviour(balancer: &Balancer) -> Option<Behaviour> {
     }
 }
 
-/// A text for drills with at most this many servers in each backend or upstream.
-pub(crate) fn with_servers(for_drills: &str, most: usize) -> String {
-    let mut servers = 0;
-    let is_kept = |line: &&str| {
-        let is_a_server = line.starts_with("  server ");
-        servers = if line.starts_with(' ') { servers + usize::from(is_a_server) } else { 0 };
-        !is_a_server || servers <= most
-    };
-    for_drills.split_inclusive('\n').filter(is_kept).collect()
+/// Whether two files differ only in their comments and their layout.
+pub(crate) fn are_twins(one: &Balancer, other: &Balancer) -> bool {
+    let [one, other] = [one, other].map(|balancer| {
+        balancer.source.text.lines().filter_map(|line| line.split('#').next()).flat_map(str::split_whitespace)
+    });
+    one.eq(other)
 }
 
 /// By the first line that counts, so that a script or a manual that quotes such a file is not taken for one.
@@ -70,8 +66,8 @@ fn program_of(text: &str) -> Option<BalancerProgram> {
     let first = lines().find(|line| !line.is_empty())?;
     let begins =
         |line: &str, words: &[&str]| line.split_whitespace().next().is_some_and(|it| words.contains(&it));
-    // A conditional block is HAProxy's too. Reading it then gives the way out.
-    let is_haproxy = first.starts_with(".if ") || Sections::parse(first).is_ok();
+    let is_haproxy =
+        first.starts_with(".if ") || Sections::parse(first).is_ok_and(|sections| !sections.0.is_empty());
     if is_haproxy && lines().any(|line| begins(line, &["server", "server-template"])) {
         return Some(BalancerProgram::Haproxy);
     }

@@ -1,11 +1,9 @@
 //! Finds the cluster's upstream in an nginx.conf.
 
-use super::behaviour::{Behaviour, Check, Read, duration, nodes};
+use super::behaviour::{Behaviour, Check, Read, duration};
 use crate::address::{Address, names_the_server};
-use vaultquake_model::input::client_path::{
-    BalancerAddresses, ConfigError, Directive, NginxRoute, balancer_config, nginx_fragment,
-};
-use vaultquake_model::{BalancerKind, ConfigFile, Span};
+use vaultquake_model::Span;
+use vaultquake_model::input::client_path::{ConfigError, Directive, NginxRoute};
 
 const CLUSTER_PORT: u16 = 8201;
 
@@ -15,18 +13,15 @@ pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
         parsed => parsed?,
     };
     let Some(upstream) = Upstream::find(&file)? else { return Ok(None) };
-    let behaviour = upstream.behaviour();
-    let (nodes, nodes_have_tls) = (&nodes(behaviour.servers.len()), upstream.route.has_tls_to_nodes());
-    let at = BalancerAddresses { listen: "8200", stats: "", nodes, nodes_have_tls };
-    let mut text = nginx_fragment(&upstream.route, &at)?.text;
-    if behaviour.finds_servers {
-        let last = format!("server {}", nodes[nodes.len() - 1]);
-        text = text.replace(&last, &format!("{last} resolve"));
+    let (route, target) = (&upstream.route, upstream.route.target());
+    let has_upstreams = file.descendants().iter().any(|directive| directive.name() == "upstream");
+    if !target.contains([':', '.']) && (target.starts_with('$') || !has_upstreams) {
+        let (why, help) =
+            ("the file does not show where this leads", "use a copy that names and has its `upstream`");
+        return Err(ConfigError { line: route.pass.line, why: why.to_owned(), help: help.to_owned() });
     }
-    let config = ConfigFile { path: "".into(), text: text.clone() };
-    balancer_config(&BalancerKind::NginxConfig { config, section: None }, &at)
-        .map_err(|error| ConfigError { line: 0, ..error })?;
-    Ok(Some((behaviour, text, None)))
+    // A target with `@` has a password.
+    Ok(Some((upstream.behaviour(), (!target.contains('@')).then(|| target.to_owned()))))
 }
 
 /// The way to the API.
@@ -37,8 +32,8 @@ pub(crate) struct Upstream<'d> {
 impl<'d> Upstream<'d> {
     pub fn find(file: &'d Directive) -> Result<Option<Self>, ConfigError> {
         let all = NginxRoute::all(file)?.into_iter().rev().map(|route| Self { route });
-        let best = all.filter(|it| it.likeness() > 0).max_by_key(Self::likeness);
-        best.map(|it| Ok(Self { route: NginxRoute::find(file, Some(it.route.target()))? })).transpose()
+        let fit = |own: &Self| (own.likeness(), own.route.rank(), own.route.ends_tls());
+        Ok(all.filter(|own| own.likeness() > 0).max_by_key(fit))
     }
 
     /// Empty if `proxy_pass` has an address itself.

@@ -116,7 +116,6 @@ fn probe(check: &HealthCheck) -> Option<Probe> {
     })
 }
 
-/// No drill shows it, because TLS to the nodes follows the drill's listener.
 fn never_passes(wording: &Wording, probe: &Probe, server: &ServerFiles, fails_open: bool) -> Option<Finding> {
     let mut keeps_all = fails_open;
     let (why, advice) = match server.has_tls_on(probe.port) {
@@ -145,7 +144,6 @@ fn never_passes(wording: &Wording, probe: &Probe, server: &ServerFiles, fails_op
     Some(Finding::of_harm(Code::BalancerCheckNeverPasses, harm, what).advising(advice))
 }
 
-/// A drill would repair this too.
 fn forwards_wrongly(
     program: BalancerProgram,
     behaviour: &Behaviour,

@@ -30,18 +30,10 @@ pub(crate) fn complete(deployment: &mut Deployment) {
     }
     let of_route = balancers::of_route(deployment, &server);
     deployment.findings.extend(of_route);
-    if let Some(balancer) = &mut deployment.balancer
+    if let Some(balancer) = &deployment.balancer
         && let Some(behaviour) = balancer::behaviour(balancer)
     {
         deployment.findings.extend(balancers::of_file(balancer, &behaviour, &server, nodes));
-        let fitted = balancer::with_servers(&balancer.for_drills, usize::from(nodes));
-        if fitted != balancer.for_drills {
-            balancer.for_drills = fitted;
-            let place = balancer.source.place(behaviour.first_server_line);
-            deployment.assumptions.push(format!(
-                "{place} lists more servers than there are nodes; drills use the first {nodes}."
-            ));
-        }
         addresses.extend(behaviour.servers.into_iter().filter(|_| !behaviour.finds_servers));
     }
     if let Some(rules) = &mut deployment.rules {

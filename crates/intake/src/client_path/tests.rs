@@ -153,14 +153,6 @@ fn clients_get_their_own_ids_and_their_roles() {
 }
 
 #[test]
-fn servers_beyond_the_nodes_are_left_out_of_drills() {
-    let mut it = changed(HAPROXY, ("", ""));
-    it.facts.nodes = it.facts.nodes.map(|_| 1);
-    assert_eq!(found(&mut it), []);
-    assert!(it.assumptions.len() == 1 && !it.balancer.unwrap().for_drills.contains("v2"));
-}
-
-#[test]
 fn a_check_that_may_pass_is_no_finding() {
     for change in [
         ("server ssl", "server ssl check-ssl port 8200"),

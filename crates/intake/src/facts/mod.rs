@@ -13,7 +13,7 @@ pub use audit::{AuditDevice, may_share_a_disk, share_a_folder};
 pub use fact::Fact;
 pub use name::FactName;
 pub use premises::rests_on;
-pub use route::{BalancerProgram, CheckProtocol, HealthCheck, Route};
+pub use route::{BalancerProgram, CheckProtocol, HealthCheck, LeaderService, Route};
 pub use sheet::{Basis, SheetRow, open_questions};
 
 use crate::Placed;
@@ -39,6 +39,8 @@ pub struct Facts {
     /// Whether a supervisor starts a server again that has exited.
     pub restarts: Fact<bool>,
     pub route: Fact<Route>,
+    /// What [`Route::Leader`] means, if the files have such a service of Kubernetes.
+    pub leader_service: Option<LeaderService>,
     pub audit: Fact<Vec<Placed<AuditDevice>>>,
     pub backup: Fact<Backup>,
     pub monitoring: Fact<Monitoring>,
@@ -96,6 +98,7 @@ impl Facts {
             unseal: self.unseal.or(other.unseal),
             restarts: self.restarts.or(other.restarts),
             route: self.route.or(other.route),
+            leader_service: self.leader_service.or(other.leader_service),
             audit: match (self.audit, other.audit.value()) {
                 // A statement that confirms the devices keeps what the files show of their folders.
                 (Fact::Stated(own, place), Some(found))

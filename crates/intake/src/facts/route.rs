@@ -21,6 +21,15 @@ pub enum Route {
     },
 }
 
+/// It selects the pods that have labelled themselves as active. One that hangs or is dead keeps its label.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LeaderService {
+    /// `None` if it also has the pods that are not ready.
+    pub readiness: Option<HealthCheck>,
+    /// Whether an ingress chooses a pod for each request.
+    pub balances_requests: bool,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BalancerProgram {
     Haproxy,

@@ -3,7 +3,7 @@
 use super::objects::{is_unevaluated, kind, may_be_in, name, namespace, referred};
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
-use crate::{CheckProtocol, Code, Fact, Finding, Harm, HealthCheck, Route};
+use crate::{CheckProtocol, Code, Fact, Finding, Harm, HealthCheck, LeaderService, Route};
 use k8s_openapi::api::core::v1::{Probe, Service};
 use serde_json::json;
 use vaultquake_kubecheck::check::{Server, equivalent_request};
@@ -16,6 +16,7 @@ const OF_HTTP: [&str; 6] = ["Ingress", "Route", "HTTPRoute", "IngressRoute", "Vi
 const OF_TCP: [&str; 3] = ["TLSRoute", "TCPRoute", "IngressRouteTCP"];
 /// Parts of the annotations with which a cloud's balancer gets a check of its own.
 const OWN_CHECKS: [&str; 4] = ["healthcheck", "health-check", "health-probe", "backend-config"];
+const PUBLISHES: &str = "spec.publishNotReadyAddresses";
 
 /// A service, and the object through which clients come to it. That may be the service itself.
 #[derive(Clone, Copy)]
@@ -60,6 +61,8 @@ pub fn add<'o>(
     let inside = usable.iter().filter(|way| !is_headless(way.service));
     let of_all = choose(server, inside.collect()).unwrap_or_default();
     let of_clients = choose(server, usable.iter().filter(is_used).collect());
+    deployed.facts.leader_service =
+        from_outside.clone().chain(&usable).find_map(|way| way.leader_service(server));
     deployed.facts.route = match choose(server, from_outside.collect()) {
         Some(route) => {
             if route.value() == Some(&Route::Leader)
@@ -139,13 +142,26 @@ impl Way<'_> {
             && !selector_of(self.service).contains_key("statefulset.kubernetes.io/pod-name")
     }
 
+    fn leader_service(&self, server: &Server) -> Option<LeaderService> {
+        active_selector(self.service).filter(|(label, _)| !server.pod_labels().contains_key(*label))?;
+        let readiness = self.readiness(server).map(|probe| self.check(server, probe, None));
+        Some(LeaderService { readiness, balances_requests: self.balances_requests() })
+    }
+
+    fn readiness<'s>(&self, server: &'s Server) -> Option<&'s Probe> {
+        server.container.readiness_probe.as_ref().filter(|_| !self.written.is_on(PUBLISHES))
+    }
+
+    fn balances_requests(&self) -> bool {
+        OF_HTTP.contains(&kind(self.entrance)) && !self.entrance.mentions("passthrough")
+    }
+
     fn route(&self, server: &Server) -> Fact<Route> {
         let place = self.entrance.place_of("spec.type");
-        if active_selector(self.service).is_some_and(|(label, _)| !server.pod_labels().contains_key(label)) {
+        if self.leader_service(server).is_some() {
             return Fact::Read(Route::Leader, place);
         }
-        let publishes = "spec.publishNotReadyAddresses";
-        let probe = server.container.readiness_probe.as_ref().filter(|_| !self.written.is_on(publishes));
+        let probe = self.readiness(server);
         let path =
             probe.and_then(|probe| equivalent_request(server, probe)).filter(|path| !is_unevaluated(path));
         let name = match kind(self.entrance) {
@@ -162,7 +178,7 @@ impl Way<'_> {
             route.doubted("annotations give the cloud's balancer a health check of its own")
         } else if probe.is_some() && path.is_none() {
             route.doubted("the readiness probe is not understood")
-        } else if self.written.text(publishes).is_some_and(is_unevaluated) {
+        } else if self.written.text(PUBLISHES).is_some_and(is_unevaluated) {
             route.doubted("`publishNotReadyAddresses` could not be evaluated")
         } else {
             route
@@ -189,8 +205,7 @@ impl Way<'_> {
             unhealthy_after: or_default(probe.failure_threshold, 3),
             healthy_after: or_default(probe.success_threshold, 1),
             fails_open: false,
-            closes_connections: OF_HTTP.contains(&kind(self.entrance))
-                && !self.entrance.mentions("passthrough"),
+            closes_connections: self.balances_requests(),
         }
     }
 }

@@ -46,6 +46,7 @@ pub fn facts(file: Entry) -> Result<Facts> {
         unseal: stated(file, "unseal", |entry| entry.one_of("value", &unsealers))?,
         restarts: stated(file, "restarts", Entry::flag)?,
         route: stated(file, "route", route)?,
+        leader_service: None,
         audit: stated(file, "audit", audit)?,
         backup: stated(file, "backup_every", |entry| match entry.written().as_str() {
             "never" | "none" => Ok(Backup::None),

@@ -184,7 +184,7 @@ fn take_balancer(deployment: &mut Deployment, path: &Path, balancer: &Balancer) 
         let why =
             format!("{place} shows another route; if clients do not use this one, list it under `reviewed`");
         deployment.leave(path, &why);
-    } else if deployment.balancer.as_ref().is_some_and(|taken| taken.for_drills != balancer.for_drills) {
+    } else if deployment.balancer.as_ref().is_some_and(|taken| !crate::balancer::are_twins(taken, balancer)) {
         deployment.leave(
             path,
             "drills use one balancer, and another was taken; to use this one, leave the other out",

@@ -80,6 +80,22 @@ pub enum BalancerKind {
     NginxConfig { config: ConfigFile, section: Option<String> },
 }
 
+impl BalancerKind {
+    pub fn is_nginx(&self) -> bool {
+        matches!(self, Self::Nginx { .. } | Self::NginxConfig { .. })
+    }
+
+    /// With its `section`.
+    pub fn file(&self) -> Option<(&ConfigFile, Option<&str>)> {
+        match self {
+            Self::HaproxyConfig { config, section } | Self::NginxConfig { config, section } => {
+                Some((config, section.as_deref()))
+            }
+            Self::Haproxy(_) | Self::Nginx { .. } => None,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct HealthCheck {
     pub path: String,

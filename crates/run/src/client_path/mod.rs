@@ -21,6 +21,7 @@ mod role;
 mod setting;
 mod watch;
 
+pub(crate) use balancer::name_balanced_hosts;
 pub use pod_client::{place_clients_in_pods, pod_command};
 pub use pod_starts::PodStarter;
 pub use setting::Setting;
@@ -28,13 +29,13 @@ pub use setting::Setting;
 use futures_util::future::join_all;
 use pod_client::PodSetup;
 use pod_hook::PodHook;
-use process::Process;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use vaultquake_cluster::backend::Node;
 use vaultquake_model::error::{Context, Error, Result};
+use vaultquake_model::input::client_path::users_file;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, RunningClient};
 use watch::Watch;
@@ -48,7 +49,7 @@ pub struct RunningPath {
     pub ca_file: Option<PathBuf>,
     pub pods: PodStarter,
     pod_hook: Option<Arc<PodHook>>,
-    balancers: Vec<Process>,
+    balancers: Vec<balancer::Running>,
     clients: Vec<Arc<Watch>>,
     watching: JoinSet<()>,
     hosted_clients: Vec<hosted_client::HostedClient>,
@@ -99,7 +100,10 @@ impl RunningPath {
             return self.watch(watch).await;
         }
         let route = client::upstream(&client.route, setting, &self.services)?;
-        let start = hosted_client::Start { client, setting, trust, route, has_balancer: false };
+        let mut balancers = setting.scenario.deployment.client_path.balancers.iter();
+        let has_balancer =
+            balancers.any(|own| own.id == route.id.as_str() && users_file(&own.kind).is_some());
+        let start = hosted_client::Start { client, setting, trust, route, has_balancer };
         let (hosted, watch, service) = start.run(&mut self.watching).await?;
         self.hosted_clients.push(hosted);
         self.clients.push(watch);
@@ -167,7 +171,7 @@ impl RunningPath {
             join_all(self.pods.0.iter().map(|pods| pods.end_starts())),
         );
         for balancer in &mut self.balancers {
-            if let Some(why) = balancer.why_ended() {
+            if let Some(why) = balancer.process.why_ended() {
                 journal.write(Event::HarnessError { reason: format!("a load balancer failed: {why}") });
             }
         }

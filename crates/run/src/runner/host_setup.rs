@@ -33,6 +33,7 @@ pub(super) async fn place(
         let site = Site::start(private, cluster.ca(), account.clone())?.into();
         let nodes =
             HostedNodes::place(cluster, site, scenario, services, &small_disks, server.is_vault()).await?;
+        crate::client_path::name_balanced_hosts(&nodes, scenario)?;
         if link_needs(&scenario.timeline) != LinkNeeds::default() {
             let controller = cluster.start_link_agents().await?;
             if scenario

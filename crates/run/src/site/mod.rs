@@ -22,6 +22,7 @@ mod surroundings;
 
 pub use account::Account;
 pub(crate) use certificates::{CertificatePaths, Pem, certificate_paths, provide};
+pub(crate) use copies::{first_label, is_address};
 pub(crate) use forming::form;
 pub(crate) use nodes::{HostedNodes, SiteNode, scheme};
 pub use placement::choose_placement;

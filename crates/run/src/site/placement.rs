@@ -8,6 +8,7 @@ use vaultquake_cluster::backend::LinkNeeds;
 use vaultquake_cluster::hosts::lacks_namespaces;
 use vaultquake_cluster::netns::find_nft;
 use vaultquake_model::error::Result;
+use vaultquake_model::input::client_path::users_file;
 use vaultquake_model::input::read_server_config_texts;
 use vaultquake_model::{ConfigFile, FaultKind, NodeHost, Placement, Scenario, SealKind, bail};
 
@@ -103,6 +104,13 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
 }
 
 fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
+    let mut balancers = scenario.deployment.client_path.balancers.iter();
+    if !is_listed
+        && scenario.blueprint.name == "assessed"
+        && balancers.any(|own| users_file(&own.kind).is_some())
+    {
+        bail!("the drill has only an excerpt of the balancer's file; run `assess` again");
+    }
     let layout =
         Layout::new(&scenario.deployment.hosts.listed, scenario.blueprint.nodes.into(), |host| &host.config)?;
     let configs = Vec::from_iter(layout.nodes.iter().map(|node| &node.config));

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use vaultquake_cluster::backend::node_config;
 use vaultquake_model::input::Hcl;
-use vaultquake_model::input::client_path::{Directive, is_in};
+use vaultquake_model::input::client_path::{Directive, is_in, users_file};
 use vaultquake_model::{
     BalancerKind, ConfigChangeKind, ConfigFile, ConfigOption, FileDifference, Placement, Scenario,
 };
@@ -58,7 +58,7 @@ pub fn rewritten_differences(scenario: &Scenario, private: &Path) -> Vec<FileDif
             ));
         }
     }
-    for balancer in &path.balancers {
+    for balancer in path.balancers.iter().filter(|balancer| users_file(&balancer.kind).is_some()) {
         let (config, split): (_, fn(&str) -> _) = match &balancer.kind {
             BalancerKind::HaproxyConfig { config, .. } => (config, of_haproxy),
             BalancerKind::NginxConfig { config, .. } => (config, of_nginx),

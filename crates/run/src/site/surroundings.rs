@@ -1,13 +1,14 @@
 //! What all programs of a site share: its network, its CA and the services that respond in it.
 
 use super::account::Account;
+use ipnet::Ipv4Net;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 use vaultquake_client::certificates::RunCa;
@@ -22,6 +23,8 @@ pub struct Site {
     pub network: Network,
     pub ca: Arc<RunCa>,
     pub account: Account,
+    /// Set if the balancer admits only clients from there.
+    pub client_network: OnceLock<Ipv4Net>,
     /// The addresses of the hosts that only services use.
     service_hosts: Mutex<Vec<IpAddr>>,
     /// By the address of their host, and the one on which they listen.
@@ -36,8 +39,19 @@ impl Site {
             "The names, folders and certificates that the files expect were created, and every host trusts their CA.",
             "your DNS, firewalls, file permissions and real certificates",
         )]);
-        let (service_hosts, services) = Default::default();
-        Ok(Self { network: Network::start(&folder)?, ca, account, service_hosts, services })
+        let (client_network, service_hosts, services) = Default::default();
+        Ok(Self { network: Network::start(&folder)?, ca, account, client_network, service_hosts, services })
+    }
+
+    /// Adds a host that the balancer admits.
+    pub fn add_client_host(&self, name: &str) -> Result<Arc<Host>> {
+        let Some(admitted) = self.client_network.get() else { return Ok(self.network.add_host(&[name])?) };
+        let address = self.free_address(admitted).ok_or("the balancer admits too few addresses")?;
+        Ok(self.network.add_host(&[name, &address])?)
+    }
+
+    pub fn free_address(&self, within: &Ipv4Net) -> Option<String> {
+        within.hosts().rev().map(|address| address.to_string()).find(|name| self.network.find(name).is_none())
     }
 
     /// Writes a user's file on a host, and accounts for what the host then has.

@@ -21,7 +21,7 @@ pub(crate) struct RawBalancer {
     /// `haproxy` or `nginx`. If it is not installed, the scenario is skipped.
     #[schemars(extend("enum" = ["haproxy", "nginx"]))]
     pub program: Text,
-    /// Your haproxy.cfg or nginx.conf, relative to this file. Its addresses and certificates are replaced.
+    /// Your haproxy.cfg or nginx.conf, relative to this file. It runs as it is if the nodes are on hosts.
     pub config: Option<Text>,
     /// With `config`: the `frontend`, `listen`, `backend` or `upstream` of the cluster, if the file has several.
     pub section: Option<Text>,

@@ -9,7 +9,8 @@ use crate::spanned::Spanned;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
 use vaultquake_model::input::client_path::{
-    AgentAddresses, BalancerAddresses, BalancerConfig, ConfigError, agent_config, balancer_config,
+    AgentAddresses, BalancerAddresses, BalancerConfig, ConfigError, Directive, Sections, agent_config,
+    balancer_config,
 };
 use vaultquake_model::{
     Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole, ClientSetup, ConfigFile,
@@ -27,6 +28,7 @@ pub(crate) fn check(
     raw: &RawScenario,
     blueprint: Option<&Blueprint>,
     within: Option<Span>,
+    may_have_hosts: bool,
 ) -> Option<ClientPath> {
     let ids = || raw.balancers.iter().map(|it| &it.id).chain(raw.clients.iter().map(|it| &it.id));
     checker.no_duplicates(ids(), "id");
@@ -38,7 +40,8 @@ pub(crate) fn check(
         );
         return None;
     }
-    let balancers: Vec<_> = raw.balancers.iter().map(|raw| balancer(checker, raw, blueprint)).collect();
+    let balancers: Vec<_> =
+        raw.balancers.iter().map(|raw| balancer(checker, raw, blueprint, may_have_hosts)).collect();
     let mut services: Vec<&str> = raw.balancers.iter().map(|it| it.id.value.as_str()).collect();
     let mut clients = Vec::new();
     for raw in &raw.clients {
@@ -72,7 +75,8 @@ pub(crate) fn check(
 /// How the configurations that run differ from the user's files, one sentence for each file.
 pub(crate) fn differences(scenario: &Scenario) -> Vec<String> {
     let path = &scenario.deployment.client_path;
-    let of_balancers = path.balancers.iter().map(|it| {
+    // With the files of a server, the run itself lists what differs.
+    let of_balancers = path.balancers.iter().filter(|_| scenario.deployment.config.is_none()).map(|it| {
         (
             &it.id,
             for_blueprint(&it.kind, &scenario.blueprint).map(|config| config.changes).unwrap_or_default(),
@@ -98,15 +102,17 @@ fn balancer(
     checker: &mut ErrorCollector,
     raw: &RawBalancer,
     blueprint: Option<&Blueprint>,
+    may_have_hosts: bool,
 ) -> Option<Balancer> {
     let id = checker.kebab_case(&raw.id, "id");
     let name = checker.one_of(&raw.program, "balancer", ["haproxy", "nginx"].map(|name| (name, name)))?;
     let kind = if name == "nginx" { nginx(checker, raw) } else { haproxy(checker, raw) }?;
-    if let (
-        BalancerKind::HaproxyConfig { config, .. } | BalancerKind::NginxConfig { config, .. },
-        Err(error),
-    ) = (&kind, for_blueprint(&kind, blueprint?))
-    {
+    let error = match kind.file().filter(|_| may_have_hosts) {
+        Some((config, _)) if kind.is_nginx() => Directive::parse(&config.text).err(),
+        Some((config, _)) => Sections::parse(&config.text).err(),
+        None => for_blueprint(&kind, blueprint?).err(),
+    };
+    if let Some(((config, _), error)) = kind.file().zip(error) {
         report(checker, config, error);
     }
     let command = vec![name.to_owned(), "-v".to_owned()];

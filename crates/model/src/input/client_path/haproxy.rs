@@ -2,8 +2,8 @@
 
 use super::haproxy_sections::{Line, Sections};
 use super::rewritten::{
-    BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, fewer_servers, is_in,
-    is_of_a_keyword, left_out, name, unsupported,
+    BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, FIXED_CHECK_MARK,
+    fewer_servers, is_in, is_of_a_keyword, left_out, name, unsupported,
 };
 use crate::HealthCheck;
 
@@ -57,7 +57,12 @@ pub(super) fn rewrite(
     section: Option<&str>,
     at: &BalancerAddresses,
 ) -> Result<BalancerConfig, ConfigError> {
+    if let Some(index) = text.lines().position(|line| line.trim_start().starts_with('.')) {
+        let help = "use a copy with only the lines that apply to your cluster";
+        return Err(ConfigError::new(index + 1, "conditional blocks are not supported", help));
+    }
     let sections = Sections::parse(text)?;
+    let has_fixed_check = text.contains(FIXED_CHECK_MARK);
     let used = sections.in_use(section)?;
     let bind = sections.0[used[0]].with("bind").max_by_key(|line| line.has("ssl"));
     let ends_tls = bind.is_some_and(|line| line.has("ssl"));
@@ -68,7 +73,8 @@ pub(super) fn rewrite(
     };
     let passes_tls = !ends_tls && !used.iter().any(reads_requests);
     let changes = vec!["`bind` and `server` have the addresses and certificates of the run".to_owned()];
-    let mut out = Rewriting { sections: &sections, at, passes_tls, changes, left_out: Vec::new() };
+    let mut out =
+        Rewriting { sections: &sections, at, passes_tls, has_fixed_check, changes, left_out: Vec::new() };
 
     let mut lines = vec![format!("global\n  no strict-limits\n  stats socket ipv4@{} level user", at.stats)];
     for line in sections.0.iter().filter(|it| it.kind() == "global").flat_map(|it| &it.lines) {
@@ -114,6 +120,7 @@ struct Rewriting<'a> {
     at: &'a BalancerAddresses<'a>,
     /// Whether it only copies bytes, so that clients speak TLS with the nodes themselves.
     passes_tls: bool,
+    has_fixed_check: bool,
     changes: Vec<String>,
     left_out: Vec<String>,
 }
@@ -124,6 +131,11 @@ impl Rewriting<'_> {
         let (first, second, third) = (line.word(0), line.word(1), line.word(2));
         let is_kept = match (first, second) {
             ("bind" | "server" | "server-template", _) => return Ok(None),
+            _ if self.at.is_lenient && may_turn_away(line) => false,
+            ("option", "httpchk") if self.at.nodes_need_forwarded_for => {
+                let header = "\n  http-check send hdr X-Forwarded-For 127.0.0.1";
+                return Ok(Some(kept(line, &line.words)? + header));
+            }
             ("default-server", _) => {
                 let options = self.server_options(line, 1)?;
                 return kept(line, &[vec![first], options].concat()).map(Some);
@@ -196,7 +208,8 @@ impl Rewriting<'_> {
             }
         }
         if !lines.is_empty() {
-            let change = fewer_servers(section.head.number, lines.len(), nodes.len())?;
+            let change = fewer_servers(section.head.number, lines.len(), self.at)?;
+            lines.truncate(nodes.len());
             self.changes.extend(change.filter(|change| !self.changes.contains(change)));
         }
         Ok(lines)
@@ -232,6 +245,13 @@ impl Rewriting<'_> {
             (true, true) if asks || words.contains(&"check-ssl") => vec!["check-ssl"],
             _ => Vec::new(),
         };
+        if self.has_fixed_check {
+            options.retain(|option| *option == "ssl");
+            options.push(if words.contains(&"check-ssl") { "check-ssl" } else { "no-check-ssl" });
+        }
+        if self.at.nodes_need_certificate && !options.is_empty() {
+            options.extend(["crt", CERTIFICATE_FILE]);
+        }
         let mut checks = self.sections.applying(index, "http-check tcp-check");
         let had_tls =
             words.iter().any(|word| is_in("ssl check-ssl", word)) || checks.any(|line| line.has("ssl"));
@@ -251,6 +271,17 @@ impl Rewriting<'_> {
         }
         options
     }
+}
+
+/// A rule that depends on production's clients, files or secrets, and that chooses no node.
+fn may_turn_away(line: &Line) -> bool {
+    let mentions = |part| line.words.iter().any(|word| word.to_lowercase().contains(part));
+    let is_plain = is_in(ACTIONS, line.word(1))
+        && !["if", "unless", "deny", "reject"].iter().any(|word| line.has(word))
+        && !mentions("x-vault-token");
+    let is_a_rule = is_in("http-request http-response redirect tcp-request", line.word(0));
+    is_a_rule && !is_plain && !mentions("lua.") && !mentions("set-dst")
+        || line.word(0) == "acl" && (line.has("-f") || mentions("http_auth"))
 }
 
 /// A variable would be empty here, and its default could stand for any words.
@@ -281,7 +312,13 @@ mod tests {
         rewrite(
             text,
             section,
-            &BalancerAddresses { listen: "l:1", stats: "s:1", nodes: &nodes, nodes_have_tls: tls },
+            &BalancerAddresses {
+                listen: "l:1",
+                stats: "s:1",
+                nodes: &nodes,
+                nodes_have_tls: tls,
+                ..Default::default()
+            },
         )
     }
 
@@ -334,6 +371,14 @@ mod tests {
             let error = rewritten(&format!("{PASSING}{more}"), None, true).unwrap_err();
             assert!(error.line == line && error.why.contains(why), "{more}: {error:?}");
         }
+    }
+
+    #[test]
+    fn a_fixed_check_keeps_its_protocol() {
+        let text = format!("{FIXED_CHECK_MARK}\n{PASSING}");
+        assert!(rewritten(&text, None, true).unwrap().text.contains("backup no-check-ssl"));
+        let text = text.replace("backup", "backup check-ssl");
+        assert!(rewritten(&text, None, false).unwrap().text.contains("backup check-ssl"));
     }
 
     #[test]

@@ -18,6 +18,12 @@ impl<'t> Line<'t> {
         self.words.get(index).copied().unwrap_or_default()
     }
 
+    /// The word after each of these keywords, without its quotes.
+    pub fn values(&self, keywords: &'static str) -> impl Iterator<Item = &'t str> {
+        let pairs = self.words.windows(2).filter(move |pair| is_in(keywords, pair[0]));
+        pairs.map(|pair| pair[1].trim_matches(['"', '\'']))
+    }
+
     pub fn has(&self, word: &str) -> bool {
         self.words.contains(&word)
     }
@@ -61,12 +67,9 @@ impl<'t> Sections<'t> {
         for (text, number) in text.lines().zip(1..) {
             let open_quote = || ConfigError::new(number, "a closing quote is missing", "add it");
             let line = Line { number, words: words(text).ok_or_else(open_quote)? };
-            if line.words.is_empty() {
+            // Both branches of a conditional block count.
+            if line.words.is_empty() || line.word(0).starts_with('.') {
                 continue;
-            }
-            if line.word(0).starts_with('.') {
-                let help = "use a copy with only the lines that apply to your cluster";
-                return Err(ConfigError::new(number, "conditional blocks are not supported", help));
             }
             if is_in(SECTIONS, line.word(0)) {
                 let from = line.words.iter().skip_while(|word| **word != "from").nth(1);

@@ -18,12 +18,19 @@ pub use agent::{
     agent_config,
 };
 pub use haproxy_sections::{Line, Section, Sections};
-pub use nginx::nginx_fragment;
 pub use nginx_directives::Directive;
 pub use nginx_route::NginxRoute;
-pub use rewritten::{BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, is_in};
+pub use rewritten::{
+    BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, FIXED_CHECK_MARK,
+    STAND_IN_MARK, is_in,
+};
 
-use crate::BalancerKind;
+use crate::{BalancerKind, ConfigFile};
+
+/// `None` if Vaultquake has written the configuration.
+pub fn users_file(kind: &BalancerKind) -> Option<&ConfigFile> {
+    kind.file().map(|(file, _)| file).filter(|file| !file.text.starts_with(STAND_IN_MARK))
+}
 
 pub fn balancer_config(kind: &BalancerKind, at: &BalancerAddresses) -> Result<BalancerConfig, ConfigError> {
     match kind {

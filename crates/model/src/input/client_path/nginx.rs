@@ -61,7 +61,7 @@ pub(super) fn rewrite(
 }
 
 /// The blocks `upstream` and `server`, as in a file of conf.d. It has no value of the user's but numbers and keywords.
-pub fn nginx_fragment(route: &NginxRoute, at: &BalancerAddresses) -> Result<BalancerConfig, ConfigError> {
+fn nginx_fragment(route: &NginxRoute, at: &BalancerAddresses) -> Result<BalancerConfig, ConfigError> {
     let changes = vec!["`listen` and `server` have the addresses and certificates of the run".to_owned()];
     let mut out = Rewriting { route, at, changes, left_out: Vec::new() };
     let upstream = out.upstream()?;
@@ -109,7 +109,7 @@ impl Rewriting<'_> {
                     "use a copy that has both",
                 ));
             }
-            self.changes.extend(fewer_servers(line, 1, nodes.len())?);
+            self.changes.extend(fewer_servers(line, 1, self.at)?);
             return Ok(nodes.iter().take(1).map(|node| format!("server {node};")).collect());
         };
         let (mut lines, mut servers) = (Vec::new(), 0);
@@ -136,7 +136,7 @@ impl Rewriting<'_> {
                 "add one for each node",
             ));
         }
-        self.changes.extend(fewer_servers(upstream.line, servers, nodes.len())?);
+        self.changes.extend(fewer_servers(upstream.line, servers, self.at)?);
         Ok(lines)
     }
 
@@ -160,6 +160,8 @@ impl Rewriting<'_> {
             let trust = format!("trusted_certificate {CA_FILE}");
             let options = [&format!("protocols {PROTOCOLS}"), "verify on", "name localhost", &trust];
             lines.extend(options.map(|option| format!("proxy_ssl_{option};")));
+            let own = ["certificate", "certificate_key"].iter().filter(|_| self.at.nodes_need_certificate);
+            lines.extend(own.map(|part| format!("proxy_ssl_{part} {CERTIFICATE_FILE};")));
         }
         lines
     }
@@ -257,7 +259,13 @@ mod tests {
         rewrite(
             text,
             section,
-            &BalancerAddresses { listen: "l:1", stats: "", nodes: &nodes, nodes_have_tls: tls },
+            &BalancerAddresses {
+                listen: "l:1",
+                stats: "",
+                nodes: &nodes,
+                nodes_have_tls: tls,
+                ..Default::default()
+            },
         )
     }
 

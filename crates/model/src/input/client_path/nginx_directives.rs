@@ -12,6 +12,8 @@ pub struct Directive {
     pub span: Range<usize>,
     /// Without their quotes. Never empty.
     pub words: Vec<String>,
+    /// The bytes of each word, with its quotes.
+    pub word_spans: Vec<Range<usize>>,
     pub block: Option<Vec<Directive>>,
 }
 
@@ -50,6 +52,7 @@ impl Directive {
                         (next.line, next.span.start) = (line, at);
                     }
                     next.words.push(word.to_owned());
+                    next.word_spans.push(at..at + taken);
                     length = taken;
                 }
             }
@@ -78,6 +81,11 @@ impl Directive {
 
     pub fn inside(&self) -> &[Directive] {
         self.block.as_deref().unwrap_or_default()
+    }
+
+    /// At any depth, in the order of the text.
+    pub fn descendants(&self) -> Vec<&Directive> {
+        self.inside().iter().flat_map(|inner| [inner].into_iter().chain(inner.descendants())).collect()
     }
 
     pub fn all(&self, name: &'static str) -> impl Iterator<Item = &Directive> {

@@ -110,7 +110,7 @@ impl<'d> NginxRoute<'d> {
     }
 
     /// How well it fits all requests of the API.
-    fn rank(&self) -> usize {
+    pub fn rank(&self) -> usize {
         match self.path() {
             _ if self.location().is_some_and(|it| it.word(1) == "=") => 0,
             (path, true) => usize::from(path.contains("v1")),

@@ -5,6 +5,11 @@ pub const CA_FILE: &str = "ca.pem";
 /// A balancer's certificate with its key.
 pub const CERTIFICATE_FILE: &str = "balancer.pem";
 
+/// The first line of a haproxy.cfg that Vaultquake has written.
+pub const STAND_IN_MARK: &str = "# This stands in for what leads clients to the nodes.";
+/// With this line in a stand-in, its check has TLS only if it says `check-ssl`.
+pub const FIXED_CHECK_MARK: &str = "# The protocol of the check does not follow the nodes.";
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigError {
     /// 0 if the error concerns the whole file.
@@ -27,6 +32,10 @@ pub struct BalancerAddresses<'a> {
     pub stats: &'a str,
     pub nodes: &'a [String],
     pub nodes_have_tls: bool,
+    pub nodes_need_certificate: bool,
+    pub nodes_need_forwarded_for: bool,
+    /// Whether to leave out surplus servers, and the rules that may turn the clients of a run away.
+    pub is_lenient: bool,
 }
 
 #[derive(Debug)]
@@ -48,12 +57,16 @@ pub(super) fn left_out(names: &[String]) -> Option<String> {
     (!names.is_empty()).then(|| format!("left out: {}", names.join(", ")))
 }
 
-/// The change to list if a file has fewer servers than there are nodes. More are an error.
+/// The change to list if a file has fewer servers than there are nodes. More are usually an error.
 pub(super) fn fewer_servers(
     line: usize,
     servers: usize,
-    nodes: usize,
+    at: &BalancerAddresses,
 ) -> Result<Option<String>, ConfigError> {
+    let nodes = at.nodes.len();
+    if servers > nodes && at.is_lenient {
+        return Ok(Some(format!("only the first {nodes} of its {servers} servers are used")));
+    }
     if servers > nodes {
         let why = format!("the number of servers is {servers}, but that of the nodes is {nodes}");
         let help = "set `nodes` in the scenario, or use a copy with one `server` line for each node";

@@ -176,7 +176,7 @@ impl Start<'_> {
             Some(hosted) => hosted.site.clone(),
             None => Site::start(&self.folder()?, None, self.setting.account.clone())?.into(),
         };
-        let host = site.network.add_host(&[self.name()])?;
+        let host = site.add_client_host(&self.name())?;
         Ok(HostedClient { file, host, site, relays: Vec::new(), ports: ports::reserve(1)? })
     }
 

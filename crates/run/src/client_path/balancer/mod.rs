@@ -1,0 +1,40 @@
+//! Starts HAProxy or nginx in front of the nodes, and waits until it routes as it would after a long time.
+//!
+//! If the nodes are on hosts, a user's file runs as it is on the host `front`. Every other configuration is rewritten,
+//! and runs on this machine.
+
+mod checks;
+mod dns;
+mod entrance;
+mod haproxy;
+mod hosted;
+mod needs;
+mod nginx;
+mod rewritten;
+mod running;
+mod servers;
+
+pub(crate) use hosted::name_balanced_hosts;
+pub(super) use running::Running;
+
+use super::setting::{Setting, Trust};
+use vaultquake_cluster::backend::Node;
+use vaultquake_model::Balancer;
+use vaultquake_model::error::Result;
+use vaultquake_model::input::client_path::users_file;
+
+pub(super) async fn start(
+    balancer: &Balancer,
+    setting: &Setting<'_>,
+    trust: &Trust,
+) -> Result<(Running, Node)> {
+    tracing::info!("starting the balancer {}", balancer.id);
+    match setting.hosted.zip(users_file(&balancer.kind)) {
+        Some((nodes, file)) => {
+            let started = hosted::start(balancer, nodes, setting).await;
+            // The account keeps its first failure, so one of the file itself stays.
+            started.inspect_err(|why| drop(setting.account.cannot_host(&file.path, why)))
+        }
+        None => rewritten::start(balancer, setting, trust).await,
+    }
+}

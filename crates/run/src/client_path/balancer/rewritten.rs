@@ -1,0 +1,116 @@
+//! Runs a balancer on this machine, with a configuration that is rewritten for the addresses of the run.
+
+use super::checks::Checks;
+use super::nginx::Build;
+use super::running::Running;
+use crate::action::Redactor;
+use crate::client_path::process::{Process, command_of};
+use crate::client_path::setting::{Setting, Trust};
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+use tokio::net::TcpStream;
+use vaultquake_client::{Client, DefaultHeaders, Endpoint};
+use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::machine::ports;
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::input::client_path::{BalancerAddresses, FIXED_CHECK_MARK, balancer_config};
+use vaultquake_model::{Balancer, bail};
+
+const CONFIG: &str = "balancer.conf";
+/// HAProxy spreads its first checks over one interval.
+const CHECKED_WITHIN: Duration = Duration::from_secs(90);
+const SERVES_WITHIN: Duration = Duration::from_secs(20);
+const ASK_EVERY: Duration = Duration::from_millis(100);
+
+pub(super) async fn start(
+    balancer: &Balancer,
+    setting: &Setting<'_>,
+    trust: &Trust,
+) -> Result<(Running, Node)> {
+    let ports = ports::reserve(2)?;
+    let (listen, stats) = (ports[0].addr().to_string(), ports[1].addr());
+    // A file of the user does not know the nodes that join later.
+    let file = balancer.kind.file().map(|(file, _)| file);
+    let known = file.map_or(usize::MAX, |_| setting.scenario.blueprint.nodes.into());
+    let nodes: Vec<_> =
+        setting.nodes.iter().take(known).map(|node| node.endpoint.address.to_string()).collect();
+    let tls = setting.nodes[0].endpoint.tls.as_ref();
+    let listener = setting.hosted.and_then(|hosted| hosted.nodes[0].config.api_listener());
+    let at = BalancerAddresses {
+        listen: &listen,
+        stats: &stats.to_string(),
+        nodes: &nodes,
+        nodes_have_tls: tls.is_some(),
+        nodes_need_certificate: setting.hosted.is_some_and(|hosted| hosted.client_certificate.is_some()),
+        nodes_need_forwarded_for: listener
+            .is_some_and(|own| own.body.get("x_forwarded_for_authorized_addrs").is_some()),
+        is_lenient: setting.scenario.deployment.config.is_some(),
+    };
+    let config =
+        balancer_config(&balancer.kind, &at).map_err(|error| format!("{}; {}", error.why, error.help))?;
+    let folder = setting.folder(&balancer.id, Some(trust), &[(CONFIG, &config.text)])?;
+    let is_nginx = balancer.kind.is_nginx();
+    let mut command = command_of(&balancer.program)?;
+    match is_nginx {
+        true => command.arg("-p").arg(&folder).args(["-c", CONFIG]),
+        false => command.args(["-db", "-f", CONFIG]),
+    };
+    if config.needs_stream_module
+        && let Some(module) = Build::of(&balancer.program).await?.stream_module()?
+    {
+        command.arg("-g").arg(format!("load_module {module:?};"));
+    }
+    command.current_dir(&folder);
+    let mut process = Process::start(command, &folder, Some(Redactor::new(setting.access)), ports)?;
+    if !is_nginx {
+        wait(&mut process, CHECKED_WITHIN, || all_checked(stats)).await?;
+    }
+    let scheme = if config.has_tls { "https" } else { "http" };
+    let mut service = trust.service(&balancer.id, &format!("{scheme}://{listen}"))?;
+    if at.nodes_need_certificate {
+        service.endpoint = Endpoint::new(&service.endpoint.url, tls)?;
+    }
+    let forwarded = at.nodes_need_forwarded_for.then_some(("x-forwarded-for", "127.0.0.1"));
+    service.endpoint = service.endpoint.carrying(DefaultHeaders::new(None, forwarded)?.into());
+    let client = Client::new(&service.endpoint)?;
+    let serves = || async {
+        let response = client.get("sys/seal-status").await;
+        let help = "no request gets through; does a node pass its health check?";
+        response.map(drop).explain(|error| format!("{help} {error}"))
+    };
+    if let Err(why) = wait(&mut process, SERVES_WITHIN, serves).await {
+        let Some(file) = file.filter(|file| file.text.contains(FIXED_CHECK_MARK)) else { return Err(why) };
+        let cause = all_checked(stats).await?.describe();
+        return Err(setting.account.fail(&file.path, "no node passes the balancer's health check", &cause));
+    }
+    Ok((Running { process, _relays: Vec::new(), _name_servers: Default::default() }, service))
+}
+
+async fn wait<F, T>(process: &mut Process, within: Duration, probe: impl Fn() -> F) -> Result<()>
+where
+    F: Future<Output = Result<T>>,
+{
+    let began = Instant::now();
+    loop {
+        let probed = tokio::time::timeout(within, probe()).await;
+        let Err(why) = probed.unwrap_or_else(|_| Err("it does not respond".into())) else {
+            return Ok(());
+        };
+        if let Some(ended) = process.why_ended() {
+            return Err(ended.into());
+        }
+        if began.elapsed() >= within {
+            return Err(why.explain(|why| process.explain(&why.to_string())));
+        }
+        tokio::time::sleep(ASK_EVERY).await;
+    }
+}
+
+async fn all_checked(stats: SocketAddr) -> Result<Checks> {
+    let asked = async { Checks::ask(TcpStream::connect(stats).await?, None).await }.await;
+    let checks = asked.context("it does not report its health checks")?;
+    if !checks.are_complete() {
+        bail!("it has not checked every node; use a shorter `inter`");
+    }
+    Ok(checks)
+}

@@ -1,0 +1,12 @@
+//! A balancer that runs, with what serves it.
+
+use crate::client_path::process::Process;
+use tokio::task::JoinSet;
+use vaultquake_cluster::hosts::Relay;
+
+/// Dropping it ends them all.
+pub(in crate::client_path) struct Running {
+    pub process: Process,
+    pub(super) _relays: Vec<Relay>,
+    pub(super) _name_servers: JoinSet<()>,
+}
