@@ -105,6 +105,9 @@ fn is_excused(faults: &Spans<&FaultFact>, op: &Request) -> bool {
 /// Whether the evidence shows something that slowness cannot cause.
 fn is_certain(facts: &Facts, violation: &Violation) -> bool {
     let is = |code: Code| violation.code() == Some(code.name());
+    if is(Code::ClientRepeats) {
+        return true;
+    }
     let shows_it = |line: &String| {
         if let Ok(op) = serde_json::from_slice::<Operation>(line.as_bytes()) {
             return Shape::from_operation(&op).needs_no_slowness();

@@ -47,7 +47,9 @@ fn typed(block: &Hcl) -> Option<(String, &Hcl)> {
 /// An option in the syntax of the file that has `beside`.
 fn option(beside: &Attribute, key: &str, value: &Value) -> String {
     match value.as_object() {
-        _ if beside.form == Form::Json => format!("{}: {value}", json!(key)),
+        // In JSON, the keys of an object that holds only objects would be read as labels.
+        Some(_) if beside.form == Form::Json => format!("{}: [{value}]", json!(key)),
+        None if beside.form == Form::Json => format!("{}: {value}", json!(key)),
         Some(inner) => {
             let inner = Vec::from_iter(inner.iter().map(|(key, value)| option(beside, key, value)));
             format!("{key} = {{ {} }}", inner.join(", "))
