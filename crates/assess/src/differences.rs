@@ -58,7 +58,11 @@ fn whole(source: &Source) -> Place {
 
 /// The files of programs that no drill has.
 fn not_run(Variant { deployment, plan, .. }: &Variant) -> Option<Difference> {
-    let is_given = |source: &Source| plan.given.iter().any(|file| file.source.place(1) == source.place(1));
+    let is_given = |source: &Source| {
+        plan.given
+            .iter()
+            .any(|file| file.source.place(1) == source.place(1) || file.source.text == source.text)
+    };
     let servers = deployment.server.configurations.iter().flatten();
     let balancer = deployment.balancer.iter().map(|balancer| &balancer.source);
     let clients = deployment

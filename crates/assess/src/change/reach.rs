@@ -166,7 +166,7 @@ fn withheld(line: &Line, file: &GivenFile, variant: &Variant) -> String {
 fn only_describes(pair: &ChangedLine) -> bool {
     pair.iter().flatten().all(|line| {
         let keys = [line.parents.clone(), vec![line.key()]].concat();
-        let is_level = |word: &str| is_in("trace debug info warn error", word);
+        let is_level = |word: &str| word.is_empty() || is_in("trace debug info warn error", word);
         keys.iter().any(|key| is_in("description documentation", key))
             || keys.windows(2).any(|path| path == ["rules", "annotations"])
             || line.words.len() <= 2
