@@ -2,7 +2,7 @@
 
 /// The last two different errors, in the order of the log. The server's reasons are lines that begin with `* `.
 pub(crate) fn last_errors(log: &str) -> String {
-    const MARKS: [&str; 4] = ["[ERROR]", "[ALERT]", "[emerg]", "Error "];
+    const MARKS: [&str; 5] = ["[ERROR]", "[ALERT]", "[emerg]", "Error ", "failed to unseal core"];
     let mut errors = Vec::new();
     for line in log.lines().rev().map(|line| line.trim_start_matches([' ', '\t', '|'])) {
         let marked = MARKS.iter().find_map(|mark| Some(&line[line.find(mark)?..]));

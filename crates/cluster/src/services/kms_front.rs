@@ -1,7 +1,7 @@
 //! Responds to the requests of a transit seal and of an `awskms` seal, for any key that they name.
 //!
-//! The transit server does the work, so every fault of the KMS reaches the nodes. Its one key gets the identity of the
-//! user's key as associated data. So what one key has encrypted, no other decrypts.
+//! The transit server does the work, so every fault of the KMS reaches the nodes. Its one key gets the
+//! identity of the user's key as associated data. So what one key has encrypted, no other decrypts.
 
 use crate::hosts::Stream;
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -34,8 +34,8 @@ pub struct KmsFront {
     aws_keys: Mutex<BTreeMap<IpAddr, String>>,
 }
 
-/// The same text for the id and the ARN of a key, and for the replicas of a multi-region key. `None` if the ARN is of
-/// another region, which AWS refuses.
+/// The same text for the id and the ARN of a key, and for the replicas of a multi-region key. `None` if the
+/// ARN is of another region, which AWS refuses.
 pub fn aws_key_identity(region: &str, key: &str) -> Option<String> {
     let name = match Vec::from_iter(key.splitn(6, ':'))[..] {
         ["arn", _, "kms", own, _, name] => (own == region).then_some(name.trim_start_matches("key/"))?,

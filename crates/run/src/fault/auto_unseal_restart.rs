@@ -136,8 +136,10 @@ impl FaultContext {
             let why = "it reports that it is not initialised, so its store is empty";
             return self.cluster.supervised(node).map(|_| why.to_owned());
         }
-        let said = self.cluster.files(node).last_words();
-        let (_, error) = said.last()?.split_once("failed to unseal core: ")?;
+        let log = std::fs::read_to_string(self.cluster.files(node).log?).ok()?;
+        // An entry goes on in lines that are indented.
+        let entries = log.replace("\n  |", "").replace("\n  ", " ");
+        let (_, error) = entries.lines().next_back()?.split_once("failed to unseal core: ")?;
         Some(format!("it keeps failing to unseal itself: {error}"))
     }
 

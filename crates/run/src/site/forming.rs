@@ -32,8 +32,7 @@ pub async fn form(
 ) -> Result<Formed> {
     let forming = Forming { hosted, cluster };
     if cluster.storage().is_some() {
-        let formed = bootstrap::form(cluster, seal, None, None, progress).await;
-        return formed.map_err(|error| forming.failed(0, "does not form a cluster with the others", error));
+        return forming.share_storage(seal, progress).await;
     }
     let formed = forming.initialise(seal, is_measured, progress).await;
     let formed = formed.map_err(|error| forming.failed(0, "does not begin to serve", error))?;
@@ -102,6 +101,56 @@ impl Forming<'_> {
         unseal(&client, access, JOINS_WITHIN).await
     }
 
+    /// Nodes that share their storage need not join. The others start once the first one leads.
+    async fn share_storage(&self, seal: &Seal, progress: &dyn Progress) -> Result<Formed> {
+        let (nodes, leader) = (self.cluster.nodes(), self.client(0)?);
+        let first = async {
+            self.cluster.start(&nodes[0].id).await?;
+            let access = bootstrap::initialise_quickly(self.cluster, &nodes[0], seal, None, progress).await?;
+            unseal(&leader, &access, JOINS_WITHIN).await?;
+            let is_active = || async { leader.get("sys/health").await.map_err(String::from) };
+            wait_until("it is active", VOTERS_WITHIN, EVERY, is_active).await?;
+            Ok::<_, BootstrapError>(access)
+        };
+        let access = first.await.map_err(|error| self.failed(0, "does not begin to serve", error))?;
+        let began = Instant::now();
+        try_join_all((1..nodes.len()).map(|index| self.stand_by(index, &access))).await?;
+        if let Err(error) =
+            bootstrap::wait_until_healthy(self.cluster, &leader, &access.root_token, VOTERS_WITHIN).await
+        {
+            for index in 1..nodes.len() {
+                if leader.get("sys/health").await.is_ok()
+                    && self.client(index)?.get("sys/health").await.is_ok()
+                {
+                    return Err(self.is_apart(index, "both report that they are active"));
+                }
+            }
+            return Err(self.failed(0, "does not form a cluster with the others", error));
+        }
+        progress.step(&format!("start and unseal {} standbys", nodes.len() - 1), began.elapsed());
+        Ok(Formed { access, joins: Vec::new(), ready_at: Instant::now(), reused_state: false })
+    }
+
+    async fn stand_by(&self, index: usize, access: &Credentials) -> Result<()> {
+        let (client, what) = (self.client(index)?, "does not become a standby");
+        self.cluster
+            .start(&self.cluster.nodes()[index].id)
+            .await
+            .map_err(|error| self.failed(index, what, error))?;
+        if client.get("sys/seal-status").await?.body["initialized"] == false {
+            return Err(
+                self.is_apart(index, "it reports that it is not initialised, so its storage is empty")
+            );
+        }
+        unseal(&client, access, JOINS_WITHIN).await.map_err(|error| self.failed(index, what, error))
+    }
+
+    fn is_apart(&self, index: usize, cause: &str) -> Error {
+        let [name, first] = [index, 0].map(|index| &self.hosted.nodes[index].process.host.name);
+        let what = format!("the node {name} does not form a cluster with {first}");
+        self.hosted.site.account.fail(self.hosted.nodes[index].config.path(), &what, cause)
+    }
+
     async fn wait_for_voters(&self, access: &Credentials) -> Result<()> {
         let count = self.cluster.nodes().len();
         let clients = (0..count).map(|index| self.client(index)).collect::<Result<Vec<_>, _>>()?;
@@ -164,9 +213,10 @@ impl Forming<'_> {
                 std::fs::read_to_string(self.cluster.files(&self.cluster.nodes()[writer].id).log?).ok()?;
             // An entry goes on in lines that are indented.
             let entries = log.replace("\n  |", "").replace("\n  ", " ");
-            let entry = entries
-                .lines()
-                .rfind(|entry| entry.contains("[ERROR]") && words.iter().any(|word| entry.contains(word)))?;
+            let entry = entries.lines().rfind(|entry| {
+                (entry.contains("[ERROR]") || entry.contains("failed to unseal core"))
+                    && words.iter().any(|word| entry.contains(word))
+            })?;
             Some(last_errors(&entry.replace("Error making API request.", "")))
         };
         let names = |index: usize| self.hosted.nodes[index].process.host.names();

@@ -44,7 +44,8 @@ impl StorageAccess {
         }
         let (session, password) = (server.session().await?, store.password.replace('\'', "''"));
         let login = format!(
-            "CREATE ROLE {user} LOGIN PASSWORD '{password}' IN ROLE {OWNER}; ALTER ROLE {user} SET role = {OWNER}"
+            "CREATE ROLE {user} LOGIN PASSWORD '{password}' IN ROLE {OWNER}; ALTER ROLE {user} SET \
+             role = {OWNER}"
         );
         for (catalogue, name, statements) in [
             ("pg_roles WHERE rolname", OWNER, format!("CREATE ROLE {OWNER}")),

@@ -51,7 +51,8 @@ pub fn compare(assumptions: &Assumptions, config: &NodeConfig) -> Result<()> {
             ["access_key", "secret_key", "role_arn", "web_identity_token_file", "shared_creds_profile"];
         assumptions.compare_options("the seal", seal, &options);
         let is_region = matches!(Vec::from_iter(key.region.split('-'))[..], [_, .., direction, number]
-            if DIRECTIONS.split(' ').any(|known| known == direction) && matches!(number.as_bytes(), [b'1'..=b'9']));
+            if DIRECTIONS.split(' ').any(|known| known == direction)
+                && matches!(number.as_bytes(), [b'1'..=b'9']));
         if !is_region && key.endpoint.contains(".amazonaws.") {
             assumptions.decisive(
                 "The seal's region was created, although AWS has none like it.",

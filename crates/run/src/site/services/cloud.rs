@@ -10,8 +10,8 @@ use vaultquake_model::error::Result;
 use vaultquake_model::input::Hcl;
 
 /// Those of go-discover.
-const PROVIDERS: &str = "aliyun aws azure digitalocean gce hcp k8s linode mdns os packet scaleway softlayer srv \
-                         tencentcloud triton vsphere";
+const PROVIDERS: &str = "aliyun aws azure digitalocean gce hcp k8s linode mdns os packet scaleway \
+                         softlayer srv tencentcloud triton vsphere";
 
 /// Discovery is taken to find the first node. The scheme, the port and the options of TLS still count.
 pub fn replace_auto_join(assumptions: &Assumptions, config: &mut NodeConfig, first: IpAddr) -> Result<()> {

@@ -1,4 +1,5 @@
-//! One node as the consumer of services: on which host each of them responds, and which node a connection is from.
+//! One node as the consumer of services: on which host each of them responds, and which node a connection is
+//! from.
 
 use super::assumptions::{Assumptions, FirstValues};
 use crate::site::config::{NodeConfig, address};

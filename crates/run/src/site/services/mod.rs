@@ -1,7 +1,8 @@
 //! Makes the KMS, the storage and the sinks of metrics respond where a node's files expect them.
 //!
-//! No file shows that a service exists. So what all nodes agree on is taken to be right, and what differs between nodes
-//! or in a rollout keeps the verdict undecided. Keys, databases, tables and paths with other names are really others.
+//! No file shows that a service exists. So what all nodes agree on is taken to be right, and what differs
+//! between nodes or in a rollout keeps the verdict undecided. Keys, databases, tables and paths with other
+//! names are really others.
 
 mod assumptions;
 mod aws_key;
@@ -63,8 +64,8 @@ impl Services {
         }
     }
 
-    /// May edit the files and add variables. Nodes must come in the order of the cluster. An error means that the files
-    /// cannot run as they are.
+    /// May edit the files and add variables. Nodes must come in the order of the cluster. An error means that
+    /// the files cannot run as they are.
     pub async fn provide(
         &self,
         site: &Site,

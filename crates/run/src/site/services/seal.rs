@@ -44,7 +44,8 @@ pub fn provide(node: &Consumer, config: &mut NodeConfig, kms: &SealKms) -> Resul
             node.assumptions.decisive(done, "whether it exists, and returns with that host");
         }
         node.assumptions.minor(
-            "A local KMS responded to the seal, with credentials from the environment. Keys with different names \
+            "A local KMS responded to the seal, with credentials from the environment. Keys with \
+             different names \
              were different keys, and a node could use only the one that its files name.",
             "whether your key exists, and what your credentials allow and for how long",
         );

@@ -1,4 +1,5 @@
-//! Replaces a seal whose KMS the sandbox lacks by a transit seal. Its key follows from the identity of the user's key.
+//! Replaces a seal whose KMS the sandbox lacks by a transit seal. Its key follows from the identity of the
+//! user's key.
 
 use super::assumptions::Assumptions;
 use super::aws_key::AwsKey;
@@ -37,7 +38,8 @@ pub fn is_kms_plugin(option: &Attribute) -> bool {
         && option.blocks().iter().all(|block| block.kind("plugin").as_deref() == Some("kms"))
 }
 
-/// `has_aws` tells whether `awskms` is built into the server. A type that no server has stays, so the server refuses it.
+/// `has_aws` tells whether `awskms` is built into the server. A type that no server has stays, so the server
+/// refuses it.
 pub fn replace(assumptions: &Assumptions, config: &mut NodeConfig, has_aws: bool) -> Result<()> {
     let given = config.clone();
     let mut plugins = Vec::new();

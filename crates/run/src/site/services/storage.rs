@@ -1,4 +1,5 @@
-//! Leads from the address of PostgreSQL or Consul in a node's files to the run's own, through the link of that node.
+//! Leads from the address of PostgreSQL or Consul in a node's files to the run's own, through the link of
+//! that node.
 
 use super::consumer::{Connection, Consumer};
 use crate::site::config::{NodeConfig, Stanza, address};
@@ -79,7 +80,11 @@ async fn provide_postgresql(
     is_vault: bool,
 ) -> Result<()> {
     let url = config.variable("PG_CONNECTION_URL").or(stanza.text("connection_url")).unwrap_or_default();
-    let parameters = connection_parameters(&url).ok_or("its `connection_url` cannot be read")?;
+    let Some(parameters) = connection_parameters(&url) else {
+        // The server says what is wrong with a plain URL.
+        let is_plain = url.starts_with("postgres") && !url.contains(',') && !url.contains("@/");
+        return if is_plain { Ok(()) } else { Err("its `connection_url` cannot be read".into()) };
+    };
     config.environment.insert("PGPASSWORD".into(), STAND_IN_SECRET.into());
     let parameter = |name: &str| {
         let variable = format!("PG{}", name.replace("dbname", "database").to_uppercase());
