@@ -5,4 +5,3 @@ load:
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 expect: [cluster.init, node.join]
-tags: [steady]
