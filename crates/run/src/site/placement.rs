@@ -91,6 +91,7 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
         (scenario.changes_members(), "the scenario follows the members by Vaultquake's ids"),
         (scenario.stretched_to().is_some(), "a long run rotates only the files that it has chosen"),
         (reaches_out, "the scenario's requests may need services outside the sandbox"),
+        (scenario.runs_programs(), "the scenario's programs could follow a redirect to your real servers"),
         (
             link_needs(&scenario.timeline) != LinkNeeds::default() && find_nft().is_none(),
             "network faults between hosts need `nft`; install nftables",
