@@ -17,7 +17,7 @@ const PUBLIC: &str = "host connection upgrade proto protocol scheme port for ssl
 static EMBEDDED: LazyLock<[Regex; 6]> = LazyLock::new(|| {
     [
         r"\b(hv[sbr]\.[\w-]{8,}|[sb]\.[A-Za-z0-9]{24,}|eyJ[\w-]+\.[\w.-]+)",
-        r"://([^\s/@]+)@",
+        r"://([^\s/]+)@",
         r#"(?i)[?&][\w-]*(?:token|key|secret|pass|auth|sig)[\w-]*=([^\s&"';\\$]+)"#,
         r"(?i)\b(?:bearer|basic)\\? ([\w+/=.-]{8,})",
         r#"(?i)(?:token|key|secret|auth\w*|password|cookie)\\?"?:(?:\\? |\\?")+((?:[^\s"'\\]|\\ )+)"#,
@@ -26,8 +26,9 @@ static EMBEDDED: LazyLock<[Regex; 6]> = LazyLock::new(|| {
     .map(|pattern| Regex::new(pattern).expect("it is valid"))
 });
 /// It matches a value that only names variables.
-static COMPUTED: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^(\$\{?\w+\}?|%\[[^\]]*\]|%\w{1,3}|\W)*$").expect("it is valid"));
+static COMPUTED: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^(\$\{?\w+\}?|%\[[^\]]*\]|%\w{1,3}|[[:punct:]]|\s)*$").expect("it is valid")
+});
 
 /// The bytes of a word, and whether it may be a secret.
 type Word = (Range<usize>, bool);
@@ -188,7 +189,7 @@ mod tests {
         let kept = "map $http_upgrade $connection_upgrade { '' close; } proxy_set_header X-Vault-Token '';\n";
         let secret =
             "proxy_set_header X-Door # hunter2\n 'hunter2'; if ($http_x_key != hunter2) { set $a hunter2; }
-            map $arg_k $ok { hunter2 1; } proxy_pass http://a:hunter2@b;";
+            map $arg_k $ok { hunter2 1; } proxy_pass http://a:b@hunter2@b;";
         check(replace_nginx_secrets, kept, secret);
     }
 }
