@@ -103,7 +103,7 @@ impl HostedNodes {
                 let done = format!("{name} is new, and was taken to be a name of {}.", host.name);
                 self.site
                     .account
-                    .note([FileDifference::decisive(done, "whether it is").in_file(config.path())]);
+                    .note([FileDifference::decisive(done, "whether it is").in_file(node.config.path())]);
             }
             let (launch, _) = self.install(host, &mut config, "next").await?;
             *node.process.launch.lock().unwrap() = launch;

@@ -34,13 +34,13 @@ impl Assumptions {
         self.first.lock().unwrap().entry(topic.to_owned()).or_insert_with(|| value.to_owned()) == value
     }
 
-    /// The value is never quoted.
+    /// The value is never quoted. No file is named, because either of the two may be the wrong one.
     pub fn compare(&self, topic: &str, value: &str) {
         if !self.agrees(topic, value) {
             let done = format!(
                 "The {topic} differs between the nodes or in the rollout, and each was taken to be right."
             );
-            self.decisive(done, "whether each works in production");
+            self.account.note([FileDifference::decisive(done, "whether each works in production")]);
         }
     }
 
