@@ -6,6 +6,7 @@ use super::config::{NodeConfig, host_name};
 use super::layout::{Layout, NodeLayout};
 use super::services::Services;
 use super::surroundings::Site;
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -104,6 +105,11 @@ impl HostedNodes {
                 self.site
                     .account
                     .note([FileDifference::decisive(done, "whether it is").in_file(node.config.path())]);
+            }
+            for new in expected_by(&config).difference(&expected_by(&node.config)) {
+                let done = format!("{new} is new in the rollout, and was taken to exist.");
+                let difference = FileDifference::decisive(done, "whether it does in production");
+                self.site.account.note([difference.in_file(node.config.path())]);
             }
             let (launch, _) = self.install(host, &mut config, "next").await?;
             *node.process.launch.lock().unwrap() = launch;
@@ -223,6 +229,14 @@ fn layout(
 
 pub fn scheme(listener: &Hcl) -> &'static str {
     if listener.is_on("tls_disable") { "http" } else { "https" }
+}
+
+/// The certificates, their names and the folders that a server needs and does not create.
+fn expected_by(config: &NodeConfig) -> BTreeSet<String> {
+    let mut expected = BTreeSet::from_iter(certificate_paths(&config.options()).into_keys());
+    expected.extend(config.texts("leader_tls_servername"));
+    expected.extend(FOLDERS.iter().flat_map(|key| config.texts(key)));
+    expected
 }
 
 fn store_path(config: &NodeConfig) -> Option<String> {
