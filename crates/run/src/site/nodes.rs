@@ -58,10 +58,18 @@ impl HostedNodes {
         let hosts = layout.nodes.iter().map(add_host).collect::<std::io::Result<Vec<_>>>()?;
         let front = add_front(&site, &layout, scenario)?;
         let own = site.ca.issue("client", Ipv4Addr::LOCALHOST.into())?;
-        let is_required =
-            |node: &NodeLayout| !node.config.texts("tls_require_and_verify_client_cert").is_empty();
+        let is_required = |node: &NodeLayout| {
+            node.config
+                .listeners()
+                .iter()
+                .any(|listener| listener.body.is_on("tls_require_and_verify_client_cert"))
+        };
         let client_certificate =
             layout.nodes.iter().any(is_required).then_some((own.cert_file, own.key_file));
+        site.account.note(client_certificate.is_some().then(|| {
+            let done = "Clients showed the certificate that a node's listener demands.";
+            FileDifference::minor(done, "whether yours do")
+        }));
         let audit_devices = scenario.blueprint.audit.clone();
         let mut placed =
             Self { site, nodes: Vec::new(), front, client_certificate, services, audit_devices, is_vault };
