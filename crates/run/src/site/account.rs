@@ -12,7 +12,7 @@ const MISSING: [&str; 10] = [
     "no such file",
     "no such host",
     "no route to host",
-    ":53",
+    ":53: ",
     "not found in $path",
     "not permitted",
     "read-only file system",
