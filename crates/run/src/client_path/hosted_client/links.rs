@@ -61,6 +61,10 @@ impl Links<'_> {
                 let is_front = Arc::ptr_eq(&owner, &hosted.front);
                 file.differences
                     .extend(doubt_about_name(&at.host, &known_names(hosted)).filter(|_| is_front));
+                let known = [known_names(hosted), vec![at.host.clone()]].concat();
+                for name in file.texts("tls_server_name") {
+                    file.differences.extend(doubt_about_name(&name.to_lowercase(), &known));
+                }
                 if !is_front || has_balancer {
                     return Ok(true);
                 }
