@@ -72,7 +72,7 @@ fn confines() -> Result<(), Failed> {
             .unwrap()
             .success()
     };
-    assert!(succeeds("echo > /etc/vaultquake-trace && systemctl stop a && systemctl stop b"));
+    assert!(succeeds("echo > /dev/null > /etc/vaultquake-trace && systemctl stop a && systemctl stop b"));
     assert!(
         host.files.outside("/etc/vaultquake-trace").exists() && !Path::new("/etc/vaultquake-trace").exists()
     );

@@ -63,6 +63,7 @@ impl EditedFile {
         parts.sort_by_key(|(span, _)| span.start);
         let (mut text, mut copied) = (String::new(), 0);
         for (span, new) in parts {
+            let span = span.start.max(copied)..span.end.max(copied);
             let line_ends = "\n".repeat(self.text[span.clone()].matches('\n').count());
             text.extend([&self.text[copied..span.start], &new, &line_ends]);
             copied = span.end;

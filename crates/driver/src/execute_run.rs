@@ -140,9 +140,7 @@ pub fn execute_run(
         planned.scenario.deployment.hosts.placement =
             Placement::Rewritten(why.trim_end_matches([':', ' ']).into());
         lines.finish();
-        if std::env::var_os("VQ_KEEP").is_none() {
-            let _ = std::fs::remove_dir_all(folder.root());
-        }
+        let _ = std::fs::remove_dir_all(folder.root());
         return execute_run(
             options,
             &Job { planned: &planned, ..*job },

@@ -36,8 +36,9 @@ impl Reach<'_> {
         let mut touched = BTreeSet::new();
         let replaced = self.in_files_of_programs(&mut touched).into_iter();
         let only_read = self.in_other_files(&touched).into_iter();
-        let lines = (replaced
-            .map(|place| (place, "What changed here was replaced or left out in the drills.".into())))
+        let lines = (replaced.map(|place| {
+            (place, "What changed here was made up, replaced or left out in the drills.".into())
+        }))
         .chain(only_read.map(|place| (place, "What changed here reached no drill.".into())))
         .chain(facts::not_compared(old, new));
         let entries = lines.map(|(place, done): (Place, String)| {
@@ -82,7 +83,8 @@ impl Reach<'_> {
                         .map(|(file, line)| withheld(line, file, self.variants[side]))
                         .unwrap_or_default()
                 });
-                if before != after && !only_describes(&pair) {
+                let is_of_server = name.to_string_lossy().starts_with("files/server-");
+                if (before != after || !is_of_server && moves_a_path(&pair, &old)) && !only_describes(&pair) {
                     found.extend(places.rev().take(1));
                 }
             }
@@ -128,6 +130,17 @@ impl Reach<'_> {
             !Plan::new(&edited, self.setting).has_same_files(plan)
         })
     }
+}
+
+/// The sandbox creates the files and secrets that a line names, so no drill shows whether another one exists.
+fn moves_a_path(pair: &ChangedLine, old: &[Line]) -> bool {
+    fn paths(line: &Line) -> impl Iterator<Item = &str> {
+        let words = line.text.split(|c: char| c.is_whitespace() || "\"'\\=;".contains(c));
+        words.filter(|word| word.contains('/') && !word.starts_with("/v1/") && !word.contains("://"))
+    }
+    let [Some(before), Some(after)] = pair else { return false };
+    paths(before).next().is_some()
+        && paths(after).any(|path| old.iter().flat_map(paths).all(|known| known != path))
 }
 
 /// Whether the drills follow this line only in part.

@@ -79,9 +79,9 @@ impl Confinement {
         for Mount { to, is_writable, .. } in &self.mounts {
             if !is_writable {
                 // A user namespace may not remove a restriction.
-                let kept =
-                    MountFlags::from_bits_retain(statvfs(&**to)?.f_flag.bits() as u32) & MountFlags::NOEXEC;
-                let flags = MountFlags::BIND | MountFlags::RDONLY | MountFlags::NOSUID | MountFlags::NODEV;
+                let kept = MountFlags::from_bits_retain(statvfs(&**to)?.f_flag.bits() as u32)
+                    & (MountFlags::NOEXEC | MountFlags::NODEV);
+                let flags = MountFlags::BIND | MountFlags::RDONLY | MountFlags::NOSUID;
                 mount_remount(&**to, flags | kept, c"")?;
             }
         }

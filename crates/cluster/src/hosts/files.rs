@@ -58,7 +58,8 @@ impl HostFiles {
             files.create_folder(folder)?;
         }
         symlink("../run", files.root.join("var/run"))?;
-        DEVICES.into_iter().for_each(|device| files.bind(device.as_ref(), device));
+        // Programs can still write to them, but cannot change their modes.
+        DEVICES.into_iter().for_each(|device| files.bind_read_only(device.as_ref(), device));
         files.bind_read_only(hosts_file, "/etc/hosts");
         files.write("/etc/nsswitch.conf", "hosts: files\n")?;
         files.add_user("root")?;

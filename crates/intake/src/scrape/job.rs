@@ -111,6 +111,8 @@ fn obstacle(job: &Node) -> Option<&'static str> {
         Some("it needs a service outside the sandbox")
     } else if headers.any(|(name, _)| !name.eq_ignore_ascii_case("x-vault-token")) {
         Some("it sends headers of its own")
+    } else if job.mentions("__param_") {
+        Some("it sets parameters through labels, which may be secret")
     } else if job.list("relabel_configs").iter().any(shapes_request) {
         Some("its discovery decides the request")
     } else if job.get(NODES).is_some_and(|found| found.items().is_empty()) {

@@ -37,7 +37,7 @@ impl Site {
         let ca = ca.map_or_else(|| RunCa::create(&folder).map(Arc::new), Ok)?;
         account.note([FileDifference::minor(
             "The names, folders and certificates that the files expect were created, and every host trusts their CA.",
-            "your DNS, firewalls, file permissions and real certificates",
+            "your DNS, firewalls, file permissions, real certificates and the paths of the files themselves",
         )]);
         let (client_network, service_hosts, services) = Default::default();
         Ok(Self { network: Network::start(&folder)?, ca, account, client_network, service_hosts, services })

@@ -1,4 +1,4 @@
-//! Makes the configuration of the user's servers safe to start on this machine.
+//! Makes the configuration of the user's servers safe to start on this machine, where they get no hosts of their own.
 //!
 //! * **Only what is known to be harmless reaches a node.** Any other option is left out and listed, so an option that a
 //!   later server adds cannot call out either. The nodes' file is written anew; no text of the user is copied.

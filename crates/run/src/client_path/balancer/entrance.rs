@@ -92,7 +92,7 @@ pub fn entrances(
             }
             if let Some(network) = network {
                 let done = format!("Clients came from {network}, which an access rule admits.");
-                entrance.assumptions.push(FileDifference::minor(done, "whether it admits yours"));
+                entrance.assumptions.push(FileDifference::decisive(done, "whether it admits yours"));
             }
             found.push(Entrance { network, ..entrance });
         }
