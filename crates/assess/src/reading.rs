@@ -129,13 +129,20 @@ impl Reading {
             .iter()
             .filter(|_| has_route)
             .map(|id| client_reading(id, result, &meter).ok_or_else(|| unmeasured(id)));
+        let mut clients = clients.collect::<Result<Vec<_>, _>>()?;
+        // A client without a listener shows only by its secret that it needs the node that is lost.
+        let hold_s = drill.hold.0.as_secs_f64();
+        if drill.event == Event::LeaderLost && entrance.is_some_and(|route| route.seconds < hold_s / 4.0) {
+            let stale = clients.iter_mut().filter(|client| client.staleness_s >= Some(hold_s));
+            stale.for_each(|client| client.disruption.lasting_share = 1.0);
+        }
         let lost = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverRpo.name());
         let is_lossy = writes.is_some_and(|row| row.verdict == Verdict::Fail);
         Ok(Self {
             run: PathBuf::from_iter(["runs".as_ref(), run.folder.file_name().unwrap_or_default()]),
             direct,
             entrance: entrance.ok_or_else(|| unmeasured("the balancer"))?,
-            clients: clients.collect::<Result<_, _>>()?,
+            clients,
             lost_writes: (lost.and_then(|row| row.measured).unwrap_or(0.0) as u64).max(u64::from(is_lossy)),
             breakdown,
             paged: paged(run, deployment),

@@ -21,7 +21,7 @@ use given::GivenHost;
 use route::ClientRoute;
 use std::path::Path;
 use vaultquake_driver::traffic::Rates;
-use vaultquake_intake::{Deployment, Event};
+use vaultquake_intake::{Code, Deployment, Event};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{ConfigValue, FileDifference, Span, Storage};
 
@@ -130,6 +130,7 @@ impl Plan {
             weight,
             differences: [
                 given::process_differences(deployment),
+                spent_logins(deployment),
                 rules.map(alerts::differences).unwrap_or_default(),
             ]
             .concat(),
@@ -184,6 +185,21 @@ impl Plan {
             std::fs::write(&path, text).context(&cannot(&path))
         })
     }
+}
+
+/// No drill restarts the host of a client, which matters if its credentials do not last.
+fn spent_logins(deployment: &Deployment) -> Vec<FileDifference> {
+    let roles = deployment.clients.iter().filter_map(|client| client.role.as_ref());
+    let used_up = roles.filter(|role| role.secret_id_num_uses > Some(0)).map(|role| role.place.clone());
+    let removed = deployment.findings.iter().filter(|finding| finding.code == Code::ClientRemovesSecretId);
+    let difference = FileDifference::decisive(
+        "A client's secret id is used up or removed, and no drill restarts its host.",
+        "whether something gives it a new one",
+    );
+    let places = used_up.chain(removed.flat_map(|finding| finding.places()));
+    places
+        .map(|place| FileDifference { lines: vec![place.line], ..difference.clone().in_file(place.file) })
+        .collect()
 }
 
 pub fn file_name(event: Event) -> String {

@@ -87,3 +87,26 @@ fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
     }
     assert!(problems.is_empty(), "{}", problems.join("\n"));
 }
+
+#[test]
+fn a_login_that_works_only_once_decides_nothing() {
+    use crate::testing::{AGENT, RAFT, variant};
+    let doubts = |agent: &str| spent_logins(&variant(&[RAFT, (AGENT.0, agent)]).deployment).len();
+    assert_eq!(doubts(AGENT.1), 1);
+    assert_eq!(
+        doubts(&AGENT.1.replace("= \"s\"", "= \"s\"\nremove_secret_id_file_after_reading = false")),
+        0
+    );
+}
+
+#[test]
+fn a_job_that_prunes_the_newest_snapshots_is_no_sound_backup() {
+    use crate::testing::{RAFT, variant};
+    let read = |age: &str| {
+        let job = format!(
+            "0 * * * * root vault operator raft snapshot save /b/$(date +\\%s).snap; find /b -mtime {age} -delete\n"
+        );
+        variant(&[RAFT, ("backup.cron", &job)]).deployment.facts.backup.is_known()
+    };
+    assert!(read("+14") && !read("-14"));
+}

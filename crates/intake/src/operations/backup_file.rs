@@ -21,6 +21,9 @@ pub(super) fn fate(file: &str, command: &Command, all: &[Command]) -> Fate {
     let mut file = file.to_owned();
     for later in command.later(all) {
         match (later.program(), &operands(&later.words[1..], "")[..]) {
+            ("mv", [from, to]) if *from == file && Path::new(from).with_extension("") == Path::new(to) => {
+                file = to.to_string()
+            }
             // The target may be a folder.
             ("mv", [from, to]) if *from == file && to.starts_with('/') => file = format!("{to}/{UNKNOWN}"),
             _ if passes_on(later, &file) => return Fate::PassedOn,
@@ -60,13 +63,23 @@ fn passes_on(command: &Command, file: &str) -> bool {
 
 fn deletes(command: &Command, file: &str) -> bool {
     let fits = |pattern: &str, text: &str| {
-        pattern.split_once('*').is_some_and(|(start, end)| text.starts_with(start) && text.ends_with(end))
+        pattern
+            .split_once('*')
+            .is_some_and(|(start, end)| text.starts_with(start) && text.ends_with(end.trim_end_matches('*')))
     };
     let holds = |path: &str| {
         path == file || path.starts_with('/') && (Path::new(file).starts_with(path) || fits(path, file))
     };
     let arguments = command.words[1..].iter().map(String::as_str);
-    match (command.program(), &Vec::from_iter(arguments.filter(|word| !matches!(*word, "-type" | "f")))[..]) {
+    let mut arguments = Vec::from_iter(arguments.filter(|word| !matches!(*word, "-type" | "f")));
+    // A new file is younger than any age.
+    let is_younger = |test: &[&str]| {
+        matches!(test[0], "-mtime" | "-mmin" | "-ctime" | "-cmin") && test[1].starts_with('-')
+    };
+    if let Some(at) = arguments.windows(2).position(is_younger) {
+        arguments.drain(at..at + 2);
+    }
+    match (command.program(), &arguments[..]) {
         ("rm", paths) => paths.iter().copied().any(holds),
         ("find", [folder, "-delete"]) => holds(folder),
         ("find", [folder, "-name", name, "-delete"]) => holds(folder) && fits(name, file_name(file)),
