@@ -23,7 +23,7 @@ use tokio::net::{TcpSocket, TcpStream};
 const BACKLOG: i32 = 1_024;
 
 pub struct Host {
-    /// The first of its names.
+    /// The first of its names, or else its address.
     pub name: String,
     /// Its names resolve to this address, and it connects from it.
     pub address: IpAddr,

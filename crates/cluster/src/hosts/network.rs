@@ -59,7 +59,10 @@ impl Network {
         let private = IpAddr::from(Ipv4Addr::new(10, 231, 87, number as u8));
         let address = names.iter().find_map(|name| name.parse().ok()).unwrap_or(private);
         let host = Arc::new(Host {
-            name: names.first().map_or_else(|| address.to_string(), ToString::to_string),
+            name: names
+                .iter()
+                .find(|name| name.parse::<IpAddr>().is_err())
+                .map_or_else(|| address.to_string(), ToString::to_string),
             address,
             files: HostFiles::create(self.folder.join(number.to_string()), &self.hosts_file())?,
             names: Mutex::default(),

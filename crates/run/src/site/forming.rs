@@ -4,6 +4,7 @@ use super::nodes::{HostedNodes, SiteNode, scheme};
 use crate::log_errors::last_errors;
 use futures_util::future::try_join_all;
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials};
@@ -40,7 +41,11 @@ pub async fn form(
     let (forming, access) = (&forming, &formed.access);
     let joins = (1..count).map(|index| async move {
         let what = format!("cannot join the cluster while {} leads", hosted.nodes[0].process.host.name);
-        forming.join(index, access).await.map_err(|error| forming.failed(index, &what, error))
+        match forming.join(index, access).await {
+            // Without an error in a log, the list of members tells more.
+            Err(BootstrapError::Api(_)) if forming.logged_cause(index).is_empty() => Ok(()),
+            joined => joined.map_err(|error| forming.failed(index, &what, error)),
+        }
     });
     try_join_all(joins).await?;
     forming.wait_for_voters(access).await?;
@@ -210,25 +215,45 @@ impl Forming<'_> {
         format!("{}: {what}: {error}", node.config.path().display()).into()
     }
 
-    /// What the node says about the leader, or else the leader about the node. Errors about nodes that are not up yet are normal.
+    /// The lasting error of the node, or else that of the leader.
     fn logged_cause(&self, index: usize) -> String {
-        let about = |writer: usize, words: &[String]| {
-            let log =
-                std::fs::read_to_string(self.cluster.files(&self.cluster.nodes()[writer].id).log?).ok()?;
-            // An entry goes on in lines that are indented.
-            let entries = log.replace("\n  |", "").replace("\n  ", " ");
-            let entry = entries.lines().rfind(|entry| {
-                (entry.contains("[ERROR]") || entry.contains("failed to unseal core"))
-                    && words.iter().any(|word| entry.contains(word))
-            })?;
-            Some(last_errors(&entry.replace("Error making API request.", "")))
-        };
-        let names = |index: usize| self.hosted.nodes[index].process.host.names();
-        let any = ["raft answer", "seal", "decrypt", "heartbeat"].map(String::from);
-        about(index, &names(0))
-            .or_else(|| about(0, &names(index)))
-            .or_else(|| about(0, &any[3..]))
-            .or_else(|| about(index, &any))
-            .unwrap_or_default()
+        let leader = self.hosted.nodes[0].process.host.names();
+        let logs = [index, 0].into_iter().filter_map(|writer| {
+            std::fs::read_to_string(self.cluster.files(&self.cluster.nodes()[writer].id).log?).ok()
+        });
+        logs.into_iter().find_map(|log| lasting_error(&log, &leader)).unwrap_or_default()
+    }
+}
+
+/// The most frequent error. Those that come only once are normal while nodes start, and so are failed joins through other nodes
+/// than the leader.
+fn lasting_error(log: &str, leader: &[String]) -> Option<String> {
+    // An entry goes on in lines that are indented.
+    let entries = log.replace("\n  |", "").replace("\n  ", " ").replace("Error making API request.", "");
+    let is_normal = |entry: &str| {
+        entry.contains("but none were found")
+            || entry.contains("failed to get raft challenge")
+                && !leader.iter().any(|name| entry.contains(name))
+    };
+    let errors = entries.lines().filter(|entry| !is_normal(entry)).map(last_errors);
+    let mut counts = BTreeMap::<String, (usize, String)>::new();
+    for error in errors.filter(|error| !error.is_empty()) {
+        let words = Vec::from_iter(error.split_whitespace()).join(" ");
+        counts.entry(words.replace(|c: char| c.is_ascii_digit(), "")).or_insert((0, words)).0 += 1;
+    }
+    counts.into_values().filter(|(count, _)| *count > 1).max().map(|(_, error)| error)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cause_is_the_error_that_lasts() {
+        let of_peer = "1 [ERROR] core: failed to get raft challenge: leader_addr=https://b\n".repeat(5);
+        let of_key = "2 [ERROR] core: failed to join:\n  err=\n  | wrong key\n";
+        let cause = |log: String| lasting_error(&log, &["a.test".into()]);
+        assert_eq!(cause(of_peer.clone() + of_key), None);
+        assert!(cause(of_key.repeat(2) + &of_peer).unwrap().ends_with("wrong key"));
     }
 }

@@ -3,8 +3,6 @@
 use super::config::{NodeConfig, address, host_name};
 use super::layout::Layout;
 use super::services::{is_kms_plugin, refuse_migration};
-use crate::fault::link_needs;
-use vaultquake_cluster::backend::LinkNeeds;
 use vaultquake_cluster::hosts::lacks_namespaces;
 use vaultquake_cluster::netns::find_nft;
 use vaultquake_model::error::Result;
@@ -93,7 +91,8 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
         (reaches_out, "the scenario's requests may need services outside the sandbox"),
         (scenario.runs_programs(), "the scenario's programs could follow a redirect to your real servers"),
         (
-            link_needs(&scenario.timeline) != LinkNeeds::default() && find_nft().is_none(),
+            scenario.timeline.iter().any(|step| step.fault.is_of_links() && !step.disturbs_storage())
+                && find_nft().is_none(),
             "network faults between hosts need `nft`; install nftables",
         ),
     ] {
