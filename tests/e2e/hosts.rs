@@ -32,6 +32,8 @@ seal "transit" {
 }
 "#;
 const POWER_LOSS: &str = "{ at: 0s, power-loss: all, heal_after: 1s }";
+/// Of files with another key.
+const ROLLOUT: &str = "{ at: 0s, restart: each, heal_after: 1s }";
 
 pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
@@ -39,6 +41,7 @@ pub fn run_all(group: &mut Group) {
         group.trial("a_host_has_no_program_and_no_way_out", has_namespaces, |()| confines()),
         group.trial("only_a_store_on_a_disk_survives_a_power_loss", has_namespaces, |()| power_loss()),
         group.trial("a_killed_run_leaves_no_process_and_no_file", has_namespaces, |()| killed()),
+        group.trial("a_seal_needs_its_own_key_outside_the_cluster", has_namespaces, |()| seal()),
     ];
     group.run(trials);
 }
@@ -51,8 +54,12 @@ fn start(name: &str, server: &str, step: &str) -> Result<Running, Failed> {
     let place = place(name);
     let config = place.join("server.hcl");
     fs::write(&config, server)?;
+    let next = place.join("next.hcl");
+    fs::write(&next, server.replace("first", "second"))?;
+    let host = if step == ROLLOUT { format!("{{ next_config: {next:?} }}") } else { "{}".to_owned() };
     let scenario = format!(
-        "name: hosts\nsummary: Made by a test.\nblueprint: alphapulse\nserver: {{ config: {config:?}, first_host: 2 }}\n\
+        "name: hosts\nsummary: Made by a test.\nblueprint: alphapulse\n\
+         server: {{ config: {config:?}, first_host: 2, hosts: [{host}] }}\n\
          load: [{{ workload: kv2.write, route: leader, rate: 10/s }}]\nwarm_up: 1s\nsteady: 3s\ntimeline: [{step}]\n\
          recovery: {{ within: 20s, hold: 2s }}\nexpect: [no-lost-writes]\n"
     );
@@ -94,6 +101,16 @@ fn power_loss() -> Result<(), Failed> {
     let in_memory = start("memory", &SERVER.replace("/opt/", "/dev/shm/"), POWER_LOSS)?.end(RUN_WITHIN);
     in_memory.expect_code(1);
     in_memory.expect_stderr(&["/dev/shm/vaultquake-trace is not kept"]);
+    Ok(())
+}
+
+fn seal() -> Result<(), Failed> {
+    let on_itself = start("itself", &SERVER.replace("kms.", "kv1."), POWER_LOSS)?.end(RUN_WITHIN);
+    on_itself.expect_code(3);
+    on_itself.expect_stderr(&["does not start", "connection refused"]);
+    let rolled_out = start("rollout", SERVER, ROLLOUT)?.end(RUN_WITHIN);
+    rolled_out.expect_code(1);
+    rolled_out.expect_stderr(&["message authentication failed"]);
     Ok(())
 }
 

@@ -9,7 +9,6 @@ mod copied_clients;
 mod copied_seal;
 mod damage;
 mod disk;
-mod hosted_seal;
 mod limits;
 mod long_run;
 mod measurement_accuracy;
@@ -81,7 +80,6 @@ pub fn run_all(group: &mut Group) {
             "own_data::a_filled_store_is_used_again",
             own_data::a_filled_store_is_counted_used_again_and_removed,
         ),
-        ("hosted_seal::needs_a_kms_outside_the_cluster", hosted_seal::needs_a_kms_outside_the_cluster),
         ("reused::from_the_second_run_on", reused::from_the_second_run_on),
         ("secrets::stay_private_in_a_run_that_passes", secrets::stay_private_in_a_run_that_passes),
         ("secrets::stay_private_in_a_run_that_does_not", secrets::stay_private_in_a_run_that_does_not),

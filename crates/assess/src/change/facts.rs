@@ -3,6 +3,7 @@
 use super::lines::{ChangedLine, Line};
 use crate::assessment::Risk;
 use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring, Place};
+use vaultquake_model::input::Hcl;
 
 const SCHEDULE_KEYS: [&str; 6] = ["schedule", "oncalendar", "onunit", "interval", "hour", "minute"];
 
@@ -56,6 +57,22 @@ pub fn only_schedules_backup(pair: &ChangedLine, place: &Place, deployment: &Dep
     after_schedule(old) == after_schedule(new) && deployment.backup_of_jobs().place() == Some(place)
 }
 
+/// Whether only one time changed: old files are kept for longer, or an Agent's interval moves towards that of the drills.
+pub fn is_more_cautious(pair: &ChangedLine) -> bool {
+    let [Some(old), Some(new)] = pair else { return false };
+    let differs = |index: &usize| old.words.get(*index) != new.words.get(*index);
+    let [index @ 1..] = Vec::from_iter((0..old.words.len().max(new.words.len())).filter(differs))[..] else {
+        return false;
+    };
+    let age = |line: &Line| line.words.get(index)?.strip_prefix('+')?.parse::<u32>().ok();
+    let interval = |line: &Line| Hcl::Scalar(line.words.get(index)?.trim_matches('"').into()).seconds();
+    if matches!(&*new.words[index - 1], "-mtime" | "-mmin") {
+        return age(old).zip(age(new)).is_some_and(|(was, is)| is > was);
+    }
+    new.key() == "static_secret_render_interval"
+        && interval(old).zip(interval(new)).is_some_and(|(was, is)| (1.0..was).contains(&is))
+}
+
 fn after_schedule(line: &Line) -> &[String] {
     let fields = match line.words[0].chars().next() {
         Some('@') => 1,
@@ -64,4 +81,23 @@ fn after_schedule(line: &Line) -> &[String] {
         _ => 0,
     };
     line.words.get(fields..).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::lines::significant;
+
+    #[test]
+    fn a_time_may_change_in_one_direction() {
+        let is_cautious = |texts: [&str; 2]| {
+            super::is_more_cautious(&texts.map(|text| significant("a.hcl".as_ref(), text).pop()))
+        };
+        for [old, new] in [
+            ["find /b -mtime +7 -delete", "find /b -mtime +30 -delete"],
+            ["static_secret_render_interval = \"5m\"", "static_secret_render_interval = \"90s\""],
+        ] {
+            assert!(is_cautious([old, new]) && !is_cautious([new, old]), "{old}");
+        }
+        assert!(!is_cautious(["find /b -mtime +7 -delete", "find /b -mtime -30 -delete"]));
+    }
 }

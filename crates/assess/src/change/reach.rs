@@ -84,7 +84,7 @@ impl Reach<'_> {
                         .unwrap_or_default()
                 });
                 let is_of_server = name.to_string_lossy().starts_with("files/server-");
-                if (before != after || !is_of_server && moves_a_path(&pair, &old)) && !only_describes(&pair) {
+                if (before != after || !is_of_server && moves_a_path(&pair, &old)) && !needs_no_drill(&pair) {
                     found.extend(places.rev().take(1));
                 }
             }
@@ -110,7 +110,7 @@ impl Reach<'_> {
                 let inserted = Vec::from_iter(pair[1 - side].iter().map(|line| line.text.clone()));
                 let undoing = Edit { file: place.file.clone(), line: place.line, removed: 1, inserted };
                 let is_settled = judged.contains(&place)
-                    || only_describes(&pair)
+                    || needs_no_drill(&pair)
                     || facts::only_schedules_backup(&pair, &place, deployments[side])
                     || !is_doubted(&place, &plans[side])
                         && (is_timeout_of_unit(&pair, &place, deployments[side])
@@ -173,6 +173,11 @@ fn withheld(line: &Line, file: &GivenFile, variant: &Variant) -> String {
     let start = given.iter().zip(&kept).take_while(is_same).count();
     let end = given[start..].iter().rev().zip(kept[start..].iter().rev()).take_while(is_same).count();
     given[start..given.len() - end].iter().collect()
+}
+
+fn needs_no_drill(pair: &ChangedLine) -> bool {
+    let adds_label = matches!(pair, [None, Some(line)] if line.parents.iter().chain([&line.key()]).any(|key| key == "external_labels"));
+    only_describes(pair) || adds_label || facts::is_more_cautious(pair)
 }
 
 /// Whether it is only for people to read, or only chooses how much is logged.
