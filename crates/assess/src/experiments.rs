@@ -228,9 +228,7 @@ pub fn try_fixes(
     };
     let helped = candidates.iter().zip(&trials.fixes).filter(|(_, tried)| tried.is_in_patch);
     let helped = Vec::from_iter(helped.map(|((fix, _), _)| fix));
-    if !helped.is_empty() {
-        run_ahead(bench, own, &helped, &*with_patch(&trials.fixes)?, &edited)?;
-    }
+    run_ahead(bench, own, &helped, &edited)?;
     let helped = candidates.iter().map(|(fix, _)| fix).zip(&mut trials.fixes);
     let guarded = guard(bench, own, helped.filter(|(_, tried)| tried.is_in_patch).collect(), &edited)?;
     let helpful = edits_in_patch(&trials.fixes);
@@ -255,12 +253,11 @@ pub fn try_fixes(
 const QUICKER: [(FixKind, &str); 2] =
     [(FixKind::BalancerChecks, "with quicker checks"), (FixKind::FasterElection, "with a quicker election")];
 
-/// Guards usually pass. So they run beside each other, and beside the drills of the patch that has every helpful fix.
+/// Guards usually pass, so they run beside each other. Other drills would make their slow leader slower.
 fn run_ahead(
     bench: &impl RunsDrills,
     own: &Variant,
     helped: &[&Fix],
-    patched: &Variant,
     edited: &impl Fn(&'static str, &[Edit]) -> Result<Rc<Variant>>,
 ) -> Result<()> {
     let (mut edits, mut quicker) = (Vec::new(), Vec::new());
@@ -272,9 +269,7 @@ fn run_ahead(
     }
     let guarded = quicker.first().map(|_| own).into_iter().chain(quicker.iter().map(Rc::as_ref));
     let guards = guarded.flat_map(|variant| Event::GUARDS.map(|event| (variant, event)));
-    let drills = patched.events().map(|event| (patched, event)).chain(guards);
-    let unread = drills.filter(|(variant, event)| variant.readings(*event).is_empty());
-    bench.run("trying what the patch could make worse", unread.collect());
+    bench.run("trying a slow leader", guards.collect());
     Ok(())
 }
 

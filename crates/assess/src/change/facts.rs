@@ -61,7 +61,8 @@ pub fn only_schedules_backup(pair: &ChangedLine, place: &Place, deployment: &Dep
 pub fn is_more_cautious(pair: &ChangedLine) -> bool {
     let [Some(old), Some(new)] = pair else { return false };
     let differs = |index: &usize| old.words.get(*index) != new.words.get(*index);
-    let [index @ 1..] = Vec::from_iter((0..old.words.len().max(new.words.len())).filter(differs))[..] else {
+    let [index @ (1..)] = Vec::from_iter((0..old.words.len().max(new.words.len())).filter(differs))[..]
+    else {
         return false;
     };
     let age = |line: &Line| line.words.get(index)?.strip_prefix('+')?.parse::<u32>().ok();
