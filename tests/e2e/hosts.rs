@@ -15,7 +15,7 @@ pid_file = "/etc/vaultquake-trace/pid"
 storage "raft" {
   path = "/opt/vaultquake-trace"
   performance_multiplier = 1
-  autopilot_reconcile_interval = "1s"
+  autopilot_reconcile_interval = "3s"
   retry_join { leader_api_addr = "https://kv1.example.test" }
   retry_join { leader_api_addr = "https://kv2.example.test" }
   retry_join { leader_api_addr = "https://kv3.example.test" }
