@@ -189,7 +189,10 @@ impl Plan {
 
 /// No drill restarts the host of a client, which matters if its credentials do not last.
 fn spent_logins(deployment: &Deployment) -> Vec<FileDifference> {
-    let roles = deployment.clients.iter().filter_map(|client| client.role.as_ref());
+    // A client whose role is not known may have any.
+    let roles = deployment.clients.iter().flat_map(|client| {
+        client.role.as_ref().map_or(&deployment.operations.roles[..], std::slice::from_ref)
+    });
     let used_up = roles.filter(|role| role.secret_id_num_uses > Some(0)).map(|role| role.place.clone());
     let removed = deployment.findings.iter().filter(|finding| finding.code == Code::ClientRemovesSecretId);
     let difference = FileDifference::decisive(
