@@ -14,9 +14,6 @@ use vaultquake_cluster::machine::{describe, own_program};
 use vaultquake_cluster::sandbox::{enter, keep_no_dumps};
 use vaultquake_model::error::Result;
 
-/// Set for the start inside.
-const INSIDE: &str = "VAULTQUAKE_INSIDE_SANDBOX";
-
 fn own_command(words: &[&str]) -> Result<Command> {
     let mut command = Command::new(own_program()?);
     command.args(words).args(verbosity_flag());
@@ -26,7 +23,7 @@ fn own_command(words: &[&str]) -> Result<Command> {
 /// `words` are the arguments with which this program calls [`serve`].
 pub fn run<T: DeserializeOwned>(words: &[&str], job: &impl Serialize) -> Result<T> {
     let mut command = own_command(words)?;
-    command.env_remove(INSIDE).stdin(Stdio::piped()).stdout(Stdio::piped());
+    command.stdin(Stdio::piped()).stdout(Stdio::piped());
     die_with_parent(&mut command);
     let job = serde_json::to_vec(job)?;
     let mut child = command.spawn()?;
@@ -38,12 +35,13 @@ pub fn run<T: DeserializeOwned>(words: &[&str], job: &impl Serialize) -> Result<
     Ok(result?)
 }
 
-pub fn serve<J: DeserializeOwned, T: Serialize>(words: &[&str], work: fn(J) -> Result<T>) -> Exit {
-    let result = if std::env::var_os(INSIDE).is_some() {
-        Some(read_job().and_then(work))
-    } else {
-        start_inside(words).err().map(Err)
-    };
+/// `inside` is the flag `--inside`, which the second start gets.
+pub fn serve<J: DeserializeOwned, T: Serialize>(
+    words: &[&str],
+    inside: bool,
+    work: fn(J) -> Result<T>,
+) -> Exit {
+    let result = if inside { Some(read_job().and_then(work)) } else { start_inside(words).err().map(Err) };
     if let Some(result) = result {
         outln!("{}", json!(result.map_err(String::from)));
     }
@@ -52,7 +50,7 @@ pub fn serve<J: DeserializeOwned, T: Serialize>(words: &[&str], work: fn(J) -> R
 
 fn start_inside(words: &[&str]) -> Result<()> {
     let mut command = own_command(words)?;
-    command.env(INSIDE, "1");
+    command.arg("--inside");
     let status = enter(command)?;
     if status.success() {
         Ok(())

@@ -1,5 +1,6 @@
 //! Recognises the findings of `known.yaml`.
 
+use crate::reproduction::narrative;
 use serde::Deserialize;
 use std::sync::LazyLock;
 use vaultquake_model::{Server, fits_glob};
@@ -17,7 +18,7 @@ static KNOWN: LazyLock<Vec<Known>> = LazyLock::new(|| {
 });
 
 pub fn cause(id: &str, server: &Server) -> Option<&'static str> {
-    let release = format!("{}@{}", server.product, server.version);
+    let release = narrative::name(server);
     let any_fits = |patterns: &[String], text: &str| patterns.iter().any(|pattern| fits_glob(pattern, text));
     let known = KNOWN.iter().find(|known| any_fits(&known.ids, id) && any_fits(&known.servers, &release))?;
     Some(&known.cause)

@@ -4,7 +4,7 @@ use crate::case::{Case, Condition, Order};
 use crate::law::Law;
 use crate::player::Responses;
 use crate::request::{Action, Method, Operation, Reference, Request, Step, StepId};
-use crate::response::{NO_RESPONSE, Response, normal};
+use crate::response::{NO_RESPONSE, Response, is_same};
 use crate::session::Session;
 use crate::vocabulary::VOCABULARY;
 use std::time::{Duration, Instant};
@@ -138,7 +138,7 @@ fn witness(observed: &[StepId], race: &Responses, runs: [&Responses; 2]) -> Opti
             return None;
         }
         let mut parts = first.differences(raced).into_iter();
-        parts.find(|keys| normal(first.at(keys)) == normal(second.at(keys))).map(|keys| step.at(&keys))
+        parts.find(|keys| is_same(first.at(keys), second.at(keys))).map(|keys| step.at(&keys))
     })
 }
 

@@ -11,7 +11,7 @@ use vaultquake_report::document::Shape::{Number, Prose, Short};
 use vaultquake_report::document::{
     self, Block, Format, Layout, Span, Style, Table, Text, banner, each, group, list, row,
 };
-use vaultquake_report::{Check, junit_of_checks};
+use vaultquake_report::{Check, junit_of_checks, verdict_word};
 
 pub fn terminal(result: &Exploration, colour: bool) -> String {
     document::terminal::render(&whole(result, Format::Terminal), colour)
@@ -65,11 +65,6 @@ pub fn junit(result: &Exploration) -> String {
 }
 
 fn whole(result: &Exploration, format: Format) -> Block {
-    let word = match result.verdict {
-        Verdict::Pass => "PASS",
-        Verdict::Fail => "FAIL",
-        Verdict::Inconclusive => "INCONCLUSIVE",
-    };
     let title = Text::from("exploration ")
         + Style::Muted.text(format!("seed {}, {} s", result.seed, result.duration_s));
     let compared = result.comparison.as_ref().map(|comparison| {
@@ -82,7 +77,12 @@ fn whole(result: &Exploration, format: Format) -> Block {
             measured.count()
         ))
     });
-    let head = banner(result.verdict, word, title, group![each(&result.servers, summary), compared]);
+    let head = banner(
+        result.verdict,
+        verdict_word(result.verdict),
+        title,
+        group![each(&result.servers, summary), compared],
+    );
     if format != Format::Html {
         return group![head, each(&result.servers, brief)];
     }

@@ -1,6 +1,6 @@
 //! One sequence on one cluster: the steps so far, and what the laws suspect.
 
-use crate::case::{Case, Condition};
+use crate::case::{Case, Condition, Relation};
 use crate::coverage::Tally;
 use crate::description::Description;
 use crate::generator::Generator;
@@ -34,6 +34,12 @@ pub struct Exchange {
     pub id: StepId,
     pub request: Request,
     pub response: Response,
+}
+
+impl Exchange {
+    pub fn differs_from(&self, other: &Self, keys: &[String]) -> Condition {
+        Relation::Differs.of(self.id.at(keys), other.id.at(keys))
+    }
 }
 
 pub struct Session<'a> {
@@ -112,6 +118,14 @@ impl Session<'_> {
             .iter()
             .filter_map(|first| Some((first.clone(), self.send(first.request.clone())?)))
             .collect()
+    }
+
+    /// Sends the requests of `work` to the root namespace, instead of that of the sequence.
+    pub fn in_root<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
+        let inside = self.namespace.take();
+        let result = work(self);
+        self.namespace = inside;
+        result
     }
 
     pub fn cause(&mut self, event: Event) -> StepId {

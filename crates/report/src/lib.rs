@@ -28,6 +28,7 @@ mod violations;
 pub use chart::{BudgetShare, budget_shares};
 pub use compare::{comparison, spreads};
 pub use junit::{Check, junit, junit_of_checks};
+pub use labels::verdict_word;
 pub use rehearsal::{
     calendar_html, calendar_ics, calendar_junit, calendar_markdown, calendar_terminal, copy_html,
     copy_markdown, copy_terminal, migration_html, migration_junit, migration_markdown, migration_terminal,

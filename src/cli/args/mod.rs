@@ -142,7 +142,11 @@ pub enum Command {
     },
     /// Starts a server with the configuration on its standard input; started by `check`
     #[command(hide = true)]
-    CheckSandbox,
+    CheckSandbox {
+        /// Run as the process inside
+        #[arg(long)]
+        inside: bool,
+    },
     /// Disturbs the network namespace that it runs in, as its standard input says; started by backends that need it
     #[command(hide = true)]
     LinkAgent,

@@ -45,7 +45,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Rehearse(args) => rehearse::rehearse(&args),
         Command::Sandbox { inside } => rehearse::sandbox(inside),
         Command::Check(args) => check_config::check(&args).unwrap_or_else(CommandError::report),
-        Command::CheckSandbox => check_config::sandbox(),
+        Command::CheckSandbox { inside } => check_config::sandbox(inside),
         Command::Validate(args) => validate::validate(&args),
         Command::Scenarios(args) => scenarios::scenarios(&args),
         Command::Traffic(args) => {

@@ -67,8 +67,8 @@ impl SandboxedServer {
 }
 
 /// The hidden subcommand.
-pub fn sandbox() -> Exit {
-    sandboxed_job::serve(COMMAND, run_job)
+pub fn sandbox(inside: bool) -> Exit {
+    sandboxed_job::serve(COMMAND, inside, run_job)
 }
 
 fn run_job(Job { program, at, start }: Job) -> Result<Outcome> {

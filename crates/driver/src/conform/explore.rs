@@ -14,9 +14,9 @@ use std::time::Duration;
 use vaultquake_cluster::machine::{FileLock, free_memory_mib};
 use vaultquake_cluster::sandbox::{SandboxSpec, sealed_off, set_up_rootfs};
 use vaultquake_explore::{Exploration, Plan, Subject, area_names, report};
+use vaultquake_model::Server;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Server, Verdict};
 
 const IN_SANDBOX: &[&str] = &["conform", "--explore", "--in-sandbox"];
 /// The empty folder on which the sandbox puts its file system together.
@@ -31,7 +31,7 @@ const MIB_PER_CLUSTER: u64 = 700;
 
 pub fn explore(args: &ConformOptions) -> Result<Exit, CommandError> {
     if args.exploration.in_sandbox {
-        return Ok(sandboxed_job::serve(IN_SANDBOX, run_inside));
+        return Ok(sandboxed_job::serve(IN_SANDBOX, args.exploration.inside, run_inside));
     }
     let areas = area_names();
     if args.list {
@@ -57,11 +57,7 @@ pub fn explore(args: &ConformOptions) -> Result<Exit, CommandError> {
     let _interrupts = Interrupts::listen()?;
     let _machine = console.lock_machine()?;
     let result = run(args, subjects, time, &console).map_err(CommandError::setup)?;
-    Ok(match result.verdict {
-        Verdict::Pass => Exit::Pass,
-        Verdict::Fail => Exit::Failed,
-        Verdict::Inconclusive => Exit::Inconclusive,
-    })
+    Ok(result.verdict.into())
 }
 
 fn subjects(args: &ConformOptions, console: &Console) -> Result<Vec<Subject>, CommandError> {

@@ -83,6 +83,8 @@ pub struct ExploreOptions {
     pub seed: Option<u64>,
     #[arg(long, hide = true, requires = "explore")]
     pub in_sandbox: bool,
+    #[arg(long, hide = true, requires = "in_sandbox")]
+    pub inside: bool,
 }
 
 /// Test a configuration service in front of a cluster instead of a server.

@@ -67,8 +67,9 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
     let probe = exchanges.last()?;
     let law = if cause.request.operation.method == Method::Delete { Law::Ends } else { Law::TakesEffect };
     session.tally.checked(law);
-    let must_be_refused = !matches!(effect.expect, Expectation::Success);
-    if probe.response.is_success() != must_be_refused {
+    // Only a refusal can break `Success`, and only a success any other expectation.
+    let must_succeed = matches!(effect.expect, Expectation::Success);
+    if probe.response.is_success() == must_succeed {
         return Some(());
     }
     let mut case = Case::new(law, format!("{}, then {}", cause.request.operation, probe.request.operation));

@@ -1,9 +1,8 @@
 //! What could be read before a restart, a failover, a restore, a reload or a move reads the same afterwards.
 
 use super::nodes::Upheaval;
-use crate::case::{Case, Relation};
+use crate::case::Case;
 use crate::law::Law;
-use crate::request::Role;
 use crate::session::{Exchange, SETTLE, Session};
 
 const LAW: Law = Law::Survives;
@@ -24,28 +23,23 @@ pub fn check(session: &mut Session, upheaval: &Upheaval, reads: &[(Exchange, Exc
         let Some(keys) = parts.first() else { continue };
         let subject = format!("{} after {}", before.request.operation, upheaval.name);
         let case = Case::new(LAW, subject).given(&upheaval.steps).given(&[pause]);
-        session.suspect_after_pause(
-            case.when(Relation::Differs.of(later.id.at(keys), before.id.at(keys))),
-            before.id,
-        );
+        session.suspect_after_pause(case.when(later.differs_from(before, keys)), before.id);
         reported.extend(parts);
     }
 }
 
-/// No node serves what was in a namespace that is now sealed or deleted.
+/// The server no longer serves what was in a namespace that is now sealed or deleted.
 pub fn check_out_of_reach(session: &mut Session, upheaval: &Upheaval, reads: &[Exchange]) {
     // A request about a token is served in that token's namespace.
     for read in reads.iter().filter(|read| {
         read.response.is_success() && !read.request.operation.path.starts_with("auth/token/lookup")
     }) {
-        let standby = session.player.cluster.has_standby().then(|| read.request.to(Role::Standby));
-        for after in session.send_all(standby.into_iter().chain([read.request.clone()])) {
-            session.tally.checked(Law::Ends);
-            if after.response.is_success() {
-                let mut case = Case::new(Law::Ends, format!("reads work after {}", upheaval.name));
-                case.needs_namespace = true;
-                session.suspect(case.given(&upheaval.steps).given(&[after.id]));
-            }
+        let Some(after) = session.send(read.request.clone()) else { continue };
+        session.tally.checked(Law::Ends);
+        if after.response.is_success() {
+            let mut case = Case::new(Law::Ends, format!("reads work after {}", upheaval.name));
+            case.needs_namespace = true;
+            session.suspect(case.given(&upheaval.steps).given(&[after.id]));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! A new namespace has what a new cluster has, and what happens in it leaves the root namespace alone.
 
-use crate::case::{Case, Relation};
+use crate::case::Case;
 use crate::law::Law;
 use crate::session::{Exchange, SETTLE, Session};
 
@@ -33,20 +33,18 @@ pub fn check_alike(session: &mut Session, root: &[Exchange]) {
 
 /// `root` are reads from before the requests in the namespace.
 pub fn check_apart(session: &mut Session, root: &[Exchange]) {
-    let inside = session.namespace.take();
-    for (before, after) in session.repeat(root) {
+    for (before, after) in session.in_root(|session| session.repeat(root)) {
         session.tally.checked(LAW);
         if session.differences(LAW, &before, &after).is_empty() {
             continue;
         }
         session.wait(SETTLE);
-        if let Some(later) = session.read_again(&after)
+        if let Some(later) = session.in_root(|session| session.read_again(&after))
             && let Some(keys) = session.differences(LAW, &before, &later).first()
         {
             let operation = &before.request.operation;
             let case = case(format!("{operation} changes in the root"));
-            session.suspect(case.when(Relation::Differs.of(later.id.at(keys), before.id.at(keys))));
+            session.suspect(case.when(later.differs_from(&before, keys)));
         }
     }
-    session.namespace = inside;
 }

@@ -1,6 +1,6 @@
 //! A standby responds as the leader does, once it has applied the leader's log and has had time to act on it.
 
-use crate::case::{Case, Relation};
+use crate::case::Case;
 use crate::law::Law;
 use crate::request::{Operation, Role, StepId};
 use crate::session::{Exchange, SETTLE, Session, WRAP};
@@ -77,8 +77,7 @@ fn agrees(
         None => Case::new(LAW, &family),
     };
     session.diverged.insert(family);
-    session
-        .suspect(case.given(&[pause]).when(Relation::Differs.of(standby.id.at(&keys), leader.id.at(&keys))));
+    session.suspect(case.given(&[pause]).when(standby.differs_from(&leader, &keys)));
     Some(false)
 }
 

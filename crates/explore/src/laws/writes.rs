@@ -58,7 +58,7 @@ fn changes_nothing(session: &mut Session, write: &Exchange, reads: &[(Exchange, 
     session.wait(SETTLE);
     let later = session.read_again(after)?;
     let keys = session.differences(LAW, before, &later).into_iter().next()?;
-    let case = case.given(&[write.id]).when(Relation::Differs.of(later.id.at(&keys), before.id.at(&keys)));
+    let case = case.given(&[write.id]).when(later.differs_from(before, &keys));
     session.suspect_after_pause(case, before.id);
     Some(())
 }
@@ -101,7 +101,7 @@ fn patches_nothing_else(
     })?;
     let case =
         Case::new(Law::ReadsBack, format!("{operation} changes {}", keys[1])).when(has_no_warning(patch));
-    session.suspect(case.when(Relation::Differs.of(after.id.at(&keys), before.id.at(&keys)))).map(drop)
+    session.suspect(case.when(after.differs_from(before, &keys))).map(drop)
 }
 
 fn reads_back(session: &mut Session, write: &Exchange, before: &Exchange, after: &Exchange) -> Option<()> {

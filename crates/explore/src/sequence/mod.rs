@@ -85,9 +85,7 @@ impl Sequence<'_, '_> {
             Theme::Namespace if self.can_have_namespace() => {
                 self.mount();
                 let namespace = self.set_up(100)?;
-                let inside = self.session.namespace.take();
-                let root = self.session.send_all(self.session.generator.views());
-                self.session.namespace = inside;
+                let root = self.session.in_root(|session| session.send_all(session.generator.views()));
                 namespaces::check_alike(self.session, &root);
                 self.round()?;
                 namespaces::check_apart(self.session, &root);

@@ -32,9 +32,7 @@ impl Sequence<'_, '_> {
     ) -> Option<Exchange> {
         let mut request = Request::new(method, &format!("{NAMESPACES}{action}")).with("path", NAMESPACE);
         request.arguments.extend(field.map(|(name, value)| (name.to_owned(), value)));
-        let inside = self.session.namespace.take();
-        let exchange = self.session.send(request);
-        self.session.namespace = inside;
+        let exchange = self.session.in_root(|session| session.send(request));
         exchange.filter(|exchange| exchange.response.is_success())
     }
 
