@@ -168,7 +168,7 @@ pub mod helper {
 }
 
 pub mod input {
-    pub use vaultquake_model::input::{
+    pub use vaultquake_input::{
         InputError, Kind, NoHome, NotText, at_home, decode, is_token, kind_of, read_bytes, read_password,
         read_text, read_token, read_unseal_keys, shown,
     };

@@ -9,9 +9,9 @@ use vaultquake_driver::attach::Connection;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::runtime::runtime;
+use vaultquake_input::read_text;
 use vaultquake_intake::running::{RECORD_FILE, Record};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::read_text;
 
 /// Also returns the paths that are left for the other files.
 pub fn record(

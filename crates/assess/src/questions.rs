@@ -2,9 +2,9 @@
 
 use crate::words::{capitalised, listed};
 use std::path::Path;
+use vaultquake_input::read_text;
 use vaultquake_intake::{Basis, Deployment, Facts, MentioningFile, SheetRow, open_questions};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::read_text;
 use vaultquake_model::{bail, counted};
 
 const FILES_NAMED_MAX: usize = 3;

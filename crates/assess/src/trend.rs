@@ -107,7 +107,7 @@ pub fn points(all: &[Saved]) -> Vec<Point> {
 impl Saved {
     fn read(file: &Path) -> Result<Self> {
         Ok(serde_json::from_str(
-            &vaultquake_model::input::decode(&std::fs::read(file)?).map_err(|_| "it is no text")?,
+            &vaultquake_input::decode(&std::fs::read(file)?).map_err(|_| "it is no text")?,
         )?)
     }
 

@@ -1,6 +1,6 @@
 //! Why an address, a header or a certificate cannot be used.
 
-use vaultquake_model::input::InputError;
+use vaultquake_input::InputError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum EndpointError {

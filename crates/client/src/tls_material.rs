@@ -7,7 +7,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::path::Path;
 use std::sync::Arc;
-use vaultquake_model::input::{InputError, Kind, decode, kind_of, read_bytes};
+use vaultquake_input::{InputError, Kind, decode, kind_of, read_bytes};
 
 /// The first byte of every certificate and every key in DER: the tag of a sequence.
 const DER: u8 = 0x30;

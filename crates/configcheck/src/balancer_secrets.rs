@@ -4,8 +4,8 @@ use crate::{EditedFile, STAND_IN_SECRET};
 use regex_lite::Regex;
 use std::ops::Range;
 use std::sync::LazyLock;
+use vaultquake_input::client_path::{Directive, Sections, is_in};
 use vaultquake_model::FileDifference;
-use vaultquake_model::input::client_path::{Directive, Sections, is_in};
 
 /// The headers and variables whose values hold no secret, by the end of their names.
 const PUBLIC: &str = "host connection upgrade proto protocol scheme port for ssl ip namespace forward \

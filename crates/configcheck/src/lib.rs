@@ -41,8 +41,8 @@ pub use trial::{Trial, host};
 
 use options::Section;
 use trial::Judged;
+use vaultquake_input::{ConfigFile, ConfigText, Hcl};
 use vaultquake_model::Verdict;
-use vaultquake_model::input::{ConfigFile, ConfigText, Hcl};
 
 /// Applies every rule to the files of one server, given in the order in which it reads them.
 pub fn check(files: &[ConfigFile], release: &Release) -> Checked {

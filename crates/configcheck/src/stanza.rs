@@ -4,7 +4,7 @@ use crate::checked::Place;
 use crate::options::Section;
 use crate::release::Release;
 use crate::surroundings::Surroundings;
-use vaultquake_model::input::{Attribute, Block, ConfigFile, Hcl};
+use vaultquake_input::{Attribute, Block, ConfigFile, Hcl};
 
 pub struct Config<'c> {
     pub release: &'c Release,

@@ -3,7 +3,7 @@
 use crate::stanza::Setting;
 use core::net::IpAddr;
 use serde_json::{Map, Value};
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// The host and the port of `HOST:PORT`, as they are written. An IPv6 address keeps its brackets.
 pub fn host_and_port(text: &str) -> Option<(&str, &str)> {

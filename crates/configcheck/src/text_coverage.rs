@@ -6,7 +6,7 @@ use crate::rules::Address;
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
 use serde_json::Value;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// Any string will do.
 const FREE_TEXT: [&str; 3] = ["cluster_name", "node_id", "leader_tls_servername"];

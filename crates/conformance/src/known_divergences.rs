@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 use std::collections::BTreeMap;
-use vaultquake_model::input::line_and_message;
+use vaultquake_input::line_and_message;
 use vaultquake_model::{CaseResult, ONLY, Server};
 
 #[derive(Debug, Default, Deserialize)]

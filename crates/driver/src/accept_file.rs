@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use vaultquake_configcheck::{Code, Finding, nearest};
 use vaultquake_conformance::{Divergences, config_service};
+use vaultquake_input::line_and_message;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::line_and_message;
 use vaultquake_model::{
     Acceptance, Accepted, AcceptedEnding, Effect, EndingKind, KnownFinding, ONLY, Product, Server, Version,
     ViolationCode, bail, fits_glob,

@@ -15,13 +15,13 @@ use vaultquake_client::describe_pem;
 use vaultquake_cluster::backend::attach::tls_of;
 use vaultquake_cluster::sandbox::OperatorSeal;
 use vaultquake_conformance::Divergences;
-use vaultquake_intake::running::Record;
-use vaultquake_intake::{is_promises_file, read_promises};
-use vaultquake_model::error::{Error, Result};
-use vaultquake_model::input::{
+use vaultquake_input::{
     Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
     typed_stanzas,
 };
+use vaultquake_intake::running::Record;
+use vaultquake_intake::{is_promises_file, read_promises};
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{AttachFile, TLS_NOT_VERIFIED};
 use vaultquake_rehearsal::snapshot::look_into;
 use vaultquake_scenario::{self as scenario, FileKind};
@@ -94,7 +94,7 @@ fn error(cause: impl Into<Error>) -> Error {
     cause.into().context("error")
 }
 
-fn report(path: &Path, kind: Result<&str, vaultquake_model::input::InputError>) -> Exit {
+fn report(path: &Path, kind: Result<&str, vaultquake_input::InputError>) -> Exit {
     match kind {
         Ok(kind) => {
             outln!("{}", valid(path, kind));
@@ -187,7 +187,7 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
         named.exists()
     };
     let mut errors = Vec::new();
-    type Check = fn(&Path) -> Option<vaultquake_model::input::InputError>;
+    type Check = fn(&Path) -> Option<vaultquake_input::InputError>;
     let secrets: [(&str, Option<&PathBuf>, Check); 3] = [
         ("token_file", Some(&file.token_file), |path| read_token(path).err()),
         ("unseal_keys_file", file.unseal_keys_file.as_ref(), |path| read_unseal_keys(path).err()),

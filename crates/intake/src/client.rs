@@ -4,8 +4,8 @@ use crate::address::Address;
 use crate::{Client, ClientFiles, Placed, Source};
 use std::path::Path;
 use std::time::Duration;
+use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::{Attribute, Hcl};
 use vaultquake_model::{ClientKind, Span, bail};
 
 /// The defaults of consul-template, which renders an Agent's templates.

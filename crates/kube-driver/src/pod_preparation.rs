@@ -11,6 +11,7 @@ use vaultquake_driver::frontend::errln;
 use vaultquake_driver::load_scenarios::LoadedScenario;
 use vaultquake_driver::options::{Backend, KubeOptions, RunOptions, command_line};
 use vaultquake_driver::shell::{shell_quote, verbosity_flag};
+use vaultquake_input::{InputError, read_bytes, read_text, read_token, read_unseal_keys};
 use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubecheck::resources::node_of;
 use vaultquake_kubernetes::api::KubeApi;
@@ -18,7 +19,6 @@ use vaultquake_kubernetes::rbac_role::further_runners;
 use vaultquake_kubernetes::runner::{
     HOME, Placement, PodPatch, ProgramBundle, Runner, manifest, network_policy, own_program,
 };
-use vaultquake_model::input::{InputError, read_bytes, read_text, read_token, read_unseal_keys};
 use vaultquake_scenario::as_typed;
 
 const TOKEN: &str = "token";

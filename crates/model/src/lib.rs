@@ -1,6 +1,6 @@
-//! Plain data, the input files of users, the run folder, and the search for secrets in it.
+//! Plain data, the run folder, and the search for secrets in it.
 //!
-//! Only `input`, `record` and `secret_scan` use files. Nothing here uses a clock or the network.
+//! Only `record` and `secret_scan` use files. Nothing here uses a clock or the network.
 //!
 //! Internal: the library is the crate `vaultquake`.
 
@@ -10,7 +10,6 @@ pub mod error;
 mod evidence;
 mod fault;
 mod inheritance;
-pub mod input;
 mod link_quantity;
 mod names;
 mod node;

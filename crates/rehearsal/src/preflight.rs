@@ -7,9 +7,9 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::{free_disk_mib, free_memory_mib};
+use vaultquake_input::read_unseal_or_recovery_keys;
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::read_unseal_or_recovery_keys;
 
 /// Operators save a snapshot with this command.
 pub const SAVE: &str = "`bao operator raft snapshot save prod.snap`, or the same with `vault`";

@@ -11,7 +11,7 @@ use crate::suggest::{list, nearest};
 use crate::validate::blueprint;
 use crate::yaml::{self, Text, shorten};
 use std::path::{Path, PathBuf};
-use vaultquake_model::input::at_home;
+use vaultquake_input::at_home;
 use vaultquake_model::{Blueprint, RuleExtras};
 
 /// The names of the built-in blueprints.

@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, FileErrors};
 use crate::source_file::Source;
 use std::ops::Range;
 use std::path::Path;
-use vaultquake_model::input::{read_bytes, shown};
+use vaultquake_input::{read_bytes, shown};
 
 /// Each suspect costs one more reading of the file.
 const TRIED_MAX: usize = 100;

@@ -7,7 +7,7 @@ use serde_saphyr::Location;
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use vaultquake_model::input::decode;
+use vaultquake_input::decode;
 
 /// A larger file is a mistake, not a scenario.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;

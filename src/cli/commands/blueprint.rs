@@ -12,7 +12,7 @@ use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::rehearse::blueprint_of_snapshot;
 use vaultquake_driver::runtime::runtime;
 use vaultquake_driver::shell::shell_quote;
-use vaultquake_model::input::shown;
+use vaultquake_input::shown;
 use vaultquake_rehearsal::inventory::collect::{Options, take};
 use vaultquake_scenario::{blueprint_from_text, write_blueprint};
 

@@ -2,8 +2,8 @@
 
 use super::lines::{ChangedLine, Line};
 use crate::assessment::Risk;
+use vaultquake_input::Hcl;
 use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring, Place};
-use vaultquake_model::input::Hcl;
 
 const SCHEDULE_KEYS: [&str; 6] = ["schedule", "oncalendar", "onunit", "interval", "hour", "minute"];
 

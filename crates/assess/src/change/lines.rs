@@ -1,7 +1,7 @@
 //! The lines in which two versions of a file differ, apart from comments, blank lines and layout.
 
 use std::path::Path;
-use vaultquake_model::input::client_path::is_in;
+use vaultquake_input::client_path::is_in;
 
 /// Beyond so many pairs of lines, all between the first and the last change counts as changed.
 const PAIRS_MAX: usize = 16_000_000;

@@ -13,9 +13,9 @@ use crate::variant::Variant;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use vaultquake_driver::accept_file::AcceptedFinding;
+use vaultquake_input::client_path::is_in;
 use vaultquake_intake::{Code, Deployment, Edit, Place, TakenFile};
 use vaultquake_model::FileDifference;
-use vaultquake_model::input::client_path::is_in;
 
 /// Each reads all files again. Further lines count as not tested.
 const TRIALS_MAX: usize = 100;
@@ -214,8 +214,7 @@ fn without_further_alerts(mut new: Vec<Line>, old: &[Line]) -> Vec<Line> {
 /// No lines if a program gets the whole file.
 fn read(path: &Path, plan: &Plan) -> Vec<Line> {
     let bytes = std::fs::read(path).unwrap_or_default();
-    let text =
-        vaultquake_model::input::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into());
+    let text = vaultquake_input::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into());
     let is_whole = |file: &GivenFile| file.source.file == path && file.source.text.lines().eq(text.lines());
     if plan.given.iter().any(is_whole) { Vec::new() } else { significant(path, &text) }
 }

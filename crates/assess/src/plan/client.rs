@@ -4,8 +4,8 @@ use super::given::GivenFile;
 use serde_json::{Value, json};
 use vaultquake_configcheck::agent::{replace_agent_secrets, replace_template_secrets, template_stanzas};
 use vaultquake_configcheck::replace_hcl_secrets;
+use vaultquake_input::Hcl;
 use vaultquake_intake::Client;
-use vaultquake_model::input::Hcl;
 
 pub fn entry(client: &Client, route: &str) -> (String, Vec<GivenFile>) {
     let name = |ending: &str| format!("files/client-{}{ending}", client.id);

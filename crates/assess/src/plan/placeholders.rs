@@ -4,9 +4,9 @@
 use serde_json::Value;
 use std::net::IpAddr;
 use vaultquake_configcheck::{Address, EditedFile, STAND_IN_SECRET};
+use vaultquake_input::Hcl;
 use vaultquake_intake::{ServerHost, ServerProcess};
 use vaultquake_model::FileDifference;
-use vaultquake_model::input::Hcl;
 
 const GAP: &str = "stand-in";
 /// The endings of options and variables.

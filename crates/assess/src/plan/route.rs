@@ -6,8 +6,8 @@ use super::{BALANCER, stand_in};
 use crate::equipment::Equipment;
 use serde_json::json;
 use vaultquake_configcheck::{replace_haproxy_secrets, replace_nginx_secrets};
+use vaultquake_input::client_path::{BalancerAddresses, ConfigError, balancer_config};
 use vaultquake_intake::{Balancer, BalancerProgram, Client, Code, Deployment, HealthCheck, Route};
-use vaultquake_model::input::client_path::{BalancerAddresses, ConfigError, balancer_config};
 use vaultquake_model::{BalancerKind, ConfigFile};
 
 /// Each client is a process in every drill.

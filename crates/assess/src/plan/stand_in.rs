@@ -1,8 +1,8 @@
 //! Writes the HAProxy that stands in for a balancer that cannot run here.
 
+use vaultquake_input::client_path::{FIXED_CHECK_MARK, STAND_IN_MARK};
 use vaultquake_intake::{CheckProtocol, HealthCheck, LeaderService};
 use vaultquake_model::Span;
-use vaultquake_model::input::client_path::{FIXED_CHECK_MARK, STAND_IN_MARK};
 
 /// It does not retry, as the balancers of the clouds do not. Its first checks come soon, so that a drill can
 /// start.

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use std::fmt::Write;
-use vaultquake_model::input::{Attribute, Form, Hcl};
+use vaultquake_input::{Attribute, Form, Hcl};
 use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig};
 
 /// Our speed-ups and preferences. Where the user's configuration lacks them, the server's default applies.

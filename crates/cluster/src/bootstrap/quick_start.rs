@@ -5,7 +5,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// A configuration file that has the shortest timeout for the moment.
 pub struct QuickStart {

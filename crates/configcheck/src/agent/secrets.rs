@@ -5,8 +5,8 @@ use super::tokens::{Kind, Token, tokens};
 use crate::{EditedFile, replace_hcl_secrets};
 use serde_json::json;
 use std::ops::Range;
+use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::FileDifference;
-use vaultquake_model::input::{Attribute, Hcl};
 
 const STAND_IN: &str = "text";
 /// The strings that these take are names.

@@ -2,7 +2,7 @@
 
 use super::tokens::{Kind, Token, tokens};
 use std::collections::BTreeSet;
-use vaultquake_model::input::{Attribute, Hcl};
+use vaultquake_input::{Attribute, Hcl};
 
 pub(super) const READERS: [&str; 3] = ["secret", "secrets", "pkiCert"];
 

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::EditedFile;
+use vaultquake_input::Hcl;
 use vaultquake_model::ConfigFile;
-use vaultquake_model::input::Hcl;
 
 const FILE: &str = r#"template {
   contents = <<-EOT

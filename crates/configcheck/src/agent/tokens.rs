@@ -1,6 +1,6 @@
 //! Splits a Go template into tokens. Together they are the whole text, even if it has a syntax error.
 
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Kind {

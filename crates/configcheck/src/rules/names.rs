@@ -4,7 +4,7 @@ use crate::checked::{Checked, Code, Severity, quoted};
 use crate::options::{self, Known, Section};
 use crate::release::Release;
 use crate::stanza::{Config, Setting, Stanza, nearest};
-use vaultquake_model::input::how_to_write_type;
+use vaultquake_input::how_to_write_type;
 
 /// No storage, seal or registration has an option of these names.
 const NEVER_UNLISTED: [&str; 11] = [

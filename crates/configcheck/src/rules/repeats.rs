@@ -5,8 +5,8 @@ use crate::options;
 use crate::stanza::{Config, Setting};
 use std::collections::HashMap;
 use std::path::Path;
+use vaultquake_input::{Form, Hcl};
 use vaultquake_model::Product;
-use vaultquake_model::input::{Form, Hcl};
 
 /// A file may have only one of each, and that of a later file replaces it.
 const SINGLE: [&str; 4] = ["storage", "ha_storage", "telemetry", "service_registration"];

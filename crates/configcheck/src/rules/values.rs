@@ -6,7 +6,7 @@ use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
 use serde_json::Value;
 use std::collections::HashMap;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// The default of both `default_lease_ttl` and `max_lease_ttl`.
 const LEASE_TTL_S: f64 = 768.0 * 3600.0;

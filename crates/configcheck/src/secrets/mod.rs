@@ -12,8 +12,8 @@ pub use values::STAND_IN_SECRET;
 use crate::EditedFile;
 use names::Secrecy;
 use std::ops::Range;
+use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::FileDifference;
-use vaultquake_model::input::{Attribute, Hcl};
 
 /// For servers and Agents, in HCL or JSON. It also removes comments. An Agent's templates and commands stay.
 pub fn replace_hcl_secrets(file: &mut EditedFile) {

@@ -2,7 +2,7 @@
 
 use crate::options::{ForNodes, table};
 use crate::stanza::nearest;
-use vaultquake_model::input::client_path::is_in;
+use vaultquake_input::client_path::is_in;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Secrecy {

@@ -2,7 +2,7 @@
 
 use super::names::{Secrecy, names_secret, secrecy};
 use serde_json::Value;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// The services of the sandbox accept it as a token and as a password.
 pub const STAND_IN_SECRET: &str = "stand-in-secret";

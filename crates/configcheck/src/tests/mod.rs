@@ -5,8 +5,8 @@ mod trial;
 
 use crate::{Checked, Code, Release, check_texts};
 use cases::{SOUND, cases};
+use vaultquake_input::ConfigText;
 use vaultquake_model::Product;
-use vaultquake_model::input::ConfigText;
 
 fn try_check(release: &str, texts: &[&str]) -> Result<Checked, &'static str> {
     let (product, version) = release.split_once('@').unwrap();

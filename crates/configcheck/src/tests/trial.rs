@@ -4,9 +4,9 @@ use super::cases::SOUND;
 use crate::host::{Host, Outcome, Start};
 use crate::{Checked, Code, Release, Trial, verify};
 use std::path::Path;
+use vaultquake_input::{ConfigText, Hcl};
 use vaultquake_model::Product;
 use vaultquake_model::Verdict;
-use vaultquake_model::input::{ConfigText, Hcl};
 
 struct Scripted<F>(F);
 

@@ -14,8 +14,8 @@ use host::{Host, Outcome};
 use plan::{Item, Plan, minimal_start, path_in_sandbox};
 use redact::redact;
 use stand_ins::Edit;
+use vaultquake_input::ConfigText;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::ConfigText;
 
 /// A value or a whole stanza, with the reason why it is not verified.
 pub type Judged<'c> = (Place<'c>, &'c str, Option<Doubt>);

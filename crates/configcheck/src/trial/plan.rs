@@ -8,7 +8,7 @@ use crate::stanza::{Config, Setting, Stanza};
 use serde_json::json;
 use std::ops::Range;
 use std::path::Path;
-use vaultquake_model::input::{ConfigText, Form};
+use vaultquake_input::{ConfigText, Form};
 
 /// Stanzas that are left out as a whole, because they make the server contact something.
 const OF_SERVICES: [&str; 4] = ["seal", "service_registration", "audit", "plugin"];

@@ -5,7 +5,7 @@ use crate::options;
 use crate::stanza::{Config, nested};
 use serde_json::Value;
 use std::collections::HashSet;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 const LENGTH_MAX: usize = 300;
 

@@ -7,7 +7,7 @@ use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 pub const API_ADDR: &str = "https://127.0.1.1:8200";
 pub const CLUSTER_ADDR: &str = "https://127.0.1.1:8201";

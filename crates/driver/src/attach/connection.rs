@@ -6,7 +6,7 @@ use crate::options::{AttachInitOptions, ConnectionOptions};
 use reqwest::Url;
 use std::path::{Path, PathBuf};
 use vaultquake_client::{Endpoint, EndpointError, ProxySettings, TlsMaterial, explain_unreachable};
-use vaultquake_model::input::{kind_of, read_token, shown};
+use vaultquake_input::{kind_of, read_token, shown};
 
 /// Where Linux distributions keep the certificates of public authorities.
 const SYSTEM_CAS: [&str; 4] = [

@@ -167,7 +167,7 @@ fn is_id(text: &str) -> bool {
     text.len() <= 64
         && text.starts_with(|c: char| c.is_ascii_alphanumeric())
         && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
-        && vaultquake_model::input::kind_of(text).is_none()
+        && vaultquake_input::kind_of(text).is_none()
 }
 
 /// The member's host, with the scheme and port of the queried node.

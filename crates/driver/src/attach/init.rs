@@ -12,7 +12,7 @@ use crate::runtime::runtime;
 use crate::shell::shell_quote;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
-use vaultquake_model::input::{read_unseal_keys, shown};
+use vaultquake_input::{read_unseal_keys, shown};
 use vaultquake_scenario::{attach_file_from_text, fits_into_a_command};
 
 pub fn init(options: &AttachInitOptions) -> Exit {

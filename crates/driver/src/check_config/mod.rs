@@ -17,8 +17,8 @@ use std::path::PathBuf;
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, at_hand};
 use vaultquake_configcheck::host::Host;
 use vaultquake_configcheck::{Release, verify};
+use vaultquake_input::{ConfigText, read_server_config_texts};
 use vaultquake_model::Product;
-use vaultquake_model::input::{ConfigText, read_server_config_texts};
 
 pub use sandboxed_server::sandbox;
 use vaultquake_configcheck::Code;

@@ -5,8 +5,8 @@ use crate::options::CheckOptions;
 use crate::sarif;
 use serde_json::{Value, json};
 use vaultquake_configcheck::{Checked, Finding, Release, Severity, Trial, Unverified};
+use vaultquake_input::ConfigText;
 use vaultquake_model::counted;
-use vaultquake_model::input::ConfigText;
 
 pub struct Report<'o> {
     pub options: &'o CheckOptions,

@@ -13,12 +13,12 @@ use std::io::Read;
 use std::path::Path;
 use values_file::ValuesFile;
 use vaultquake_configcheck::Code;
+use vaultquake_input::{decode, shown};
 use vaultquake_kubecheck::check;
 use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubecheck::resources::Resources;
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::{decode, shown};
 
 /// More than all objects of a large namespace.
 const BYTES_MAX: u64 = 64 << 20;

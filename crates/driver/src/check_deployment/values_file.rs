@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::{Change, Edit, Finding};
+use vaultquake_input::read_text;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::read_text;
 
 pub struct ValuesFile {
     pub path: PathBuf,

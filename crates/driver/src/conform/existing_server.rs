@@ -6,8 +6,8 @@ use crate::options::{ConformOptions, ConnectionOptions};
 use vaultquake_client::{Client, Endpoint, explain_unreachable};
 use vaultquake_cluster::backend::attach::product_of;
 use vaultquake_conformance::SubjectChoice;
+use vaultquake_input::shown;
 use vaultquake_model::Server;
-use vaultquake_model::input::shown;
 
 /// An existing server reports its own version.
 pub async fn connect(

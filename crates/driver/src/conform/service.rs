@@ -7,7 +7,7 @@ use vaultquake_cluster::server::ProvisionOptions;
 use vaultquake_cluster::services::{RedisAddress, find_redis};
 use vaultquake_conformance::config_service::{self, ServiceChoice};
 use vaultquake_conformance::{Case, all};
-use vaultquake_model::input::{read_password, shown};
+use vaultquake_input::{read_password, shown};
 
 /// The default in the document of the service.
 const KV_MOUNT: &str = "secret";

@@ -4,7 +4,7 @@ use clap::ValueEnum;
 use clap::builder::{PathBufValueParser, PossibleValuesParser, TypedValueParser};
 use serde::Serialize;
 use std::path::PathBuf;
-use vaultquake_model::input::at_home;
+use vaultquake_input::at_home;
 
 /// The default of `--server`.
 pub const DEFAULT_SERVER: &str = "openbao@2.7.2";

@@ -5,8 +5,8 @@ use super::haproxy_check::{HttpCheck, value_of};
 use super::responses::PLAIN_TO_TLS;
 use crate::address::{Address, names_the_server};
 use std::collections::BTreeSet;
+use vaultquake_input::client_path::{ConfigError, Line, Section, Sections};
 use vaultquake_model::Span;
-use vaultquake_model::input::client_path::{ConfigError, Line, Section, Sections};
 
 /// Conditions on these may have secrets, or hold only in production.
 const OF_PRODUCTION: [&str; 10] =

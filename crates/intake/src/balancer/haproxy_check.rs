@@ -2,7 +2,7 @@
 
 use super::responses::HealthRequest;
 use regex_lite::Regex;
-use vaultquake_model::input::client_path::{Line, Sections};
+use vaultquake_input::client_path::{Line, Sections};
 
 pub(crate) struct HttpCheck<'s> {
     /// The line that has the URI.

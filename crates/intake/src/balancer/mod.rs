@@ -16,8 +16,8 @@ pub(crate) use responses::{HealthRequest, PLAIN_TO_TLS};
 
 use crate::address::Address;
 use crate::{Balancer, BalancerProgram, Source};
+use vaultquake_input::client_path::{ConfigError, Directive, Sections};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::client_path::{ConfigError, Directive, Sections};
 
 /// `None` if the text is no balancer's, or if the balancer leads elsewhere.
 pub(crate) fn recognise(source: &Source) -> Option<Result<Balancer>> {

@@ -2,8 +2,8 @@
 
 use super::behaviour::{Behaviour, Check, Read, duration};
 use crate::address::{Address, names_the_server};
+use vaultquake_input::client_path::{ConfigError, Directive, NginxRoute};
 use vaultquake_model::Span;
-use vaultquake_model::input::client_path::{ConfigError, Directive, NginxRoute};
 
 const CLUSTER_PORT: u16 = 8201;
 

@@ -7,7 +7,7 @@ use crate::{Client, Deployment, Source, Tree};
 use std::path::Path;
 use vaultquake_configcheck::agent::{SecretRequest, Template, template_stanzas};
 use vaultquake_configcheck::is_near_miss;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// A template is found by its name. Of several, the one with the most similar path is taken, and then the nearest.
 pub(crate) fn find_templates(deployment: &mut Deployment, installed: &[Source], tree: &Tree) {

@@ -4,7 +4,7 @@ use crate::address::Address;
 use crate::client::Options;
 use crate::{Client, Code, Deployment, Event, Finding, Harm, Place, Role, Tree};
 use std::collections::BTreeSet;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 use vaultquake_model::{ClientPath, Span};
 
 /// The longest outage for which a drill waits.

@@ -4,7 +4,7 @@ use super::telemetry::Telemetry;
 use crate::address::Address;
 use crate::{Configuration, Facts, Place, Placed, Server, Source};
 use std::collections::BTreeSet;
-use vaultquake_model::input::{Attribute, Hcl};
+use vaultquake_input::{Attribute, Hcl};
 
 pub(crate) struct ServerFiles<'s> {
     /// The files of each node. A node of which one cannot be parsed is left out.

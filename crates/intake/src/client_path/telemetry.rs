@@ -1,6 +1,6 @@
 //! Under which names, and for how long, the server's `telemetry` exports its gauges to Prometheus.
 
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 pub(crate) const DEFAULT_PREFIX: &str = "vault";
 const DEFAULT_RETENTION_S: f64 = 24.0 * 3600.0;

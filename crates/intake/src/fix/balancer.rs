@@ -6,8 +6,8 @@ use crate::balancer::{Backend, Check, HttpCheck, Upstream, duration, server_opti
 use crate::client_path::ServerFiles;
 use crate::{BalancerProgram, Deployment};
 use std::collections::BTreeMap;
+use vaultquake_input::client_path::{Directive, Line, Sections, is_in};
 use vaultquake_model::Span;
-use vaultquake_model::input::client_path::{Directive, Line, Sections, is_in};
 
 /// Checks that need this long to drop a node or to take one are made quicker.
 const SLOW_CHECKS: Span = Span::from_secs(5);

@@ -4,7 +4,7 @@ use super::original::read_original;
 use super::set_option::{Body, Setting, set_options};
 use super::{Edit, Fix, FixKind};
 use crate::{Place, Source};
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// The highest `performance_multiplier` that `check` does not call slow.
 const MULTIPLIER_MAX: f64 = 2.0;

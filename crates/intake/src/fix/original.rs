@@ -3,8 +3,8 @@
 
 use crate::Source;
 use std::path::Path;
+use vaultquake_input::InputError;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::InputError;
 
 /// The text with its BOM and its line ends. Git takes UTF-16 for binary data, and only a line feed for a line
 /// end.

@@ -6,7 +6,7 @@ use super::secret_lines::may_hold_secret;
 use crate::{Place, Source};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use vaultquake_model::input::{Attribute, Form, Hcl};
+use vaultquake_input::{Attribute, Form, Hcl};
 
 /// A block, and the attribute whose value it is. For `storage "raft" { … }` that is `raft`.
 #[derive(Clone, Copy)]

@@ -8,8 +8,8 @@ use crate::{Place, Placed, Rules, Source};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 use std::collections::BTreeMap;
+use vaultquake_input::{Hcl, decode};
 use vaultquake_model::Span;
-use vaultquake_model::input::{Hcl, decode};
 
 /// The file after the fix that `propose` finds for it.
 fn fixed(file: impl AsRef<[u8]>, propose: impl Fn(Source) -> Option<Fix>) -> Option<String> {

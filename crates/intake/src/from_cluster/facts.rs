@@ -6,7 +6,7 @@ use crate::running::{AuditRecord, NodeReport, Record, Routing, api_place};
 use crate::{AuditDevice, Basis, Code, Configuration, Deployment, Fact, FactName, Facts};
 use crate::{Finding, Harm, Place, Placed, Route, Source};
 use std::path::Path;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 use vaultquake_model::{Product, Version};
 
 pub(super) const CONFIGURATION: &str = "sys/config/state/sanitized";

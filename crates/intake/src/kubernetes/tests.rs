@@ -3,7 +3,7 @@
 use super::*;
 use crate::{AuditDevice, Backup, Event, Fact, Harm, Route, Source, Tree, Unsealer, operations, yaml_tree};
 use proptest::prelude::*;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 use vaultquake_model::{Product, Span};
 
 const VALUES: &str = r#"server:

@@ -6,7 +6,7 @@ use crate::server::Node;
 use crate::shell::{Command, has_gap, option};
 use crate::{Code, Deployment, Event, Finding, Harm, Operations, Place, Tree};
 use vaultquake_configcheck::Address;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 use vaultquake_model::{FileDifference, SealToken};
 
 /// Signs that a server may get variables from elsewhere than its unit.

@@ -4,8 +4,8 @@ use super::backup::database;
 use crate::shell::has_gap;
 use crate::{Deployment, SHAMIR, Source};
 use std::path::{Path, PathBuf};
+use vaultquake_input::Hcl;
 use vaultquake_model::Span;
-use vaultquake_model::input::Hcl;
 
 /// What the rules need to know beside the operations.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use std::collections::BTreeMap;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// Only those that are set. Each is a switch, a number or a duration.
 pub type Options = BTreeMap<String, Value>;

@@ -8,8 +8,8 @@ use crate::Place;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
+use vaultquake_input::{InputError, line_and_message};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::{InputError, line_and_message};
 use vaultquake_model::{Autopilot, Span};
 
 pub const RECORD_FILE: &str = "collected.yaml";

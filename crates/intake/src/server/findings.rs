@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use vaultquake_configcheck::options::all_types;
 use vaultquake_configcheck::{Code, Finding, Release, Severity, Surroundings, check_texts_in};
-use vaultquake_model::input::ConfigText;
+use vaultquake_input::ConfigText;
 use vaultquake_model::{ConfigOption, ConfigValue, Product};
 
 /// `nodes` must not be empty. `variables` are those that may be set, without `VAULT_` or `BAO_`. Differences that do no harm

@@ -4,8 +4,8 @@ use super::text::ServerText;
 use crate::{AuditDevice, Place, Placed, Source};
 use std::path::Path;
 use vaultquake_configcheck::Address;
+use vaultquake_input::{ConfigFile, Hcl, InputError};
 use vaultquake_model::ServerConfig;
-use vaultquake_model::input::{ConfigFile, Hcl, InputError};
 use vaultquake_scenario::adapt_config;
 
 #[derive(Clone)]

@@ -3,7 +3,7 @@
 use crate::{Placed, Source};
 use std::collections::BTreeSet;
 use vaultquake_configcheck::options::{Section, all_types, table};
-use vaultquake_model::input::{Attribute, Form, Hcl};
+use vaultquake_input::{Attribute, Form, Hcl};
 
 /// Keys of Agents, policies, Terraform, Consul, Nomad and Boundary.
 const FOREIGN_KEYS: &str = "auto_auth api_proxy cache template vault path resource variable terraform module provider \

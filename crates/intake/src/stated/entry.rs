@@ -5,8 +5,8 @@ use serde_json::Value;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use vaultquake_configcheck::nearest;
+use vaultquake_input::InputError;
 use vaultquake_model::Span;
-use vaultquake_model::input::InputError;
 
 #[derive(Clone, Copy)]
 pub struct Entry<'f> {

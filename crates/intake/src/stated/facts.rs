@@ -8,7 +8,7 @@ use crate::{
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::options::all_types;
-use vaultquake_model::input::InputError;
+use vaultquake_input::InputError;
 use vaultquake_model::{Product, Span, Version};
 
 pub const COUNTS: RangeInclusive<u8> = 1..=99;

@@ -15,8 +15,8 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::nearest;
+use vaultquake_input::{InputError, line_and_message, read_text};
 use vaultquake_model::fits_glob;
-use vaultquake_model::input::{InputError, line_and_message, read_text};
 
 const KEYS: [&str; 21] = [
     "kind",

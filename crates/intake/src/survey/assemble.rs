@@ -15,7 +15,7 @@ use crate::{Code, MentioningFile, UnreadFile, client_path, from_cluster, operati
 use crate::{Deployment, Fact, Facts, Monitoring, PromisesFile, SHAMIR, Server, Tree, may_share_a_disk};
 use std::collections::{BTreeSet, HashSet};
 use std::mem::{discriminant, take};
-use vaultquake_model::input::InputError;
+use vaultquake_input::InputError;
 
 /// `files` are those that no reference has led to, and that are nearer to this cluster than to any other.
 pub fn assemble(

@@ -5,7 +5,7 @@ use flate2::read::GzDecoder;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use vaultquake_model::input::{decode, read_unseal_or_recovery_keys};
+use vaultquake_input::{decode, read_unseal_or_recovery_keys};
 
 /// So much of a file tells its kind.
 const HEAD_BYTES: u64 = 64 * 1024;

@@ -4,7 +4,7 @@ use crate::server::{self, Node};
 use crate::shell::{Shell, has_gap, stem};
 use crate::{Configuration, Deployment, ServerHost, ServerProcess, Source, Unsealer};
 use vaultquake_configcheck::Address;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 use vaultquake_model::{FileDifference, Product};
 
 /// The units of the makers' packages read these.

@@ -35,8 +35,8 @@ use recognise::{File, Kind};
 use scopes::Scopes;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use vaultquake_input::InputError;
 use vaultquake_model::error::Error;
-use vaultquake_model::input::InputError;
 
 /// All texts are in memory at once.
 const TEXT_BYTES_MAX: usize = 256 * 1024 * 1024;

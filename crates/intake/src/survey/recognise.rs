@@ -5,7 +5,7 @@ use super::sightings::Sighting;
 use crate::location::Location;
 use crate::{Balancer, Client, PromisesFile, Source, balancer, client, rules, stated};
 use std::path::PathBuf;
-use vaultquake_model::input::InputError;
+use vaultquake_input::InputError;
 
 pub struct File {
     pub path: PathBuf,

@@ -4,7 +4,7 @@ use super::clusters::Cluster;
 use super::statements::contradicted;
 use crate::server::{self, Node, ServerText};
 use crate::{AuditDevice, Configuration, Fact, Facts, Placed, SHAMIR, UnreadFile, Unsealer};
-use vaultquake_model::input::InputError;
+use vaultquake_input::InputError;
 use vaultquake_model::{Product, Version};
 
 /// The nodes that have a configuration of their own; there is at least one. `facts` get the storage and the seal,

@@ -5,7 +5,7 @@ use crate::server::Node;
 use crate::template::{Variables, render};
 use crate::tree::normalised;
 use crate::{Basis, Code, Configuration, Fact, Facts, PromisesFile, SheetRow, Tree, UnreadFile, rests_on};
-use vaultquake_model::input::InputError;
+use vaultquake_input::InputError;
 
 /// These findings only repeat a fact, and are derived again from its stated value. A statement removes no other.
 const ABOUT_A_VALUE: [Code; 5] = [

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use vaultquake_model::input::{InputError, read_text, shown};
+use vaultquake_input::{InputError, read_text, shown};
 
 const FILES_MAX: usize = 20_000;
 /// What these hold was fetched or built.

@@ -12,7 +12,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::{Address, Config, Release, Stanza, Surroundings};
-use vaultquake_model::input::{ConfigFile, ConfigText, Hcl};
+use vaultquake_input::{ConfigFile, ConfigText, Hcl};
 
 /// The key of the ConfigMap in which the charts put the configuration of the values.
 const FILE_OF_CHART: &str = "extraconfig-from-values.hcl";

@@ -7,10 +7,10 @@ use crate::runner::admission::{MIB, Size, Wanted, fit, restrict};
 use k8s_openapi::api::core::v1::{EnvVar, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use serde_json::json;
+use vaultquake_input::client_path::{SECRET_FILE, TOKEN_FILE};
 use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubecheck::resources::{labels, name};
 use vaultquake_model::PODS_PER_CLIENT;
-use vaultquake_model::input::client_path::{SECRET_FILE, TOKEN_FILE};
 
 /// The value of our label.
 pub const KIND: &str = "application";

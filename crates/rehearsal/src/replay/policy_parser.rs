@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use std::collections::BTreeMap;
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 /// The values of templates, by names such as `identity.entity.name`.
 pub type TemplateValues = BTreeMap<String, String>;

@@ -15,8 +15,8 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_input::is_token;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::is_token;
 use vaultquake_model::{ClientFacts, Difference, Effect, Gap, LogFate, ResponseSeen, bail};
 
 /// After so many requests in a row without a response, a server hangs or the machine is too busy.

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use vaultquake_cluster::backend::Credentials;
-use vaultquake_model::input::is_token;
+use vaultquake_input::is_token;
 
 /// Shorter values are no secrets and may be in any text.
 const LENGTH_MIN: usize = 8;

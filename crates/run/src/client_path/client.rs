@@ -12,12 +12,12 @@ use std::sync::Mutex;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Credentials, Node};
 use vaultquake_cluster::machine::ports;
-use vaultquake_load::ProgramPlan;
-use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::client_path::{
+use vaultquake_input::client_path::{
     AgentAddresses, CA_FILE, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
     agent_config,
 };
+use vaultquake_load::ProgramPlan;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{ClientKind, FileDifference, Placement, Role, Route, RunningClient};
 
 const CONFIG: &str = "client.hcl";

@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::bootstrap::CreatedResource;
+use vaultquake_input::client_path::{AgentAddresses, CA_FILE, agent_config};
+use vaultquake_input::read_text;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::client_path::{AgentAddresses, CA_FILE, agent_config};
-use vaultquake_model::input::read_text;
 use vaultquake_model::{AttachFile, ClientKind, HookName, Route, RunningClient, Scenario, bail};
 
 /// Only the containers of the pod reach it.

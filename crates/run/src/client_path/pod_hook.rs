@@ -12,8 +12,8 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::timeout;
+use vaultquake_input::read_text;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::read_text;
 use vaultquake_model::{PodCommand, PodReport, PodStatus};
 
 /// Several requests to Kubernetes, each of which may take 15 s.

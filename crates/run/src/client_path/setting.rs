@@ -11,9 +11,9 @@ use vaultquake_client::certificates::RunCa;
 use vaultquake_client::{Endpoint, TlsMaterial};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::bootstrap::{CreatedResource, Progress};
+use vaultquake_input::client_path::{CA_FILE, CERTIFICATE_FILE};
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::client_path::{CA_FILE, CERTIFICATE_FILE};
 use vaultquake_model::record::{Journal, RecordError, put_whole};
 use vaultquake_model::{AttachFile, NodeId, Scenario};
 

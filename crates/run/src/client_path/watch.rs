@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::ClusterView;
+use vaultquake_input::{is_token, read_bytes};
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::{is_token, read_bytes};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{ClientSeen, Event};
 

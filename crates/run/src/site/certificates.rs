@@ -5,8 +5,8 @@ use std::io;
 use vaultquake_client::certificates::Identity;
 use vaultquake_cluster::hosts::Host;
 use vaultquake_configcheck::{EditedFile, STAND_IN_SECRET};
+use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::FileDifference;
-use vaultquake_model::input::{Attribute, Hcl};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Pem {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use vaultquake_configcheck::{Address, EditedFile};
+use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::{Attribute, Hcl};
 
 #[derive(Clone)]
 pub struct NodeConfig {

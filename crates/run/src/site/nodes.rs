@@ -14,8 +14,8 @@ use vaultquake_client::{DefaultHeaders, Endpoint, TlsMaterial};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::backend::process::{HostedNode, Launch, ProcessCluster};
 use vaultquake_cluster::hosts::Host;
+use vaultquake_input::Hcl;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::Hcl;
 use vaultquake_model::{AuditDevice, Disk, FileDifference, Scenario};
 
 /// The options that name a folder, and those that name a file that the server creates.

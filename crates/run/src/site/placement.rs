@@ -5,9 +5,9 @@ use super::layout::Layout;
 use super::services::{is_kms_plugin, refuse_migration};
 use vaultquake_cluster::hosts::lacks_namespaces;
 use vaultquake_cluster::netns::find_nft;
+use vaultquake_input::client_path::users_file;
+use vaultquake_input::read_server_config_texts;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::client_path::users_file;
-use vaultquake_model::input::read_server_config_texts;
 use vaultquake_model::{ConfigFile, FaultKind, NodeHost, Placement, Scenario, bail};
 
 /// These faults write a node's configuration or certificate, or know the nodes by Vaultquake's ids.

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use vaultquake_cluster::backend::node_config;
-use vaultquake_model::input::Hcl;
-use vaultquake_model::input::client_path::{Directive, is_in, users_file};
+use vaultquake_input::Hcl;
+use vaultquake_input::client_path::{Directive, is_in, users_file};
 use vaultquake_model::{
     BalancerKind, ConfigChangeKind, ConfigFile, ConfigOption, FileDifference, Placement, Scenario,
 };

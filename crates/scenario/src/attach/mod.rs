@@ -15,7 +15,7 @@ use request_settings as requests;
 use reqwest::Url;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use vaultquake_model::input::{at_home, kind_of};
+use vaultquake_input::{at_home, kind_of};
 use vaultquake_model::{AttachFile, AttachNode, AttachPostgres, AttachService, NodeId};
 
 const PEM: &str = "a PEM file";

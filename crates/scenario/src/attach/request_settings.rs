@@ -18,8 +18,7 @@ const OURS: [(&str, &str); 4] = [
 pub(crate) fn server_name(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let name = text.value.trim().trim_end_matches('.');
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_' | ':');
-    let fine =
-        !name.is_empty() && name.chars().all(allowed) && vaultquake_model::input::kind_of(name).is_none();
+    let fine = !name.is_empty() && name.chars().all(allowed) && vaultquake_input::kind_of(name).is_none();
     if !fine {
         let help =
             "write one name from the certificate, such as `vault.example.com`: no scheme, no port, no `*`";
@@ -32,7 +31,7 @@ pub(crate) fn namespace(checker: &mut ErrorCollector, text: &Text) -> Option<Str
     let path = text.value.trim().trim_matches('/');
     let fine = !path.is_empty()
         && path.chars().all(|c| c.is_ascii_graphic())
-        && vaultquake_model::input::kind_of(path).is_none();
+        && vaultquake_input::kind_of(path).is_none();
     if !fine {
         checker.error(
             text,

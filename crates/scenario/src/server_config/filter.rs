@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use vaultquake_configcheck::options::{self, ForNodes, for_nodes};
+use vaultquake_input::{Attribute, Form, Hcl, typed_stanzas};
 use vaultquake_model::ConfigChangeKind::{LeftOut, Replaced};
-use vaultquake_model::input::{Attribute, Form, Hcl, typed_stanzas};
 use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig};
 
 const UNKNOWN: &str = "Vaultquake knows no such option in this place, so it could reach the outside";
@@ -93,7 +93,7 @@ fn is_name(text: &str) -> bool {
     text.starts_with(|c: char| c.is_ascii_alphabetic())
         && text.len() <= CHARS_MAX
         && text.chars().all(is_part)
-        && vaultquake_model::input::kind_of(text).is_none()
+        && vaultquake_input::kind_of(text).is_none()
 }
 
 pub fn shown(name: &str) -> &str {

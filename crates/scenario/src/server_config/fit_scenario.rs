@@ -4,9 +4,9 @@ use super::read::of_scenario;
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use crate::validate::seal;
+use vaultquake_input::Hcl;
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Overruled, Replaced};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::Hcl;
 use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig, Storage};
 
 /// Returns the configuration that is `given`, or else the one that the scenario names, and gives the blueprint its TLS and

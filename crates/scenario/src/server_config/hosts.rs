@@ -5,7 +5,7 @@ use super::supervisor::supervisor;
 use crate::error_collector::ErrorCollector;
 use crate::raw::{RawHost, RawPaths, RawScenario};
 use crate::spanned::Spanned;
-use vaultquake_model::input::read_server_config_texts;
+use vaultquake_input::read_server_config_texts;
 use vaultquake_model::{ConfigFile, NodeHost, NodeHosts, Placement};
 
 /// `None`: an error was found.

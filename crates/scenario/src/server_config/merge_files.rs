@@ -1,6 +1,6 @@
 //! Makes one configuration of several files, by the rules of the servers.
 
-use vaultquake_model::input::{Attribute, ConfigFile};
+use vaultquake_input::{Attribute, ConfigFile};
 
 /// Each file adds its own.
 const ADDED_UP: [&str; 7] = ["listener", "seal", "kms", "user_lockout", "audit", "plugin", "initialize"];

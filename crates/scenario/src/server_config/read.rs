@@ -7,11 +7,9 @@ use crate::raw::{RawPaths, RawScenario};
 use crate::spanned::Spanned;
 use std::path::PathBuf;
 use vaultquake_configcheck::options::{CERTIFICATES, all_types};
+use vaultquake_input::{Attribute, ConfigFile, Hcl, InputError, at_home, read_server_config, typed_stanzas};
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Replaced};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::{
-    Attribute, ConfigFile, Hcl, InputError, at_home, read_server_config, typed_stanzas,
-};
 use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig, Storage, bail};
 
 /// Ten times as many as a large configuration has.

@@ -8,7 +8,7 @@ use crate::source_file::Source;
 use crate::spanned::Spanned;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
-use vaultquake_model::input::client_path::{
+use vaultquake_input::client_path::{
     AgentAddresses, BalancerAddresses, BalancerConfig, ConfigError, Directive, Sections, agent_config,
     balancer_config,
 };
@@ -358,7 +358,7 @@ fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: 
 /// The path is absolute, so that a schedule in a run folder finds the file too.
 pub(super) fn read(checker: &mut ErrorCollector, text: &Text) -> Option<ConfigFile> {
     let path = checker.folder.join(&text.value);
-    let read = vaultquake_model::input::read_text(&path);
+    let read = vaultquake_input::read_text(&path);
     let help = "the path is relative to the folder of this file";
     let text = read.map_err(|error| checker.error(text, format!("the configuration: {error}"), help)).ok()?;
     Some(ConfigFile { path: path.canonicalize().unwrap_or(path), text })

@@ -12,7 +12,7 @@ use async_trait::async_trait;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use vaultquake_client::Client;
-use vaultquake_model::input::{read_token, read_unseal_keys};
+use vaultquake_input::{read_token, read_unseal_keys};
 use vaultquake_model::record::RecordError;
 use vaultquake_model::{AttachFile, AttachNode, AttachSource, HookName, NodeId, UpgradeSide};
 

@@ -12,8 +12,8 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
+use vaultquake_input::kind_of;
 use vaultquake_model::error::{Context, Error, Result};
-use vaultquake_model::input::kind_of;
 use vaultquake_model::record::RecordError;
 use vaultquake_model::{HookName, NodeId};
 

@@ -13,8 +13,8 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
+use vaultquake_input::read_bytes;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::read_bytes;
 
 /// A seal encrypts keys and digests, which have a few hundred bytes.
 pub(super) const BODY_BYTES_MAX: usize = 64 << 10;

@@ -8,9 +8,9 @@ use super::aws_sigv4::AwsCredentials;
 use super::kms_connection::{Remote, TlsOptions};
 use super::kms_requests::{Api, Kms, Transit};
 use std::path::Path;
+use vaultquake_input::{Hcl, InputError, read_bytes, read_text, typed_stanzas};
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::{Hcl, InputError, read_bytes, read_text, typed_stanzas};
 
 /// The seal of the operator's cluster. Has no `Debug`, because it holds credentials.
 pub struct OperatorSeal(pub(super) KeySource, Vec<String>);

@@ -228,7 +228,7 @@ mod tests {
     use super::*;
     use vaultquake_client::testing::{Scripted, ScriptedResponse};
     use vaultquake_client::{Client, Endpoint};
-    use vaultquake_model::input::Hcl;
+    use vaultquake_input::Hcl;
 
     fn relay_to(runtime: &Runtime, script: fn(&str) -> ScriptedResponse) -> (Scripted, KmsRelay) {
         let kms = runtime.block_on(Scripted::start(move |what, _| script(what)));

@@ -113,7 +113,7 @@ impl Database {
 
     /// Connects to the database in an attach file.
     pub async fn attach(file: &AttachPostgres) -> Result<Self, PostgresError> {
-        let password = vaultquake_model::input::read_password(&file.password_file)
+        let password = vaultquake_input::read_password(&file.password_file)
             .map_err(|error| PostgresError::failed("read the password_file of the attach file", error))?;
         let no_url = |error| PostgresError::failed("use the URL of the attach file", error);
         let mut operator: Config = file.url.parse().map_err(no_url)?;

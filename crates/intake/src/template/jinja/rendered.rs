@@ -7,7 +7,7 @@ use crate::template::stand_ins::{GAP, UNKNOWN, fill};
 use crate::{Placed, Source};
 use minijinja::OutputSpanKind;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::input::Hcl;
+use vaultquake_input::Hcl;
 
 struct Line {
     text: String,

@@ -4,8 +4,8 @@ use crate::replay::request::{strings, text};
 use ring::digest::{SHA256, digest};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_input::is_token;
 use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Undecided};
-use vaultquake_model::input::is_token;
 use vaultquake_model::{Impact, SettingChange, SettingValue, fits_glob, is_restriction, lifetime_words};
 
 /// A longer word may be an encoded credential.

@@ -12,8 +12,8 @@ use tokio::io::AsyncWriteExt;
 use vaultquake_client::{Client, DefaultHeaders, Endpoint, TlsMaterial};
 use vaultquake_cluster::hosts::{Host, Relay};
 use vaultquake_configcheck::Address;
+use vaultquake_input::Hcl;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::Hcl;
 use vaultquake_model::{FileDifference, Route, Scenario, bail};
 
 /// The most networks of access rules, and the most listeners, that are tried.

@@ -4,8 +4,8 @@ use super::needs::{Backend, Bind, DH_PARAMETERS, Needs, Server, matching_name};
 use crate::site::Pem;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
+use vaultquake_input::client_path::{Line, Section, Sections, is_in};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::client_path::{Line, Section, Sections, is_in};
 use vaultquake_model::{FileDifference, bail};
 
 /// On its host. The port is above those that the kernel gives to connections.

@@ -20,8 +20,8 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use vaultquake_cluster::backend::Node;
 use vaultquake_configcheck::{EditedFile, STAND_IN_SECRET, replace_haproxy_secrets, replace_nginx_secrets};
+use vaultquake_input::client_path::users_file;
 use vaultquake_model::error::{Error, Result};
-use vaultquake_model::input::client_path::users_file;
 use vaultquake_model::{Balancer, FileDifference, NodeId, Scenario, bail};
 
 /// HAProxy spreads its first checks over one interval.

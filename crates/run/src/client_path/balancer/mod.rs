@@ -19,9 +19,9 @@ pub(super) use running::Running;
 
 use super::setting::{Setting, Trust};
 use vaultquake_cluster::backend::Node;
+use vaultquake_input::client_path::users_file;
 use vaultquake_model::Balancer;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::client_path::users_file;
 
 pub(super) async fn start(
     balancer: &Balancer,

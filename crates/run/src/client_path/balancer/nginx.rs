@@ -8,8 +8,8 @@ use std::time::Duration;
 use vaultquake_cluster::hosts::Host;
 use vaultquake_cluster::machine::run_program;
 use vaultquake_configcheck::EditedFile;
+use vaultquake_input::client_path::{Directive, NginxRoute, is_in};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::client_path::{Directive, NginxRoute, is_in};
 use vaultquake_model::{FileDifference, Program, bail};
 
 const FOLDER: &str = "/etc/nginx";

@@ -12,8 +12,8 @@ use tokio::net::TcpStream;
 use vaultquake_client::{Client, DefaultHeaders, Endpoint};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::ports;
+use vaultquake_input::client_path::{BalancerAddresses, FIXED_CHECK_MARK, balancer_config};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::input::client_path::{BalancerAddresses, FIXED_CHECK_MARK, balancer_config};
 use vaultquake_model::{Balancer, bail};
 
 const CONFIG: &str = "balancer.conf";

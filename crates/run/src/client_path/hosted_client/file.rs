@@ -5,8 +5,8 @@ use vaultquake_configcheck::EditedFile;
 use vaultquake_configcheck::agent::{
     SecretRequest, Template, replace_agent_secrets, replace_template_secrets, template_stanzas,
 };
+use vaultquake_input::{Attribute, Form, Hcl};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::{Attribute, Form, Hcl};
 use vaultquake_model::{ConfigFile, FileDifference, RunningClient, Span, bail};
 
 pub const INTERVAL: &str = "static_secret_render_interval";

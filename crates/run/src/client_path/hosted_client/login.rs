@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use vaultquake_client::{Body, Client, Exchange};
 use vaultquake_cluster::hosts::Host;
 use vaultquake_cluster::jwt::JwtKey;
+use vaultquake_input::Hcl;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::Hcl;
 use vaultquake_model::{FileDifference, bail};
 
 /// These need an authority outside the sandbox.

@@ -32,8 +32,8 @@ use vaultquake_client::{Client, ClientError, DefaultHeaders};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::hosts::{Host, Relay};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
+use vaultquake_input::Hcl;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::Hcl;
 use vaultquake_model::{
     ClientKind, ClientSeen, ConfigFile, Event, FileDifference, Route, RunningClient, bail,
 };

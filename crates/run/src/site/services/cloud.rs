@@ -5,9 +5,9 @@ use crate::site::config::NodeConfig;
 use serde_json::Value;
 use std::net::IpAddr;
 use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_input::Hcl;
 use vaultquake_model::FileDifference;
 use vaultquake_model::error::Result;
-use vaultquake_model::input::Hcl;
 
 /// Those of go-discover.
 const PROVIDERS: &str = "aliyun aws azure digitalocean gce hcp k8s linode mdns os packet scaleway \

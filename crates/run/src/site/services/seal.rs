@@ -7,8 +7,8 @@ use sha2::{Digest, Sha256};
 use std::sync::Arc;
 use vaultquake_cluster::services::SealKms;
 use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::{Attribute, Hcl};
 use vaultquake_model::{FileDifference, NodeHost, bail};
 
 pub const STAND_IN_KMS: &str = "https://kms.vaultquake.invalid";

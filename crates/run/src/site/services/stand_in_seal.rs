@@ -7,8 +7,8 @@ use super::seal::{STAND_IN_KMS, digest};
 use crate::site::config::{NodeConfig, Stanza};
 use std::collections::BTreeMap;
 use vaultquake_cluster::services::aws_key_identity;
+use vaultquake_input::{Attribute, Form};
 use vaultquake_model::error::Result;
-use vaultquake_model::input::{Attribute, Form};
 use vaultquake_model::{FileDifference, bail};
 
 /// The parts of a key's identity. Each has the variables and options that can give it, and the first counts.

@@ -7,7 +7,7 @@ use super::rewritten::{
     BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, fewer_servers, is_in,
     left_out, name, unsupported,
 };
-use crate::Span;
+use vaultquake_model::Span;
 
 const KEPT_IN_BOTH: &str = "proxy_connect_timeout proxy_next_upstream proxy_next_upstream_timeout \
                             proxy_next_upstream_tries proxy_socket_keepalive tcp_nodelay";

@@ -25,7 +25,7 @@ pub use rewritten::{
     STAND_IN_MARK, is_in,
 };
 
-use crate::{BalancerKind, ConfigFile};
+use vaultquake_model::{BalancerKind, ConfigFile};
 
 /// `None` if Vaultquake has written the configuration.
 pub fn users_file(kind: &BalancerKind) -> Option<&ConfigFile> {

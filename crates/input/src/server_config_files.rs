@@ -20,7 +20,7 @@ pub struct ConfigText {
     pub has_byte_order_mark: bool,
 }
 
-impl From<ConfigText> for crate::ConfigFile {
+impl From<ConfigText> for vaultquake_model::ConfigFile {
     fn from(ConfigText { path, text, .. }: ConfigText) -> Self {
         Self { path: std::path::absolute(&path).unwrap_or(path), text }
     }

@@ -2,9 +2,9 @@
 //! intervals, with the address, login and template of the run. The commands of the user's templates must not run.
 
 use super::rewritten::{ConfigError, left_out};
-use crate::input::hcl::Hcl;
-use crate::{ClientKind, RunningClient, Span};
+use crate::hcl::Hcl;
 use serde_json::{Value, json};
+use vaultquake_model::{ClientKind, RunningClient, Span};
 
 pub const ROLE_ID_FILE: &str = "role-id";
 pub const SECRET_ID_FILE: &str = "secret-id";
@@ -263,8 +263,8 @@ fn attribute(key: &str, value: &Hcl) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ConfigFile;
-    use crate::testing::running_client;
+    use vaultquake_model::ConfigFile;
+    use vaultquake_model::testing::running_client;
 
     fn rewritten(text: &str) -> Result<AgentConfig, ConfigError> {
         let config = Some(ConfigFile { path: "agent.hcl".into(), text: text.to_owned() });

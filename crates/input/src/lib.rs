@@ -1,5 +1,8 @@
-//! Reads the text that users give Vaultquake: keys, tokens and paths, in the formats in which people save
-//! them. Error messages say what is wrong and never quote a possible secret. Queries no server.
+//! Reads the text that users give Vaultquake: keys, tokens, paths and configurations, in the formats in
+//! which people save them. Error messages say what is wrong and never quote a possible secret. Queries no
+//! server.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
 pub mod client_path;
 mod expand_tilde;

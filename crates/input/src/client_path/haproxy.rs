@@ -5,7 +5,7 @@ use super::rewritten::{
     BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, FIXED_CHECK_MARK,
     fewer_servers, is_in, is_of_a_keyword, left_out, name, unsupported,
 };
-use crate::HealthCheck;
+use vaultquake_model::HealthCheck;
 
 const KEPT_GLOBALS: &str = "maxconn maxconnrate maxsessrate spread-checks max-spread-checks";
 const KEPT: &str = "acl backlog balance compression cookie default_backend fullconn hash-type http-reuse maxconn mode \

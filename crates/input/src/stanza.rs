@@ -1,8 +1,8 @@
 //! What the stanzas and values of a configuration mean to a server, whether they are written in HCL or in JSON.
 
 use super::hcl::{Attribute, Form, Hcl};
-use crate::error::Result;
 use serde_json::Value;
+use vaultquake_model::error::Result;
 
 /// One of the blocks under a key such as `listener`.
 pub struct Block<'c> {
