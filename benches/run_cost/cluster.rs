@@ -97,8 +97,8 @@ impl Up {
         let folder = tempfile::tempdir().unwrap();
         let scenario = folder.path().join("cost.yaml");
         let text = format!(
-            "name: cost\nsummary: Reads through the leader.\nblueprint: {}\nload:\n  \
-             - {{ workload: {read}, route: leader, rate: {rate} }}\nwarm_up: 2s\nrecovery: {{ hold: 1s }}\n{rest}\n",
+            "name: cost\nsummary: Reads through the leader.\nblueprint: {}\nload:\n  - {{ workload: {read}, \
+             route: leader, rate: {rate} }}\nwarm_up: 2s\nrecovery: {{ hold: 1s }}\n{rest}\n",
             self.blueprint
         );
         std::fs::write(&scenario, text).unwrap();

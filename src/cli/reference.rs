@@ -71,8 +71,8 @@ fn keys() -> String {
         Some(format!("\n## {name}\n\n{}\n\n{items}", prose(&about(definition))).replace("\n\n\n\n", "\n\n"))
     };
     let definitions = schema["$defs"].as_object().unwrap();
-    "Each section is a mapping in a scenario, blueprint, suite or attach file. `vaultquake schema` prints the same as a JSON Schema, \
-     for editors. The kinds of faults are on [their own page](faults.md).\n"
+    "Each section is a mapping in a scenario, blueprint, suite or attach file. `vaultquake schema` prints \
+     the same as a JSON Schema, for editors. The kinds of faults are on [their own page](faults.md).\n"
         .to_owned()
         + &String::from_iter(definitions.iter().filter_map(section))
 }
@@ -85,7 +85,8 @@ fn faults() -> String {
     let workloads =
         Vec::from_iter(Workload::CATALOGUE.iter().map(|workload| format!("`{workload}`"))).join(", ");
     format!(
-        "A step of a timeline has one fault. Its other keys are those of a [step](keys.md#step).\n{}\n## Workloads\n\n{workloads}\n",
+        "A step of a timeline has one fault. Its other keys are those of a [step](keys.md#step).\n{}\n## \
+         Workloads\n\n{workloads}\n",
         String::from_iter(FaultKind::CATALOGUE.iter().map(fault))
     )
 }
@@ -93,7 +94,8 @@ fn faults() -> String {
 fn rows() -> String {
     let row = |it: &Criterion| item(it.id, &format!("{}: {}.", it.title, it.meaning));
     format!(
-        "A scenario lists the rows that decide its verdict in `expect`.\n\n## Invariants\n\n{}\n## Objectives\n\n{}",
+        "A scenario lists the rows that decide its verdict in `expect`.\n\n## Invariants\n\n{}\n## \
+         Objectives\n\n{}",
         InvariantId::ALL.map(|id| row(id.criterion())).concat(),
         ObjectiveId::ALL.map(|id| row(id.criterion())).concat()
     )
@@ -107,8 +109,9 @@ fn codes() -> String {
         format!("\n### {}\n\n{items}", codes[0].row())
     };
     format!(
-        "Codes never change, so you can [accept a finding](../accepting-findings.md) by its code.\n\n## Findings of check\n\n{}\n\n\
-         ## Further findings of kube check\n\n{}\n\n## Further risks of assess\n\n{}\n\n## Violations\n{}",
+        "Codes never change, so you can [accept a finding](../accepting-findings.md) by its code.\n\n## \
+         Findings of check\n\n{}\n\n## Further findings of kube check\n\n{}\n\n## Further risks of \
+         assess\n\n{}\n\n## Violations\n{}",
         names(Code::CONFIGURATION),
         names(Code::DEPLOYMENT),
         names(Code::ASSESSMENT),

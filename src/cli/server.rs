@@ -22,8 +22,9 @@ pub fn list_table(options: &ProvisionOptions) -> String {
     }
     let _ = writeln!(
         table,
-        "\nKnown hashes are those of {}; `listed` hashes were in HashiCorp's list when the version was downloaded.\n\
-         Download a version with `vaultquake server install openbao@VERSION`, or any release of Vault with `vault@VERSION`.",
+        "\nKnown hashes are those of {}; `listed` hashes were in HashiCorp's list when the version was \
+         downloaded.\nDownload a version with `vaultquake server install openbao@VERSION`, or any release \
+         of Vault with `vault@VERSION`.",
         platform()
     );
     table

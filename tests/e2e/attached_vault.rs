@@ -117,8 +117,9 @@ struct Haproxy(Child);
 impl Haproxy {
     /// Its service `slow` takes a new leader after twelve health checks a second apart, and `fast` at once.
     fn start(file: &AttachFile, path: PathBuf) -> Result<(Self, Vec<AttachService>), Failed> {
-        let mut config = "defaults\n mode tcp\n timeout connect 5s\n timeout client 30s\n timeout server 30s\n \
-                          timeout check 10s\n option httpchk GET /v1/sys/health\n http-check expect status 200\n"
+        let mut config = "defaults\n mode tcp\n timeout connect 5s\n timeout client 30s\n timeout server \
+                          30s\n timeout check 10s\n option httpchk GET /v1/sys/health\n http-check expect \
+                          status 200\n"
             .to_owned();
         let mut services = Vec::new();
         for (id, checks) in [("slow", "inter 1s rise 12"), ("fast", "inter 200ms rise 1")] {

@@ -39,10 +39,10 @@ fn clients_recover(result: &RunResult) -> &InvariantRow {
 
 fn recover() -> Result<(), Failed> {
     let place = place("recover");
-    let config = "defaults\n mode http\n timeout check 9s\n timeout connect 5s\n timeout client 9s\n timeout server 9s\n\
-                  frontend in\n bind :443 ssl crt /etc/ssl/vault.pem\n default_backend vault\n\
-                  backend vault\n option httpchk GET /v1/sys/health\n\
-                  server-template vault 3 vault.invalid:8200 check ssl ca-file /etc/ssl/ca.pem inter 1s\n";
+    let config = "defaults\n mode http\n timeout check 9s\n timeout connect 5s\n timeout client 9s\n \
+                  timeout server 9s\nfrontend in\n bind :443 ssl crt /etc/ssl/vault.pem\n default_backend \
+                  vault\nbackend vault\n option httpchk GET /v1/sys/health\nserver-template vault 3 \
+                  vault.invalid:8200 check ssl ca-file /etc/ssl/ca.pem inter 1s\n";
     fs::write(place.join("haproxy.cfg"), config)?;
     let scenario = r#"
 balancers:

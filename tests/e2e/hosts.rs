@@ -57,10 +57,10 @@ fn start(name: &str, server: &str, step: &str) -> Result<Running, Failed> {
     fs::write(&next, server.replace("first", "second"))?;
     let host = if step == ROLLOUT { format!("{{ next_config: {next:?} }}") } else { "{}".to_owned() };
     let scenario = format!(
-        "name: hosts\nsummary: Made by a test.\nblueprint: alphapulse\n\
-         server: {{ config: {config:?}, first_host: 2, hosts: [{host}] }}\n\
-         load: [{{ workload: kv2.write, route: leader, rate: 10/s }}]\nwarm_up: 1s\nsteady: 3s\ntimeline: [{step}]\n\
-         recovery: {{ within: 20s, hold: 2s }}\nexpect: [no-lost-writes]\n"
+        "name: hosts\nsummary: Made by a test.\nblueprint: alphapulse\nserver: {{ config: {config:?}, \
+         first_host: 2, hosts: [{host}] }}\nload: [{{ workload: kv2.write, route: leader, rate: 10/s \
+         }}]\nwarm_up: 1s\nsteady: 3s\ntimeline: [{step}]\nrecovery: {{ within: 20s, hold: 2s }}\nexpect: \
+         [no-lost-writes]\n"
     );
     Ok(Running::scenario(&place, &scenario))
 }

@@ -134,8 +134,8 @@ fn lost_by_postgresql(vault: &Vault) -> Result<(), Failed> {
 fn faults_of_consul(vault: &Vault) -> Result<(), Failed> {
     let folder = tempfile::tempdir()?;
     let scenario = folder.path().join("consul.yaml");
-    let faults = "{ at: 0s, pause: storage, heal_after: 1s }, { at: 0s, isolate: storage, heal_after: 1s, when: led }, \
-                  { at: 0s, kill: storage, heal_after: 1s, when: led }";
+    let faults = "{ at: 0s, pause: storage, heal_after: 1s }, { at: 0s, isolate: storage, heal_after: 1s, \
+                  when: led }, { at: 0s, kill: storage, heal_after: 1s, when: led }";
     let text =
         crate::harness::fast(faults).replace("server: { performance_multiplier: 1 }", "storage: consul");
     std::fs::write(&scenario, text.replace("within: 30s", "within: 90s"))?;

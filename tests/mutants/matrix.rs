@@ -87,9 +87,9 @@ pub fn without_a_planted_bug() -> Vec<&'static str> {
 
 /// The table of mutants and verdicts.
 pub fn table(matrix: &BTreeMap<&'static str, Verdicts>) -> String {
-    let mut page = "# Planted bugs\n\n\
-        **FAIL**: reported. pass: checked, nothing found. ?: inconclusive. Empty: nothing in this run to check. `*`: the \
-        verdict that this mutant is for; the others follow from the same bug.\n"
+    let mut page = "# Planted bugs\n\n**FAIL**: reported. pass: checked, nothing found. ?: inconclusive. \
+                    Empty: nothing in this run to check. `*`: the verdict that this mutant is for; the \
+                    others follow from the same bug.\n"
         .to_owned();
     section(&mut page, "Bugs", matrix, |mutant| !mutant.is_legal());
     section(&mut page, "Legal behaviour", matrix, Mutant::is_legal);

@@ -35,7 +35,8 @@ const fn mutant(name: &'static str, play: Play) -> Mutant {
     Mutant {
         name,
         scenario: "soaked",
-        does: "After a node was paused and a leader killed, one in five writes is acknowledged but not stored.",
+        does: "After a node was paused and a leader killed, one in five writes is acknowledged but not \
+               stored.",
         caught_by: &["no-lost-writes"],
         maybe_by: &[],
         play,

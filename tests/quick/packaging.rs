@@ -122,8 +122,9 @@ fn the_release_workflow_joins_the_files_of_both_processors() {
     let mut steps = workflow["jobs"]["publish"]["steps"].as_array().unwrap().iter();
     let join = steps.find(|step| step["name"] == "Join the files of both processors").unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let build = "for processor in x86_64 aarch64; do mkdir -p built/$processor; (cd built/$processor; \
-                 echo $processor >vaultquake-$processor; echo >vaultquake.gitlab-ci.yml; sha256sum vaultquake* >SHA256SUMS); done";
+    let build = "for processor in x86_64 aarch64; do mkdir -p built/$processor; (cd built/$processor; echo \
+                 $processor >vaultquake-$processor; echo >vaultquake.gitlab-ci.yml; sha256sum vaultquake* \
+                 >SHA256SUMS); done";
     let bash = |script: &str| stdout_of(Command::new("bash").args(["-ec", script]).current_dir(&folder));
     bash(build);
     assert_eq!(bash(join["run"].as_str().unwrap()).matches(": OK").count(), 3);

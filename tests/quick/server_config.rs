@@ -4,8 +4,9 @@ use std::path::Path;
 use vaultquake::cluster::node_config::{NodeAddresses, NodePlan, render};
 use vaultquake::scenario::{overrides, scenario_from_text};
 
-const SCENARIO: &str = "name: x\nsummary: It holds.\nblueprint: alphapulse\nserver: { config: ./vault.hcl }\n\
-                        load: [{ workload: kv2.write, route: leader, rate: 20/s }]\nexpect: [no-lost-writes]\n";
+const SCENARIO: &str = "name: x\nsummary: It holds.\nblueprint: alphapulse\nserver: { config: ./vault.hcl \
+                        }\nload: [{ workload: kv2.write, route: leader, rate: 20/s }]\nexpect: \
+                        [no-lost-writes]\n";
 
 /// The node's file, and everything else that a run keeps or shows of the configuration.
 fn of_node(config: &str) -> (String, String) {
@@ -38,9 +39,9 @@ fn no_address_path_or_secret_of_the_user_reaches_a_node_or_a_report() {
 
 #[test]
 fn json_gives_the_same_file_as_hcl() {
-    let hcl = "ui = true\nstorage \"raft\" {\n path = \"/a\"\n trailing_logs = 5\n}\n\
-               listener \"tcp\" {\n tls_disable = 1\n telemetry { unauthenticated_metrics_access = true }\n}\n\
-               user_lockout \"all\" { lockout_threshold = 3 }";
+    let hcl = "ui = true\nstorage \"raft\" {\n path = \"/a\"\n trailing_logs = 5\n}\nlistener \"tcp\" {\n \
+               tls_disable = 1\n telemetry { unauthenticated_metrics_access = true }\n}\nuser_lockout \
+               \"all\" { lockout_threshold = 3 }";
     let json = r#"{ "ui": false, "ui": true, "backend": { "raft": { "path": "/b", "trailing_logs": 5 } },
         "listener": [{ "tcp": { "tls_disable": 1, "telemetry": [{ "unauthenticated_metrics_access": true }] } }],
         "user_lockout": [{ "all": { "lockout_threshold": 3 } }] }"#;

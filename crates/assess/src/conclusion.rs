@@ -185,9 +185,8 @@ mod tests {
         variant.record(Event::DiskFull, Ok(Reading { breakdown: Some("n1 hangs".into()), ..outage(240.0) }));
         assert_eq!(
             undecided(&variant, &variant.not_run()),
-            [
-                "After a full data disk, the service or a client did not come back in 1 of 3 runs. See runs/a/report.html."
-            ]
+            ["After a full data disk, the service or a client did not come back in 1 of 3 runs. See \
+              runs/a/report.html."]
         );
     }
 }

@@ -108,8 +108,13 @@ pub fn unmeasured<'r>(variant: &'r Variant, risks: &'r [Risk]) -> impl Iterator<
         }
         if risk.code == Code::ZoneHoldsMajority {
             return "No drill can tell how long a zone stays down. Remove the risk `zone-holds-majority`, \
-                    or accept it with --accept.".to_owned();
+                    or accept it with --accept."
+                .to_owned();
         }
-        format!("No drill measures the risk `{}`, so the forecast lacks its outage. Remove the risk, or accept it with --accept.", risk.code.name())
+        format!(
+            "No drill measures the risk `{}`, so the forecast lacks its outage. Remove the risk, or accept \
+             it with --accept.",
+            risk.code.name()
+        )
     })
 }

@@ -105,7 +105,11 @@ pub fn other_server(facts: &Facts, ran: &Server, is_chosen: bool) -> Option<Stri
     let other_version = facts.version.known().filter(|version| !is_chosen && !runs(version, ran));
     let version = other_version.map(|version| format!(" {version}")).unwrap_or_default();
     (product.name() != ran.product || other_version.is_some()).then(|| {
-        format!("You run {product}{version}, and the drills ran on {} {}. Name your server with --server {product}=PATH.", ran.product, ran.version)
+        format!(
+            "You run {product}{version}, and the drills ran on {} {}. Name your server with --server \
+             {product}=PATH.",
+            ran.product, ran.version
+        )
     })
 }
 

@@ -220,11 +220,16 @@ fn assumptions(variant: &Variant, slo_percent: Option<f64>, events: &[EventCost]
         ));
     }
     if events.iter().any(|cost| cost.rate_source == RateSource::Observed) {
-        let text = "Events stay as frequent as Prometheus has seen them. A history of less than a week counts as a month.";
+        let text = "Events stay as frequent as Prometheus has seen them. A history of less than a week \
+                    counts as a month.";
         all.push(ours(text.to_owned()));
     }
     if variant.loses_quorum() {
-        all.push(ours("The drills of the table had only the living voters. With the dead ones, each lost node stops the cluster.".to_owned()));
+        all.push(ours(
+            "The drills of the table had only the living voters. With the dead ones, each lost node stops \
+             the cluster."
+                .to_owned(),
+        ));
     }
     let monitoring = deployment.facts.monitoring.value();
     let is_unpaged =

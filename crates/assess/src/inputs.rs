@@ -24,7 +24,8 @@ pub fn refusal(error: &IntakeError, paths: &[PathBuf]) -> String {
         return error.to_string();
     }
     format!(
-        "{error}\nAny deployment can be assessed from a sheet of its facts. Write one, and answer its questions:\n  {}",
+        "{error}\nAny deployment can be assessed from a sheet of its facts. Write one, and answer its \
+         questions:\n  {}",
         command_for_sheet(paths, None)
     )
 }
@@ -109,7 +110,8 @@ pub fn missing(deployment: &Deployment) -> Vec<String> {
         (deployment.rules.is_none(), "Alert rules would show which outages page nobody."),
         (
             deployment.audit_logs.is_empty(),
-            "An audit log would add your mix of requests, the growth of leases, and the number of writes at stake.",
+            "An audit log would add your mix of requests, the growth of leases, and the number of writes at \
+             stake.",
         ),
         (
             deployment.snapshots.is_empty() && deployment.facts.storage_type() == "raft",
@@ -124,15 +126,18 @@ pub fn limits(deployment: &Deployment) -> Vec<String> {
     let limits = [
         (
             deployment.running.is_some(),
-            "All nodes ran on one machine, under a light load. Only the drill of the takeover has a filled store, and that has none of your secrets.",
+            "All nodes ran on one machine, under a light load. Only the drill of the takeover has a filled \
+             store, and that has none of your secrets.",
         ),
         (
             deployment.running.is_none(),
-            "All nodes ran on one machine, under a light load and with a nearly empty store. Production's latency, capacity and data are not in these times.",
+            "All nodes ran on one machine, under a light load and with a nearly empty store. Production's \
+             latency, capacity and data are not in these times.",
         ),
         (
             true,
-            "The forecast counts only the events of the table. Mistakes of operators, bad releases, expired certificates and the network to your clients are not in it.",
+            "The forecast counts only the events of the table. Mistakes of operators, bad releases, expired \
+             certificates and the network to your clients are not in it.",
         ),
         (
             true,
@@ -141,11 +146,13 @@ pub fn limits(deployment: &Deployment) -> Vec<String> {
         (has_kms, "A transit server on this machine stood in for your KMS."),
         (
             deployment.is_on_kubernetes,
-            "The servers ran as processes, so scheduling, volumes and evictions were only read from the files. `run --backend kubernetes` tries them.",
+            "The servers ran as processes, so scheduling, volumes and evictions were only read from the \
+             files. `run --backend kubernetes` tries them.",
         ),
         (
             deployment.rules.is_some(),
-            "The rules ran with shorter waiting times, and saw only the servers' own metrics. Whether a page reaches a person was not tested.",
+            "The rules ran with shorter waiting times, and saw only the servers' own metrics. Whether a \
+             page reaches a person was not tested.",
         ),
     ];
     limits.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()

@@ -6,8 +6,8 @@ use vaultquake_driver::traffic::{EntityGrowth, Rates};
 use vaultquake_intake::{Code, Harm, LEASES_MAX};
 use vaultquake_model::thousands;
 
-pub const FEWER_LEASES: &str = "Let clients keep and renew their tokens. A shorter `token_ttl` helps too, but it must \
-    stay longer than an outage.";
+pub const FEWER_LEASES: &str = "Let clients keep and renew their tokens. A shorter `token_ttl` helps too, \
+                                but it must stay longer than an outage.";
 const FEWER_ENTITIES: &str = "Let the auth method name its aliases after something that lasts, such as the \
     role, and not after the instance or the job. Those clients then share an entity, so check your groups \
     and templated policies first.";

@@ -66,7 +66,8 @@ impl Rehearsals<'_> {
             && self.options.unwrap.is_none()
         {
             bail!(
-                "it needs your KMS, which is only called if you allow it; add --unwrap COMMAND or --seal FILE"
+                "it needs your KMS, which is only called if you allow it; add --unwrap COMMAND or --seal \
+                 FILE"
             );
         }
         if let Some(why) = self.bench.obstacle(LENGTH) {

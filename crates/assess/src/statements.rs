@@ -143,7 +143,10 @@ impl Statements {
         let age_s = restore.and_then(|report| report.age_ms).map(|ms| ms / 1e3);
         if let Some((age_s, rpo)) = age_s.zip(rpo).filter(|(age_s, rpo)| age_s > rpo) {
             let (age, rpo) = (duration(age_s), duration(rpo));
-            self.undecided.push(format!("The newest snapshot is {age} old, and the RPO is {rpo}. Give a fresh one, to show that the backup still runs."));
+            self.undecided.push(format!(
+                "The newest snapshot is {age} old, and the RPO is {rpo}. Give a fresh one, to show that the \
+                 backup still runs."
+            ));
         }
         let between_s = restore.and_then(|report| report.interval_ms).map(|ms| ms / 1e3);
         let scheduled_s = match backup.value() {
@@ -154,7 +157,8 @@ impl Statements {
         let Some(interval_s) = scheduled_s.or(between_s) else {
             let untested = |rpo| {
                 format!(
-                    "The RPO of {} was not tested. Add the schedule of the backup, or `backup_every` in vaultquake.yaml.",
+                    "The RPO of {} was not tested. Add the schedule of the backup, or `backup_every` in \
+                     vaultquake.yaml.",
                     duration(rpo)
                 )
             };
@@ -256,7 +260,8 @@ mod tests {
         let missed = backup("rpo: 1h\nbackup_every: 6h\n");
         assert_eq!(
             missed.risks[0].what,
-            "After a restore, up to 6 h of writes, about 22,000, would be lost. You promise an RPO of 60 min."
+            "After a restore, up to 6 h of writes, about 22,000, would be lost. You promise an RPO of 60 \
+             min."
         );
         assert!(backup("rpo: 6h\nbackup_every: 6h\n").risks.is_empty());
     }

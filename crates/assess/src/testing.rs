@@ -31,26 +31,29 @@ pub const SOUND: [(&str, &str); 3] = [
     RAFT,
     (
         "seal.hcl",
-        "seal \"transit\" {\n  address = \"https://kms.example:8200\"\n  token = \"hvs.CANARYCANARYCANARYCANARY\"\n  key_name = \"k\"\n  mount_path = \"transit/\"\n}\n",
+        "seal \"transit\" {\n  address = \"https://kms.example:8200\"\n  token = \
+         \"hvs.CANARYCANARYCANARYCANARY\"\n  key_name = \"k\"\n  mount_path = \"transit/\"\n}\n",
     ),
     (
         "vaultquake.yaml",
-        "kind: deployment\nserver: vault@2.0.1\nzones: 3\nconfig: files\nunseal: seal\nrestarts: true\nroute: direct\n\
-         audit: [file, stdout]\nbackup_every: 1h\nmonitoring: { pages_after: 1m }\n",
+        "kind: deployment\nserver: vault@2.0.1\nzones: 3\nconfig: files\nunseal: seal\nrestarts: \
+         true\nroute: direct\naudit: [file, stdout]\nbackup_every: 1h\nmonitoring: { pages_after: 1m }\n",
     ),
 ];
 
 pub const HAPROXY: (&str, &str) = (
     "haproxy.cfg",
-    "listen vault\n  bind :8200\n  mode tcp\n  timeout connect 5s\n  timeout client 30s\n  timeout server 30s\n  option httpchk GET /v1/sys/health\n  \
-     server a vault-1.example:8200 check inter 10s\n  server b vault-2.example:8200 check inter 10s\n  server c vault-3.example:8200 check inter 10s\n",
+    "listen vault\n  bind :8200\n  mode tcp\n  timeout connect 5s\n  timeout client 30s\n  timeout server \
+     30s\n  option httpchk GET /v1/sys/health\n  server a vault-1.example:8200 check inter 10s\n  server b \
+     vault-2.example:8200 check inter 10s\n  server c vault-3.example:8200 check inter 10s\n",
 );
 
 pub const AGENT: (&str, &str) = (
     "shop.hcl",
-    "vault {\n  address = \"http://vault.example:8200\"\n  retry { num_retries = 3 }\n}\nauto_auth {\n  method \"approle\" {\n    config = {\n      \
-     role_id_file_path = \"r\"\n      secret_id_file_path = \"s\"\n    }\n  }\n}\ntemplate_config {\n  exit_on_retry_failure = true\n}\n\
-     template {\n  source = \"a\"\n  destination = \"b\"\n}\n",
+    "vault {\n  address = \"http://vault.example:8200\"\n  retry { num_retries = 3 }\n}\nauto_auth {\n  \
+     method \"approle\" {\n    config = {\n      role_id_file_path = \"r\"\n      secret_id_file_path = \
+     \"s\"\n    }\n  }\n}\ntemplate_config {\n  exit_on_retry_failure = true\n}\ntemplate {\n  source = \
+     \"a\"\n  destination = \"b\"\n}\n",
 );
 
 pub fn equipped() -> Equipment {

@@ -208,7 +208,8 @@ impl Evidence<'_> {
     fn key_holders(&self) -> Loss {
         let standing = if self.facts().seal.is_known() { Standing::OnTrack } else { Standing::Undecided };
         if has_seal_key(self.facts()) {
-            let text = "All data is left. Without enough recovery keys, nobody can make a root token or change the seal.";
+            let text = "All data is left. Without enough recovery keys, nobody can make a root token or \
+                        change the seal.";
             let loss = self.needing(&[SpareShare], Loss::new(Lost::KeyHolders, standing, text));
             // Whether that locks everybody out depends on the other logins.
             return Loss { standing: loss.standing.min(Standing::Undecided), ..loss };

@@ -28,7 +28,8 @@ pub enum Cause {
     #[error("is in the format jsonx. Name the log of an audit device with `format=json`")]
     Xml,
     #[error(
-        "is compressed, and is cut or corrupt before its first audit entry. Copy it again, or name it unpacked"
+        "is compressed, and is cut or corrupt before its first audit entry. Copy it again, or name it \
+         unpacked"
     )]
     Damaged,
     #[error(

@@ -82,7 +82,8 @@ impl ConnectProblem {
                 format!("{node} refuses connections at {url}: is it up, and is the port right?{proxy}")
             }
             ConnectProblem::Silent => format!(
-                "{node} does not answer at {url}: is the address right, and can it be reached from here?{proxy}"
+                "{node} does not answer at {url}: is the address right, and can it be reached from \
+                 here?{proxy}"
             ),
             ConnectProblem::SpeaksHttps => format!("{node} speaks https, but its address {url} says http"),
             ConnectProblem::SpeaksHttp => format!("{node} speaks http, but its address {url} says https"),
@@ -121,7 +122,8 @@ impl ConnectProblem {
             ),
             ConnectProblem::Stranger => {
                 format!(
-                    "the program that answers at {url} is neither Vault nor OpenBao: is the port of {node} right?"
+                    "the program that answers at {url} is neither Vault nor OpenBao: is the port of {node} \
+                     right?"
                 )
             }
         }
@@ -249,8 +251,8 @@ fn unusable(why: &CertificateError) -> Option<&'static str> {
     match why {
         CertificateError::UnsupportedSignatureAlgorithmContext { .. }
         | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => Some(
-            "or its chain has a signature that Vaultquake cannot check, such as SHA-1, or SHA-512 by a key on P-256 \
-             or P-384",
+            "or its chain has a signature that Vaultquake cannot check, such as SHA-1, or SHA-512 by a key \
+             on P-256 or P-384",
         ),
         CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. } => {
             Some("is not for a server: its extended key usage lacks serverAuth")

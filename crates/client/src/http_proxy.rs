@@ -71,9 +71,13 @@ impl Proxy {
         let url =
             Url::parse(&if value.contains("://") { value.to_owned() } else { format!("http://{value}") });
         // After a `/`, `?` or `#` in the password, a part of the credentials would be taken for the host.
-        let url = url.ok().filter(|url| !url.as_str().splitn(4, '/').nth(3).is_some_and(|rest| rest.contains('@'))).ok_or(
-            "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, with special characters percent-encoded",
-        )?;
+        let url = url
+            .ok()
+            .filter(|url| !url.as_str().splitn(4, '/').nth(3).is_some_and(|rest| rest.contains('@')))
+            .ok_or(
+                "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, with special characters \
+                 percent-encoded",
+            )?;
         let unsupported = |what| bail!("{what} not supported; name an http:// proxy, or {way_around}");
         match url.scheme() {
             "http" => {}

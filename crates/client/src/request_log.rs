@@ -4,11 +4,12 @@
 use reqwest::{RequestBuilder, Response};
 use std::time::Instant;
 
-const API_WORDS: &str = "acl approle audit auth autopilot ca cert config configuration create creds data decrypt encrypt \
-    generate ha-status health init intermediate internal issue join keys leader leases login lookup lookup-self metadata \
-    metrics mounts namespaces policies raft rekey remove-peer renew revoke revoke-prefix revoke-self role role-id roles root \
-    rotate seal seal-status secret-id set-signed sign-intermediate snapshot snapshot-force state step-down storage sys token \
-    tune unseal urls";
+const API_WORDS: &str = "acl approle audit auth autopilot ca cert config configuration create creds data \
+                         decrypt encrypt generate ha-status health init intermediate internal issue join \
+                         keys leader leases login lookup lookup-self metadata metrics mounts namespaces \
+                         policies raft rekey remove-peer renew revoke revoke-prefix revoke-self role \
+                         role-id roles root rotate seal seal-status secret-id set-signed sign-intermediate \
+                         snapshot snapshot-force state step-down storage sys token tune unseal urls";
 
 /// Sends the request, and logs it with its status and duration.
 pub(super) async fn send(request: RequestBuilder) -> reqwest::Result<Response> {

@@ -77,8 +77,8 @@ fn client_key(path: &Path) -> Result<PrivateKeyDer<'static>, InputError> {
         Ok(_) => Ok(key),
         Err(_) => Err(InputError::new(
             path,
-            "this kind of key is not supported for a client; use RSA with 2048 to 4096 bits, ECDSA on P-256 or \
-             P-384, or Ed25519",
+            "this kind of key is not supported for a client; use RSA with 2048 to 4096 bits, ECDSA on P-256 \
+             or P-384, or Ed25519",
         )),
     }
 }

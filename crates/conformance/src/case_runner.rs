@@ -12,8 +12,8 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use vaultquake_model::{CaseOutcome, CaseResult};
 
-const LEADER_CHANGED: &str = "the cluster changed its leader, as it does on an overloaded machine, and the case needs the \
-                              first node to lead. Run it again";
+const LEADER_CHANGED: &str = "the cluster changed its leader, as it does on an overloaded machine, and the \
+                              case needs the first node to lead. Run it again";
 
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {

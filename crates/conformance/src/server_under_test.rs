@@ -169,7 +169,8 @@ impl ServerUnderTest {
             let what = match self.may_disturb {
                 true => "each login and token of a case adds one to the month's count",
                 false => {
-                    "cases that need a login or a token of their own are not judged; --allow-disturbing runs them"
+                    "cases that need a login or a token of their own are not judged; --allow-disturbing runs \
+                     them"
                 }
             };
             progress.step(&format!("this Vault counts clients, so {what}"), Duration::ZERO);

@@ -115,8 +115,8 @@ mod tests {
 
     fn found(command: &str, requires: &str, server: Option<&Path>) -> Result<Scenario> {
         let text = format!(
-            "name: x\nsummary: X.\nblueprint: alphapulse\nload:\n  - workload: program\n    command: {command}\n    \
-             route: any\n    rate: 1/s\n    {requires}\nexpect: [availability]\n"
+            "name: x\nsummary: X.\nblueprint: alphapulse\nload:\n  - workload: program\n    command: \
+             {command}\n    route: any\n    rate: 1/s\n    {requires}\nexpect: [availability]\n"
         );
         let mut scenario = scenario_from_text(Path::new("x.yaml"), &text)?;
         let places = SearchPath { first: Vec::new(), search_path: "/usr/bin:/bin".into() };

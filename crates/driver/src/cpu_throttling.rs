@@ -31,8 +31,8 @@ impl Throttling {
             .checked_div(now.periods.checked_sub(self.periods)?)
             .filter(|percent| *percent > 0)?;
         let remark = format!(
-            "the CPU limit stopped the runner pod in {percent} % of its scheduling periods, so latencies may be too high; \
-             raise the limit, or lower the load"
+            "the CPU limit stopped the runner pod in {percent} % of its scheduling periods, so latencies \
+             may be too high; raise the limit, or lower the load"
         );
         let mut info: Value = serde_json::from_slice(&std::fs::read(folder.run_json()).ok()?).ok()?;
         info["overrides"].as_array_mut()?.push(remark.clone().into());

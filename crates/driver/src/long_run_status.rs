@@ -53,8 +53,8 @@ mod tests {
             faults: 240,
             budget,
         };
-        let expected = "25 %, 6h left · 10.0 % of the month's error budget used (26s of 4m20s) · 3 of 720 requests \
-                        failed · fault 240";
+        let expected = "25 %, 6h left · 10.0 % of the month's error budget used (26s of 4m20s) · 3 of 720 \
+                        requests failed · fault 240";
         assert_eq!(describe(&status), expected);
         assert_eq!([0, 40, 7200].map(|at| next_line_at(secs(at), status.planned)), [10, 80, 7488].map(secs));
         let over = RunStatus { elapsed: secs(28_801), faults: 0, budget: None, ..status };

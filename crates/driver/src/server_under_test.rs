@@ -167,7 +167,8 @@ fn unofficial(server: &ServerBinary) -> Option<String> {
     let path = path.display();
     (!server.is_official()).then(|| {
         format!(
-            "the server binary is {path} ({origin}), SHA-256 {sha256}, not known to be the official {product} {version}"
+            "the server binary is {path} ({origin}), SHA-256 {sha256}, not known to be the official \
+             {product} {version}"
         )
     })
 }

@@ -103,11 +103,12 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
     if !shrink::schedule_path(folder).is_file() {
         let why = match past.info.scenario.stretched_to().and(past.info.scenario.random) {
             Some(_) => {
-                "a run of more than 100 faults or one hour cannot be shrunk; repeat it with the same --seed and a shorter \
-                 --for, which begins with the same faults"
+                "a run of more than 100 faults or one hour cannot be shrunk; repeat it with the same --seed \
+                 and a shorter --for, which begins with the same faults"
             }
             None => {
-                "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk, and those with request bodies need private/"
+                "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk, and those \
+                 with request bodies need private/"
             }
         };
         return Err(usage(format!("{shown}: {why}")));

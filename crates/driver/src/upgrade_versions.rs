@@ -84,7 +84,8 @@ pub fn version_before(to: &str) -> Result<String, CommandError> {
     let unknown = || usage(format!("add the version before {to} with --from (see `vaultquake server list`)"));
     let of_vault = || {
         usage(format!(
-            "add the version before {to} with --from, such as `--from vault@1.20.4`: Vaultquake has no list of Vault's versions"
+            "add the version before {to} with --from, such as `--from vault@1.20.4`: Vaultquake has no list \
+             of Vault's versions"
         ))
     };
     let (product, version) = match spec {

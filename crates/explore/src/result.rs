@@ -131,7 +131,8 @@ impl ServerResult {
         let mut doubts = Vec::new();
         if self.coverage.operations.percent() < OPERATIONS_PERCENT_MIN {
             doubts.push(format!(
-                "Less than {OPERATIONS_PERCENT_MIN} % of the operations succeeded. Give more time with --for."
+                "Less than {OPERATIONS_PERCENT_MIN} % of the operations succeeded. Give more time with \
+                 --for."
             ));
         }
         // The other laws do not apply to every area.

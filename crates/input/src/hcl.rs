@@ -347,7 +347,8 @@ mod tests {
     fn every_spelling_of_a_policy_has_the_same_rules() {
         for text in [
             "path \"a/*\" { capabilities = [\"read\", \"list\"] }",
-            "\u{feff}# a\r\npath \"a/*\" /* b */ {\r\n  \"capabilities\" = [\"read\", // c\r\n \"list\",],\r\n}\r\n",
+            "\u{feff}# a\r\npath \"a/*\" /* b */ {\r\n  \"capabilities\" = [\"read\", // c\r\n \
+             \"list\",],\r\n}\r\n",
             "path \"a/*\" {\n capabilities = [\"read\"]\n capabilities = [\"list\"]\n}",
             "path = { \"a/*\" = { capabilities = [\"read\", \"list\"] } }",
             r#"{ "path": { "a\/*": { "capabilities": ["read", "list"] } } }"#,

@@ -151,10 +151,12 @@ fn is_recovery(label: &str) -> bool {
 
 fn none(has_recovery: bool) -> String {
     match has_recovery {
-        true => "it contains recovery keys, which cannot unseal a node; a cluster with such keys unseals itself, so leave \
-                 this file out"
+        true => "it contains recovery keys, which cannot unseal a node; a cluster with such keys unseals \
+                 itself, so leave this file out"
             .to_owned(),
-        false => "it contains no unseal key; write one unseal key per line, or save the output of `operator init`".to_owned(),
+        false => "it contains no unseal key; write one unseal key per line, or save the output of `operator \
+                  init`"
+            .to_owned(),
     }
 }
 
@@ -193,7 +195,8 @@ mod tests {
         let (a, b) = (base64(1), base64(2));
         let printed = format!(
             "Unseal Key 1: {a}\nUnseal Key 2: {b}\n\nInitial Root Token: s.madeUpMadeUpMadeUpMadeU\n\nVault \
-             initialized with 2 key shares and a key threshold of 2. Please securely\ndistribute the key shares.\n"
+             initialized with 2 key shares and a key threshold of 2. Please securely\ndistribute the key \
+             shares.\n"
         );
         let json = serde_json::json!({ "unseal_keys_b64": [a, b], "unseal_keys_hex": [hex(1), hex(2)],
             "unseal_threshold": 2, "recovery_keys_b64": [], "root_token": "s.replaced" });
@@ -224,8 +227,9 @@ mod tests {
         let (a, b) = (base64(1), base64(2));
         for text in [
             format!(
-                "Recovery Key 1: {a}\nRecovery Key 2: {b}\n\nInitial Root Token: s.madeUpMadeUpMadeUpMadeU\n\nSuccess! \
-                 Vault is initialized\n\nRecovery key initialized with 2 key shares and a key threshold of 2. Please\n"
+                "Recovery Key 1: {a}\nRecovery Key 2: {b}\n\nInitial Root Token: \
+                 s.madeUpMadeUpMadeUpMadeU\n\nSuccess! Vault is initialized\n\nRecovery key initialized \
+                 with 2 key shares and a key threshold of 2. Please\n"
             ),
             serde_json::json!({ "unseal_keys_b64": [], "recovery_keys_b64": [a, b] }).to_string(),
             serde_json::json!({ "keys": [], "recovery_keys": [hex(1), hex(2)] }).to_string(),

@@ -19,8 +19,8 @@ const RETRIES_MAX: f64 = 10_000.0;
 /// The server's default, for a role without `token_ttl`.
 const ASSUMED_TOKEN_TTL: Span = Span::from_secs(768 * 3600);
 /// Words of a path that do not tell one client from another.
-const COMMON_WORDS: &str = "agent agents bao client clients conf config configs d etc files hcl j2 json openbao proxy \
-                            template templates tftpl tmpl tpl vault yaml yml";
+const COMMON_WORDS: &str = "agent agents bao client clients conf config configs d etc files hcl j2 json \
+                            openbao proxy template templates tftpl tmpl tpl vault yaml yml";
 const ID_CHARS_MAX: usize = 24;
 
 /// `None` if the text is no Agent's and no Proxy's.
@@ -44,7 +44,8 @@ fn read(source: &Source, options: &Options) -> Result<Client> {
     if let Some(option) = options.enabled(&["exit_after_auth"]) {
         let place = source.place(option.line);
         bail!(
-            "{place}: with `exit_after_auth` this Agent ends after its first login, so no drill runs it; add the configuration of the one that keeps running"
+            "{place}: with `exit_after_auth` this Agent ends after its first login, so no drill runs it; \
+             add the configuration of the one that keeps running"
         );
     }
     if let Some(option) = options.get(&["template_config", "static_secret_render_interval"])

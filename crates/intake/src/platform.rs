@@ -19,17 +19,18 @@ pub const MACHINES: [Hazard; 2] = [
     Hazard {
         code: Code::PreemptibleMachines,
         harm: Harm::Outage,
-        settings: "*type=spot *priority=spot *lifecycle=spot *provisioning*=spot *preemptible=true *spot=true \
-                   spot_price=*",
+        settings: "*type=spot *priority=spot *lifecycle=spot *provisioning*=spot *preemptible=true \
+                   *spot=true spot_price=*",
         what: "The servers run on spot machines, which the cloud can take back all at once.",
         advice: "Move the servers to regular machines, one at a time.",
     },
     Hazard {
         code: Code::BurstableMachines,
         harm: Harm::LessReserve,
-        settings: "*type=t2.* *type=t3.* *type=t3a.* *type=t4g.* *type=e2-micro *type=e2-small *type=e2-medium \
-                   *type=f1-micro *type=g1-small *=standard_b*",
-        what: "The servers run on burstable machines, whose processors can be throttled under a lasting load.",
+        settings: "*type=t2.* *type=t3.* *type=t3a.* *type=t4g.* *type=e2-micro *type=e2-small \
+                   *type=e2-medium *type=f1-micro *type=g1-small *=standard_b*",
+        what: "The servers run on burstable machines, whose processors can be throttled under a lasting \
+               load.",
         advice: "Move the servers to machines with whole processors, one at a time.",
     },
 ];
@@ -47,21 +48,24 @@ pub const DISKS: [Hazard; 4] = [
         code: Code::UnsuitableDisk,
         harm: Harm::LessReserve,
         settings: "*type=pd-standard *type=st1 *type=sc1 volume_type=standard *=standard_lrs",
-        what: "The store is on a spinning disk. Raft waits for it at each write, and a stall can cost the leader.",
+        what: "The store is on a spinning disk. Raft waits for it at each write, and a stall can cost the \
+               leader.",
         advice: MOVE_STORE,
     },
     Hazard {
         code: Code::UnsuitableDisk,
         harm: Harm::LessReserve,
         settings: "provisioner=*nfs* provisioner=efs.* provisioner=file* provisioner=smb.*",
-        what: "The store is on a network file system, which is slow for Raft and can fail for all nodes at once.",
+        what: "The store is on a network file system, which is slow for Raft and can fail for all nodes at \
+               once.",
         advice: MOVE_STORE,
     },
     Hazard {
         code: Code::VolumeCannotFollow,
         harm: Harm::LessReserve,
         settings: "provisioner=*local-path provisioner=*no-provisioner provisioner=*hostpath*",
-        what: "The store is on the disk of one machine, so its pod cannot move, and it is lost with that machine.",
+        what: "The store is on the disk of one machine, so its pod cannot move, and it is lost with that \
+               machine.",
         advice: MOVE_STORE,
     },
 ];
@@ -71,7 +75,8 @@ pub const ENGINES: [Hazard; 4] = [
         code: Code::SecretsExpire,
         harm: Harm::LessReserve,
         settings: "delete_version_after=*",
-        what: "`delete_version_after` also deletes the newest version, so a secret that nobody rewrites disappears.",
+        what: "`delete_version_after` also deletes the newest version, so a secret that nobody rewrites \
+               disappears.",
         advice: "Unless that is meant, set it to 0, and write each secret again.",
     },
     Hazard {

@@ -12,8 +12,9 @@ use vaultquake_model::{
 };
 
 /// The labels that a scrape adds, unlike those that the server exports.
-const TARGET_LABELS: &str = "app app_kubernetes_io_instance app_kubernetes_io_name cluster container datacenter dc \
-                             endpoint env environment job kubernetes_namespace namespace pod region service site stage team";
+const TARGET_LABELS: &str = "app app_kubernetes_io_instance app_kubernetes_io_name cluster container \
+                             datacenter dc endpoint env environment job kubernetes_namespace namespace pod \
+                             region service site stage team";
 
 const URGENT: &str = "page critical emergency high error";
 const NOT_URGENT: &str = "ticket warning warn info low none";
@@ -159,7 +160,10 @@ fn parse(source: &Source) -> Result<Vec<Placed<RawRule>>> {
     // The parser's message may quote the file.
     let files: Vec<File> = serde_saphyr::from_multiple(&source.text).map_err(|error| {
         let place = source.place(error.location().map_or(1, |it| it.line() as usize));
-        format!("{place}: these are no valid rules; check them with `promtool check rules`, and render a template first")
+        format!(
+            "{place}: these are no valid rules; check them with `promtool check rules`, and render a \
+             template first"
+        )
     })?;
     let files = files.into_iter().flat_map(|mut file| file.items.take().unwrap_or_else(|| vec![file]));
     let groups = files.filter_map(|file| file.groups.or(file.spec.and_then(|spec| spec.groups))).flatten();

@@ -26,8 +26,8 @@ use vaultquake_kubernetes::rbac_role::further_runners;
 /// Refuses at once what the first fault would only find out.
 pub async fn check_features(api: &KubeApi, options: &KubeOptions) -> Result<(), KubeFailure> {
     if options.features.chaos_mesh && !has_chaos_mesh(api).await.map_err(setup_failed)? {
-        let why = "--chaos-mesh: this cluster has no Chaos Mesh; install it, or leave the option out to cut with \
-                   network policies";
+        let why = "--chaos-mesh: this cluster has no Chaos Mesh; install it, or leave the option out to cut \
+                   with network policies";
         return Err((Exit::Usage, why.to_owned()));
     }
     Ok(())

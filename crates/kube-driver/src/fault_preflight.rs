@@ -37,8 +37,8 @@ pub async fn check_faults(
         check_drains(api, servers, &args.kube, &drained).await?;
     }
     if args.kube.to_image.is_some() && steps.iter().any(|step| step.fault == FaultKind::Downgrade) {
-        let why = "--to-image names the image of one version, and a `downgrade` needs another; leave the option out, \
-                   so that only the tag changes";
+        let why = "--to-image names the image of one version, and a `downgrade` needs another; leave the \
+                   option out, so that only the tag changes";
         return Err((Exit::Usage, why.to_owned()));
     }
     if steps.iter().any(|step| step.fault == FaultKind::Upgrade) {
@@ -135,8 +135,8 @@ async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result
     Err((
         Exit::Usage,
         format!(
-            "a drain reaches beyond the namespace. Allow it first:\n  vaultquake kube role SCENARIO --context {context} \
-             --namespace {namespace}{nodes} | kubectl --context {context} apply -f -"
+            "a drain reaches beyond the namespace. Allow it first:\n  vaultquake kube role SCENARIO \
+             --context {context} --namespace {namespace}{nodes} | kubectl --context {context} apply -f -"
         ),
     ))
 }
@@ -156,8 +156,8 @@ async fn check_upgrade(
             return Ok(());
         }
         let why = format!(
-            "the servers' image {} is {}, and the upgrade is to {}@{}; name the version with --to, as in `--to {}@VERSION`, or \
-             the image of the other product with --to-image",
+            "the servers' image {} is {}, and the upgrade is to {}@{}; name the version with --to, as in \
+             `--to {}@VERSION`, or the image of the other product with --to-image",
             servers.image(),
             servers.product.title(),
             to.product,
@@ -186,7 +186,8 @@ async fn check_upgrade(
     let managed_by = label(servers.set, "app.kubernetes.io/managed-by");
     if managed_by == Some("Helm") && is_new {
         errln!(
-            "Helm's values still name {}: put the new image there afterwards, or the next `helm upgrade` brings the old one back",
+            "Helm's values still name {}: put the new image there afterwards, or the next `helm upgrade` \
+             brings the old one back",
             servers.image()
         );
     }
@@ -211,7 +212,8 @@ mod tests {
         ];
         for (n, labels) in labels.iter().enumerate() {
             text += &format!(
-                "\n---\nkind: Pod\nmetadata: {{ name: vault-{n}, labels: {{ {labels} }} }}\nspec: {{ nodeName: node-{n} }}"
+                "\n---\nkind: Pod\nmetadata: {{ name: vault-{n}, labels: {{ {labels} }} }}\nspec: {{ \
+                 nodeName: node-{n} }}"
             );
         }
         let resources = Resources::parse(&text).unwrap();

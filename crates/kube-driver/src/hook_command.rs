@@ -40,8 +40,8 @@ pub fn hook(options: &KubeHookOptions) -> Exit {
             errln!("{error}");
             if error.is_code(403) {
                 errln!(
-                    "the account of this run lacks the right. `vaultquake kube role SCENARIO` prints all that a scenario needs, for \
-                     `kubectl apply -f -`"
+                    "the account of this run lacks the right. `vaultquake kube role SCENARIO` prints all \
+                     that a scenario needs, for `kubectl apply -f -`"
                 );
             }
             Exit::Trouble

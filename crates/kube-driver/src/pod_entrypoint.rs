@@ -68,7 +68,8 @@ pub fn preflight() -> Exit {
 pub fn relay(pod: &str) -> Exit {
     // The first process of that pod writes the addresses.
     let script = format!(
-        "cd {HOME}; until [ -e addresses ]; do sleep 1; done; exec ./vaultquake remote-runner --cluster cluster.yaml"
+        "cd {HOME}; until [ -e addresses ]; do sleep 1; done; exec ./vaultquake remote-runner --cluster \
+         cluster.yaml"
     );
     on_standard_streams(async |input, output| {
         let api = open().await.map_err(|(_, why)| why)?;

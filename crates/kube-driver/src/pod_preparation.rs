@@ -122,8 +122,8 @@ impl Preparation<'_> {
         let mut remarks = verification.remarks.clone();
         remarks.extend(limit.filter(|limit| *limit < CORE_MILLI).map(|limit| {
             format!(
-                "the runner pod has a CPU limit of {limit}m, which holds the load back whenever it needs more, and then adds up \
-                 to 100 ms to a latency"
+                "the runner pod has a CPU limit of {limit}m, which holds the load back whenever it needs \
+                 more, and then adds up to 100 ms to a latency"
             )
         }));
         verification.summary().iter().chain(&remarks).for_each(|line| errln!("{line}"));
@@ -183,7 +183,8 @@ impl Preparation<'_> {
                 if failures.len() < preflight.servers.len() =>
             {
                 Err(setup_failed(format!(
-                    "the runner pod reaches other servers, but not {}; `kubectl --namespace {} describe pod` shows their state",
+                    "the runner pod reaches other servers, but not {}; `kubectl --namespace {} describe \
+                     pod` shows their state",
                     failures.join(", "),
                     self.api.namespace
                 )))

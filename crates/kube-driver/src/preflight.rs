@@ -199,18 +199,24 @@ impl TlsCandidates {
         match &chosen.shared_name {
             _ if unnamed.is_empty() => {}
             Some(name) => chosen.remarks.push(format!(
-                "the servers' certificates have no name of the services {unnamed}; the load verifies them as {name}, and \
-                 clients that verify a service by its own name are refused"
+                "the servers' certificates have no name of the services {unnamed}; the load verifies them \
+                 as {name}, and clients that verify a service by its own name are refused"
             )),
             None if self.load_uses_services => {
-                let each = servers.keys().zip(&certificates).map(|(pod, names)| format!("{pod} for {}", names.join(", ")));
+                let each = servers
+                    .keys()
+                    .zip(&certificates)
+                    .map(|(pod, names)| format!("{pod} for {}", names.join(", ")));
                 bail!(
-                    "the load goes through services, which may lead to any pod, but the certificates share no name of this \
-                     cluster: {}. Add the names of the services {unnamed} to them, or give the loads other routes",
+                    "the load goes through services, which may lead to any pod, but the certificates share \
+                     no name of this cluster: {}. Add the names of the services {unnamed} to them, or give \
+                     the loads other routes",
                     Vec::from_iter(each).join("; ")
                 );
             }
-            None => chosen.remarks.push("services are not measured: the servers' certificates share no name".to_owned()),
+            None => chosen
+                .remarks
+                .push("services are not measured: the servers' certificates share no name".to_owned()),
         }
         Ok(chosen)
     }
@@ -237,12 +243,15 @@ impl TlsCandidates {
         let paths = Vec::from_iter(self.trust_files.iter().map(|(path, _)| path.as_str())).join(", ");
         Err(match self.ca_cert {
             Some(_) => format!(
-                "the certificate of {pod} is not signed by --ca-cert; leave the option out to use the CA that the servers' \
-                 pods have"
-            ).into(),
+                "the certificate of {pod} is not signed by --ca-cert; leave the option out to use the CA \
+                 that the servers' pods have"
+            )
+            .into(),
             None => format!(
-                "the CA of the certificate of {pod} is in none of the pods' files ({paths}); name it with --ca-cert FILE"
-            ).into(),
+                "the CA of the certificate of {pod} is in none of the pods' files ({paths}); name it with \
+                 --ca-cert FILE"
+            )
+            .into(),
         })
     }
 
@@ -262,7 +271,10 @@ impl TlsCandidates {
             ),
         };
         Ok(found.ok_or_else(|| match names.first() {
-            None => format!("the certificate of {pod} has no subjectAltName, so no client can verify it; issue one with it"),
+            None => format!(
+                "the certificate of {pod} has no subjectAltName, so no client can verify it; issue one with \
+                 it"
+            ),
             Some(first) => format!(
                 "the certificate of {pod} is for {}, {lacking}; if that is right, add --tls-server-name {}",
                 names.join(", "),
@@ -276,11 +288,12 @@ impl TlsCandidates {
         match tls_handshake(endpoint, tls, TlsVersions::All).await.map(|it| it.ended) {
             Ok(HandshakeOutcome::Answered { .. }) => Ok(()),
             Ok(HandshakeOutcome::Refused { why, .. }) if self.identity.is_some() => bail!(
-                "{pod} does not accept --client-cert ({why}); it must be valid for clients, and signed by the listener's \
-                 `tls_client_ca_file`"
+                "{pod} does not accept --client-cert ({why}); it must be valid for clients, and signed by \
+                 the listener's `tls_client_ca_file`"
             ),
             Ok(HandshakeOutcome::Refused { why, .. }) => bail!(
-                "{pod} refuses a client without a certificate ({why}); add --client-cert FILE --client-key FILE"
+                "{pod} refuses a client without a certificate ({why}); add --client-cert FILE --client-key \
+                 FILE"
             ),
             Err(error) => bail!("the TLS handshake with {pod} failed: {error}"),
         }

@@ -233,7 +233,8 @@ mod tests {
 
     #[test]
     fn lists_and_documents_are_read() {
-        let list = "kind: List\nitems: [{ kind: Pod, metadata: { name: a } }, { kind: Service, metadata: { name: b } }]";
+        let list = "kind: List\nitems: [{ kind: Pod, metadata: { name: a } }, { kind: Service, metadata: { \
+                    name: b } }]";
         let of_api = r#"{ "kind": "PodList", "items": [{ "metadata": { "name": "d" } }] }"#;
         let text = format!(
             "{list}\n---\n# Source: x/pod.yaml\nkind: Pod\nmetadata: {{ name: c }}\n--- {of_api}\n---\n"
@@ -248,13 +249,13 @@ mod tests {
 
     #[test]
     fn what_helm_and_people_write_is_read() {
-        let text = "Pulled: registry.example/chart:1\nDigest: sha256:00\n---\n\
-            apiVersion: policy/v1beta1\nkind: PodDisruptionBudget\nmetadata: { name: a, labels: { x: 1, x: 2 } }\n---\n\
-            apiVersion: serving.knative.dev/v1\nkind: Service\nspec: { ports: 1 }\n---\nkind: Route\n---\n\
-            kind: Pod\nmetadata: { namespace: 2024, annotations: { a: true, b: null } }\nspec:\n  volumes:\n  -\n  \
-            - { name: v, secret: { defaultMode: 0440 } }\n  containers:\n  \
-            - { name: c, env: [{ name: A, value: 1 }], args: [1], ports: , resources: { limits: { cpu: 0.5, memory: 1 } } }\n\
-            NOTES:\nThank you: for: this";
+        let text = "Pulled: registry.example/chart:1\nDigest: sha256:00\n---\napiVersion: \
+                    policy/v1beta1\nkind: PodDisruptionBudget\nmetadata: { name: a, labels: { x: 1, x: 2 } \
+                    }\n---\napiVersion: serving.knative.dev/v1\nkind: Service\nspec: { ports: 1 \
+                    }\n---\nkind: Route\n---\nkind: Pod\nmetadata: { namespace: 2024, annotations: { a: \
+                    true, b: null } }\nspec:\n  volumes:\n  -\n  - { name: v, secret: { defaultMode: 0440 } \
+                    }\n  containers:\n  - { name: c, env: [{ name: A, value: 1 }], args: [1], ports: , \
+                    resources: { limits: { cpu: 0.5, memory: 1 } } }\nNOTES:\nThank you: for: this";
         let read = Resources::parse(text).unwrap();
         assert_eq!(read.unreadable, [""; 0]);
         assert_eq!((label(&read.budgets[0], "x"), read.services.len()), (Some("2"), 0));

@@ -53,7 +53,8 @@ fn check_names(scope: &Scope) -> Result<()> {
         let is_allowed = |c: char| is_in_word(c) || c == '-' || (c == '.' && option != "--namespace");
         if !(name.starts_with(is_in_word) && name.ends_with(is_in_word) && name.chars().all(is_allowed)) {
             bail!(
-                "{option}: `{}` is no name in Kubernetes; write one name of lower-case letters, digits and `-`",
+                "{option}: `{}` is no name in Kubernetes; write one name of lower-case letters, digits and \
+                 `-`",
                 name.escape_debug()
             );
         }

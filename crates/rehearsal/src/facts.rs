@@ -67,8 +67,8 @@ fn without_history(folder: &RunFolder) -> Option<SavedRun> {
 fn kept(folder: &RunFolder) -> String {
     let (private, run) = (folder.private(), folder.root());
     format!(
-        "{}: the stores of all nodes and a snapshot, encrypted with the keys of your cluster; `vaultquake clean {}` \
-         removes them",
+        "{}: the stores of all nodes and a snapshot, encrypted with the keys of your cluster; `vaultquake \
+         clean {}` removes them",
         private.display(),
         run.display()
     )
@@ -160,8 +160,8 @@ fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
     let ReadSoFar { secrets, same, different, unanswered } = read;
     if secrets > 0 {
         summary += &format!(
-            " {secrets} secrets of the cluster were read {} times meanwhile: {same} answers were right, {different} were \
-             wrong, and {unanswered} requests got none.",
+            " {secrets} secrets of the cluster were read {} times meanwhile: {same} answers were right, \
+             {different} were wrong, and {unanswered} requests got none.",
             same + different + unanswered
         );
     }

@@ -98,8 +98,8 @@ pub fn space(out: &Path, bytes: u64) -> Result<()> {
     let needed_mib = (bytes >> 20) * COPIES + SPARE_MIB;
     enough(free_disk_mib(out), needed_mib, |free_mib| {
         format!(
-            "a copy of this snapshot needs about {needed_mib} MiB in {}, and {free_mib} MiB are free; choose another \
-             place with --out DIR",
+            "a copy of this snapshot needs about {needed_mib} MiB in {}, and {free_mib} MiB are free; \
+             choose another place with --out DIR",
             out.display()
         )
     })
@@ -121,8 +121,8 @@ pub fn memory(bytes: u64) -> Result<()> {
     let needed_mib = (bytes >> 20) * MEMORY;
     enough(free_memory_mib(), needed_mib, |free_mib| {
         format!(
-            "a server needs about {needed_mib} MiB of memory to restore this snapshot, and {free_mib} MiB are free; use a \
-             machine with more memory, or add swap space"
+            "a server needs about {needed_mib} MiB of memory to restore this snapshot, and {free_mib} MiB \
+             are free; use a machine with more memory, or add swap space"
         )
     })
 }
@@ -133,7 +133,8 @@ pub fn other_version(seen: &SnapshotSeen, from: &str, option: &str) -> Option<St
     let is_known = seen.versions.is_empty() || seen.versions.iter().any(|version| from.starts_with(version));
     (!is_known).then(|| {
         format!(
-            "the cluster of this snapshot has run {}, and {option} names {from}: use the version that it runs now",
+            "the cluster of this snapshot has run {}, and {option} names {from}: use the version that it \
+             runs now",
             seen.versions.join(", ")
         )
     })

@@ -100,8 +100,8 @@ pub fn findings(result: &RunResult) -> Vec<String> {
     lines
 }
 
-const LABELS: &str = "nodes are scraped with job=\"vault\" and instance=\"n1\" and so on, unless the scenario sets \
-                      labels: `alerts: { labels: { job: NAME } }`";
+const LABELS: &str = "nodes are scraped with job=\"vault\" and instance=\"n1\" and so on, unless the \
+                      scenario sets labels: `alerts: { labels: { job: NAME } }`";
 
 fn row(row: &AlertRow, firings: &[Firing]) -> Row {
     let wait = match row.wait_ms < row.documented_wait_ms {

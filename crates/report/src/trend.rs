@@ -10,9 +10,10 @@ use crate::suite::Shards;
 use crate::{number_format, slo_labels, suite, summary_sentence};
 use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport, Verdict, counted};
 
-const METHOD: &str = "The band covers three deviations around the median of the earlier runs (scaled median absolute \
-    deviation). It needs at least five earlier runs. A ring marks a value that is inconclusive for another reason than \
-    being close to its promise: it is shown but not counted. Whether a change is better or worse depends on the promise.";
+const METHOD: &str = "The band covers three deviations around the median of the earlier runs (scaled median \
+                      absolute deviation). It needs at least five earlier runs. A ring marks a value that \
+                      is inconclusive for another reason than being close to its promise: it is shown but \
+                      not counted. Whether a change is better or worse depends on the promise.";
 
 /// One line for each metric. Ends with a line break.
 pub fn trends(trends: &[ScenarioTrend]) -> String {

@@ -42,7 +42,8 @@ mod tests {
     fn the_reasons_of_the_server_are_taken_from_the_log() {
         let refused = |why: &str| {
             format!(
-                "12:00 [ERROR] auth: error authenticating:\n  error=\n  | Error making API request.\n  | * {why}\n"
+                "12:00 [ERROR] auth: error authenticating:\n  error=\n  | Error making API request.\n  | * \
+                 {why}\n"
             )
         };
         let log =

@@ -12,8 +12,8 @@ pub(super) fn refuse(source: &Source, expected: &str, copied: &str) -> Result<()
     let path = source.path.display();
     let (whose, advice) = if is_one(&source.text) {
         let advice = format!(
-            "`vaultquake check {path}` looks for mistakes in it, and `vaultquake run leader-kill --config {path}` starts \
-             nodes with it"
+            "`vaultquake check {path}` looks for mistakes in it, and `vaultquake run leader-kill --config \
+             {path}` starts nodes with it"
         );
         ("a server", advice)
     } else if is_of_benchmark(&source.text) {

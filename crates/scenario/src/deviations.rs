@@ -74,7 +74,8 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
         scenario.deployment.membership.autopilot.words().map(|words| format!("autopilot with {words}")),
     );
     if scenario.server.open_metrics {
-        let sentence = "metrics are given to everybody (unauthenticated_metrics_access), the server's default asks for a token";
+        let sentence = "metrics are given to everybody (unauthenticated_metrics_access), the server's \
+                        default asks for a token";
         overrides.push(sentence.to_owned());
     }
     if let Some(watch) = &scenario.alerts {
@@ -84,7 +85,8 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
             .extend(rules.target_labels.iter().map(|(name, value)| format!("scraped with {name}={value:?}")));
         if watch.scale < 1.0 {
             overrides.push(format!(
-                "alerts wait, and look back, for {} of the documented time; so long nodes keep metrics: {} of 30s",
+                "alerts wait, and look back, for {} of the documented time; so long nodes keep metrics: {} \
+                 of 30s",
                 watch.scale, watch.scale
             ));
         }

@@ -203,8 +203,9 @@ mod tests {
     use crate::{attach_file_from_text, scenario_from_text};
     use std::path::Path;
 
-    const VALID: &str = "name: a-b\nsummary: “Curly” — and\u{a0}harmless.\nblueprint: alphapulse # no\u{a0}harm\nload:\n  \
-                         - { workload: kv2.write, route: \"leader\", rate: 10/s }\nexpect: [no-lost-writes]\n";
+    const VALID: &str = "name: a-b\nsummary: “Curly” — and\u{a0}harmless.\nblueprint: alphapulse # \
+                         no\u{a0}harm\nload:\n  - { workload: kv2.write, route: \"leader\", rate: 10/s \
+                         }\nexpect: [no-lost-writes]\n";
 
     fn errors(text: &str) -> Vec<(usize, usize, String)> {
         let errors =

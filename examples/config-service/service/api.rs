@@ -97,7 +97,8 @@ impl Refusal {
             Failure::Unknown => (
                 StatusCode::GATEWAY_TIMEOUT,
                 format!(
-                    "The connection to Vault was lost while trying to {doing} the configuration; read it again to see its state"
+                    "The connection to Vault was lost while trying to {doing} the configuration; read it \
+                     again to see its state"
                 ),
             ),
             Failure::Contended => (

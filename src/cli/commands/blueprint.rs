@@ -49,8 +49,8 @@ fn print_next_steps(out: &Path, text: &str) {
     let [file, scenario, folder] = [out.display().to_string(), format!("{folder}/leader-kill.yaml"), folder]
         .map(|path| shell_quote(&path));
     errln!(
-        "To kill the leader of such a cluster (`run --server` chooses its version):\n  vaultquake scenarios copy \
-         failover/leader-kill {folder} --blueprint {file}\n  vaultquake run {scenario}"
+        "To kill the leader of such a cluster (`run --server` chooses its version):\n  vaultquake scenarios \
+         copy failover/leader-kill {folder} --blueprint {file}\n  vaultquake run {scenario}"
     );
 }
 

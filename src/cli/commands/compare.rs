@@ -28,7 +28,8 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
             errln!("vaultquake: the runs differ: {what}");
         }
         errln!(
-            "vaultquake: this can explain differences in the results; use --anyway to compare the runs nevertheless"
+            "vaultquake: this can explain differences in the results; use --anyway to compare the runs \
+             nevertheless"
         );
         return Exit::Usage;
     }
@@ -44,7 +45,8 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
     }
     if compared.any(Change::NotCounted) {
         errln!(
-            "vaultquake: a disturbed machine may explain the values that are not counted; run again when nothing else runs"
+            "vaultquake: a disturbed machine may explain the values that are not counted; run again when \
+             nothing else runs"
         );
     }
     compared.account().verdict().into()

@@ -69,8 +69,8 @@ fn warn_of_ports_in_use(ports: &[u16], out: &Path) {
     }
     let ports = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
     errln!(
-        "vaultquake: Compose cannot start all nodes: port {ports} of 127.0.0.1 is in use. Stop the program that uses \
-         it, or remove {} and write it again with another `--port`",
+        "vaultquake: Compose cannot start all nodes: port {ports} of 127.0.0.1 is in use. Stop the program \
+         that uses it, or remove {} and write it again with another `--port`",
         out.display()
     );
 }

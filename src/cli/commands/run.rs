@@ -19,7 +19,8 @@ pub fn run(args: RunOptions) -> Exit {
     {
         if options.backend != Backend::Kubernetes {
             errln!(
-                "vaultquake: --keys needs --snapshot or --backend kubernetes; an attach file names the keys as `unseal_keys_file`"
+                "vaultquake: --keys needs --snapshot or --backend kubernetes; an attach file names the keys \
+                 as `unseal_keys_file`"
             );
             return Exit::Usage;
         }
@@ -35,7 +36,8 @@ pub fn run(args: RunOptions) -> Exit {
     match options.backend {
         Backend::Attach | Backend::Kubernetes if !options.config.is_empty() => {
             errln!(
-                "vaultquake: --config starts new nodes, and an existing cluster keeps its configuration: remove --config or --backend"
+                "vaultquake: --config starts new nodes, and an existing cluster keeps its configuration: \
+                 remove --config or --backend"
             );
             Exit::Usage
         }

@@ -41,8 +41,8 @@ impl Servers {
             fs::write(place.join(format!("{id}.hcl")), configuration)?;
         }
         let start = format!(
-            "mkdir -p $1\nCHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true setsid '{}' server -config='{}'/$1.hcl \
-             >>$1.log 2>&1 &\necho $! > $1.pid\n",
+            "mkdir -p $1\nCHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true setsid '{}' server \
+             -config='{}'/$1.hcl >>$1.log 2>&1 &\necho $! > $1.pid\n",
             vault.display(),
             place.display()
         );

@@ -74,7 +74,8 @@ pub fn standby_stays_away(programs: (PathBuf, Storage)) -> Result<(), Failed> {
 pub fn removed_member(vault: PathBuf) -> Result<(), Failed> {
     let servers = Servers::with_raft(&place("removed"), &vault)?;
     servers.describe(&servers.urls)?;
-    let rest = "timeline: [{ at: 0s, kill: n3, heal_after: 10s }]\nrecovery: { within: 5s }\nexpect: [no-lost-writes]";
+    let rest = "timeline: [{ at: 0s, kill: n3, heal_after: 10s }]\nrecovery: { within: 5s }\nexpect: \
+                [no-lost-writes]";
     let mut running = servers.run(rest, &[]);
     let folder = running.folder();
     running.wait_for_fault(&folder);

@@ -8,11 +8,11 @@ use vaultquake_model::{ObjectiveRow, Verdict};
 
 fn run(testbed: &Testbed, place: &Path, limit: &str, step: &str) -> Running {
     let text = format!(
-        "name: pods\nsummary: Pods start during a fault.\nblueprint: alphapulse\n\
-         objectives: [{{ id: client.startup, target: \"{limit}\" }}]\n\
-         clients: [{{ id: app, program: agent, route: service:all, config: agent.hcl, render_interval: 1s }}]\n\
-         load: [{{ workload: kv2.write, route: leader, rate: 10/s }}]\nsteady: 10s\ntimeline: [{step}]\n\
-         recovery: {{ within: 60s, hold: 5s }}\nexpect: [client.startup]\n"
+        "name: pods\nsummary: Pods start during a fault.\nblueprint: alphapulse\nobjectives: [{{ id: \
+         client.startup, target: \"{limit}\" }}]\nclients: [{{ id: app, program: agent, route: service:all, \
+         config: agent.hcl, render_interval: 1s }}]\nload: [{{ workload: kv2.write, route: leader, rate: \
+         10/s }}]\nsteady: 10s\ntimeline: [{step}]\nrecovery: {{ within: 60s, hold: 5s }}\nexpect: \
+         [client.startup]\n"
     );
     let scenario = place.join("scenario.yaml");
     fs::write(&scenario, text).unwrap();

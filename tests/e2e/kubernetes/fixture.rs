@@ -11,8 +11,8 @@ const LOCATION: [&str; 4] = ["--context", "vaultquake-test", "--namespace", NAME
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kubernetes/cluster");
 /// Kinds of objects that Vaultquake could create, in the namespace and outside.
 const KINDS: [&str; 2] = [
-    "pods,services,configmaps,secrets,serviceaccounts,roles,rolebindings,networkpolicies,poddisruptionbudgets,\
-     persistentvolumeclaims,statefulsets,jobs",
+    "pods,services,configmaps,secrets,serviceaccounts,roles,rolebindings,networkpolicies,\
+     poddisruptionbudgets,persistentvolumeclaims,statefulsets,jobs",
     "namespaces,clusterroles,clusterrolebindings",
 ];
 /// The slowest heal waits a minute for the killed program, and then for a server that has to be unsealed.
@@ -121,7 +121,8 @@ impl Testbed {
 
     /// Runs a script in the first pod, as root of OpenBao. The token is in no command line.
     fn in_openbao(&self, script: &str) -> Result<String> {
-        let piped = "{ printf 'export BAO_TOKEN='; cat \"$0\"; echo \"$1\"; } | kubectl -n openbao exec -i openbao-0 -- sh -e";
+        let piped = "{ printf 'export BAO_TOKEN='; cat \"$0\"; echo \"$1\"; } | kubectl -n openbao exec -i \
+                     openbao-0 -- sh -e";
         output(in_cluster("sh").args(["-c", piped]).arg(self.file("token")).arg(script))
     }
 

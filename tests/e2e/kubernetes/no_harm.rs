@@ -16,7 +16,8 @@ fn node_of(testbed: &Testbed, is_active: bool) -> String {
 /// Runs what must end as a wrong command line, with these words, and leave the servers and the nodes as they are.
 fn expect_refusal(testbed: &Testbed, timeline: &str, options: &[&str], words: &[&str]) -> Ended {
     let state = "k get statefulsets,pods,nodes --output \
-                 custom-columns=:.metadata.uid,:.metadata.generation,:.metadata.deletionTimestamp,:.spec.unschedulable";
+                 custom-columns=:.metadata.uid,:.metadata.generation,:.metadata.deletionTimestamp,:.spec.\
+                 unschedulable";
     let (place, before) = (place("refused"), testbed.shell(state));
     let mut command = testbed.run(&scenario(&place, timeline), &place.join("out"));
     let ended = Running::start(&place, command.args(options)).end(RUN_WITHIN);

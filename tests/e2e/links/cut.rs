@@ -44,7 +44,8 @@ fn replaced(testbed: &Testbed, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> L
             testbed.writable(&others, soon() * 2),
         );
         eprintln!(
-            "{what}, multiplier {}: {old} stepped down after {:.2} s, {new} led after {:.2} s, writes after {:.2} s",
+            "{what}, multiplier {}: {old} stepped down after {:.2} s, {new} led after {:.2} s, writes after \
+             {:.2} s",
             multiplier(),
             stepped_down.as_secs_f64(),
             elected.as_secs_f64(),

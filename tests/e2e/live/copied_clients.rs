@@ -130,9 +130,9 @@ pub fn send_their_requests_as_load() {
     Runtime::new().unwrap().block_on(original(&place));
     drop(machine);
     // The snapshot has a quota of 20 requests a second.
-    let scenario = "name: logged\nsummary: It serves.\nblueprint: alphapulse\nnodes: 1\nkeys: 4\n\
-                    server: { performance_multiplier: 1 }\nload: [{ workload: kv2.write, route: leader, rate: 1/s }]\n\
-                    warm_up: 1s\nsteady: 3s\nrecovery: { hold: 1s }\nexpect: [server-sound]\n";
+    let scenario = "name: logged\nsummary: It serves.\nblueprint: alphapulse\nnodes: 1\nkeys: 4\nserver: { \
+                    performance_multiplier: 1 }\nload: [{ workload: kv2.write, route: leader, rate: 1/s \
+                    }]\nwarm_up: 1s\nsteady: 3s\nrecovery: { hold: 1s }\nexpect: [server-sound]\n";
     fs::write(place.join("logged.yaml"), scenario).unwrap();
     let mut command = vaultquake();
     command.current_dir(&place).args(["run", "logged.yaml", "--snapshot", "prod.snap", "--keys", "keys"]);

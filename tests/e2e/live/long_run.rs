@@ -32,7 +32,8 @@ fn start(name: &str, scenario: &str, length: &str) -> Running {
 
 /// A stopped process stands for a server that hangs while it is sealed.
 pub fn restarts_a_node_that_hangs_and_does_not_pass() {
-    let seals = "steady: 2s\nrandom: { for: 30s, every: 10s to 12s, lasts: 4s to 5s, faults: { seal: 1 }, targets: { leader: 1 } }";
+    let seals = "steady: 2s\nrandom: { for: 30s, every: 10s to 12s, lasts: 4s to 5s, faults: { seal: 1 }, \
+                 targets: { leader: 1 } }";
     let mut run = start("long-run-hang", &format!("{SCENARIO}{seals}"), "2m");
     let folder = run.folder();
     run.wait_for_fault(&folder);

@@ -16,7 +16,8 @@ pub const MUTANTS: &[Mutant] = &[
         "damage-decrypted",
         "damaged",
         damage::decrypted,
-        "A secret with a flipped bit is returned with a wrong value. The server itself keeps and spreads the bit.",
+        "A secret with a flipped bit is returned with a wrong value. The server itself keeps and spreads \
+         the bit.",
         ["replicas-equal", "damage-noticed", "damage-not-served", "damage-contained"],
         []
     ),

@@ -97,7 +97,8 @@ pub const MUTANTS: &[Mutant] = &[
         "leases-unserved",
         "leased",
         roles::unserved,
-        "One in four requests about credentials is answered with 429, 502 or 503, or not at all, and has no effect.",
+        "One in four requests about credentials is answered with 429, 502 or 503, or not at all, and has no \
+         effect.",
         [],
         []
     ),

@@ -111,7 +111,8 @@ pub const MUTANTS: &[Mutant] = &[
         "slow-answers-under-cut",
         "cut-off",
         under_faults::slow_answers,
-        "Answers to writes are delayed by 400 ms, so writes that were stored before the cut are acknowledged after it.",
+        "Answers to writes are delayed by 400 ms, so writes that were stored before the cut are \
+         acknowledged after it.",
         [],
         []
     ),

@@ -192,8 +192,8 @@ fn a_snapshot_that_came_back_whole_is_in_the_sentence_with_its_time() {
         metrics: None,
     };
     result.invariants.push(row(Verdict::Pass));
-    let expected = "a snapshot contained all 10,760 versions; the cluster restored from it served requests 9.7 s after the \
-                upload; none of";
+    let expected = "a snapshot contained all 10,760 versions; the cluster restored from it served requests \
+                    9.7 s after the upload; none of";
     assert!(report::said(&result).contains(expected), "{}", report::said(&result));
     *result.invariants.last_mut().unwrap() = row(Verdict::Inconclusive);
     assert!(!report::said(&result).contains("a snapshot contained"));

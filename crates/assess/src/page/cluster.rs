@@ -46,7 +46,10 @@ pub fn told(record: &Record) -> Table {
         })
     });
     let routing = record.routing.map(|Routing { leader, standby, sealed, failed }| {
-        format!("{leader} connections led to the leader, {standby} to a standby, {sealed} to a sealed node and {failed} to none")
+        format!(
+            "{leader} connections led to the leader, {standby} to a standby, {sealed} to a sealed node and \
+             {failed} to none"
+        )
     });
     let first_expiry = record.certificates.iter().min_by_key(|certificate| certificate.expires);
     let longest_ttl = record.roles.iter().filter_map(|role| Some((role.token_ttl?, &role.path))).max();
@@ -91,8 +94,8 @@ fn takeovers(takeover: &Takeover) -> Block {
     });
     let columns = [("Store", Prose), ("Election", Short), ("First write", Short), ("Last lease", Short)];
     let method = format!(
-        "The first write and the last lease count from the election. \
-         Three nodes shared this machine, and their leases were those of tokens. The forecast adds {} to each event that brings a new leader.",
+        "The first write and the last lease count from the election. Three nodes shared this machine, and \
+         their leases were those of tokens. The forecast adds {} to each event that brings a new leader.",
         duration(takeover.added_s)
     );
     let table = Table::new(&columns, takeover.runs.iter().rev().map(measured).chain(extrapolated))
@@ -122,7 +125,8 @@ fn incidents(past: &Past, record: &Record) -> Option<Block> {
     let table =
         Table::new(&columns, outages.iter().map(line)).layout(Layout::Cards).cut(INCIDENTS_SHOWN, "outages");
     let method = format!(
-        "Each time is known to within {}. Prometheus shows whether a node led, and not what clients got. The forecast includes your route and a person's time.",
+        "Each time is known to within {}. Prometheus shows whether a node led, and not what clients got. \
+         The forecast includes your route and a person's time.",
         duration(record.history.as_ref()?.resolution.0.as_secs_f64())
     );
     (!outages.is_empty()).then(|| Sub.titled("Its longest outages", group![table, Small.text(method)]))

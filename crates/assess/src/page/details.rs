@@ -90,7 +90,8 @@ pub fn change(assessment: &Assessment) -> Option<Block> {
     );
     let gone = list(change.gone_risks.iter().map(|what| with_code(what, Format::Html)));
     let accepted = Vec::from_iter(change.untested.iter().filter(|entry| !entry.is_open()));
-    let method = "A drill that looks worse is repeated. A time counts as the same if it differs by less than a quarter, or by less than 2 s.";
+    let method = "A drill that looks worse is repeated. A time counts as the same if it differs by less \
+                  than a quarter, or by less than 2 s.";
     Some(Main.titled(
         "The change",
         group![
@@ -184,8 +185,8 @@ pub fn forecast(assessment: &Assessment) -> Option<Block> {
     let [low, high] =
         [forecast.availability_percent.low, forecast.availability_percent.high].map(availability);
     let range = format!(
-        "With these events, availability is between {low} and {high}. Outages are those of requests {}. A time in which a third of \
-         them fail counts as a third.",
+        "With these events, availability is between {low} and {high}. Outages are those of requests {}. A \
+         time in which a third of them fail counts as a third.",
         forecast.route
     );
     let assumed = |it: &Assumption| {

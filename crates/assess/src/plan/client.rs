@@ -66,9 +66,10 @@ mod tests {
     use crate::plan::Plan;
     use crate::testing::{AGENT, RAFT, variant};
 
-    const SETUP: &str = "#!/bin/sh\nvault secrets enable -path=kv -version=2 kv\nvault kv put kv/shop/db key=CANARY\n\
-                         vault policy write shop - <<EOF\npath \"kv/data/shop/*\" { capabilities = [\"read\"] }\nEOF\n\
-                         vault write auth/approle/role/shop token_policies=shop\n";
+    const SETUP: &str = "#!/bin/sh\nvault secrets enable -path=kv -version=2 kv\nvault kv put kv/shop/db \
+                         key=CANARY\nvault policy write shop - <<EOF\npath \"kv/data/shop/*\" { \
+                         capabilities = [\"read\"] }\nEOF\nvault write auth/approle/role/shop \
+                         token_policies=shop\n";
     const TEMPLATE: &str = "CANARY {{ with secret \"kv/data/shop/db\" }}{{ .Data.data.key }}{{ end }}";
 
     fn plan(setup: &str) -> Plan {

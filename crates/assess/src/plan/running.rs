@@ -66,9 +66,9 @@ fn scenario(writer: &Writer, event: Event, keys: &str, more_load: &str) -> Strin
         format!("storage: {}", storage.name())
     };
     format!(
-        "name: {}\nsummary: {} leaves a cluster that serves, and loses no acknowledged write.\n{keys}{server}\n{}\
-         load: [{{ workload: kv2.write, route: leader, rate: 5/s }}{more_load}]\nwarm_up: 2s\nsteady: 5s\n\
-         recovery: {{ within: 2m, hold: 4s }}\n",
+        "name: {}\nsummary: {} leaves a cluster that serves, and loses no acknowledged \
+         write.\n{keys}{server}\n{}load: [{{ workload: kv2.write, route: leader, rate: 5/s \
+         }}{more_load}]\nwarm_up: 2s\nsteady: 5s\nrecovery: {{ within: 2m, hold: 4s }}\n",
         event.name(),
         capitalised(describe(event).subject),
         writer.autopilot(event)
@@ -85,8 +85,8 @@ fn takeover(writer: &Writer, trial: Trial) -> (Drill, String) {
         )
     });
     let keys = format!(
-        "blueprint: ./blueprint.yaml\nnodes: 3\nfill: {{ leases: {leases}, entities: {entities}, mounts: {mounts} }}\n\
-         timeline:\n{}expect: [no-lost-writes, failover.takeover]\n",
+        "blueprint: ./blueprint.yaml\nnodes: 3\nfill: {{ leases: {leases}, entities: {entities}, mounts: \
+         {mounts} }}\ntimeline:\n{}expect: [no-lost-writes, failover.takeover]\n",
         String::from_iter(kills)
     );
     (
@@ -110,9 +110,9 @@ fn dead_voters(writer: &Writer, record: &Record, event: Event) -> (Drill, String
         ""
     };
     let keys = format!(
-        "blueprint: ./{BLUEPRINT_OF_VOTERS}\nobjectives: [{{ id: failover.mttr, target: \"< {hold_s} s\" }}]\n\
-         timeline:\n{deaths}{removal}  - {{ at: 8s, kill: leader, heal_after: {hold_s}s, when: whole }}\n\
-         expect: [no-lost-writes, failover.mttr]\n"
+        "blueprint: ./{BLUEPRINT_OF_VOTERS}\nobjectives: [{{ id: failover.mttr, target: \"< {hold_s} s\" \
+         }}]\ntimeline:\n{deaths}{removal}  - {{ at: 8s, kill: leader, heal_after: {hold_s}s, when: whole \
+         }}\nexpect: [no-lost-writes, failover.mttr]\n"
     );
     (Drill { event, hold: Span::from_secs(hold_s), first_host: 1 }, keys)
 }

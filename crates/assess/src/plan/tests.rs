@@ -8,14 +8,15 @@ use vaultquake_intake::Event;
 
 const POSTGRES: (&str, &str) = (
     "vault.hcl",
-    "storage \"postgresql\" {\n  connection_url = \"postgres://vault:CANARY@db.example/vault\"\n  ha_enabled = true\n}\n\
-     listener \"tcp\" {\n  address = \"0.0.0.0:8200\"\n  tls_disable = true\n}\n",
+    "storage \"postgresql\" {\n  connection_url = \"postgres://vault:CANARY@db.example/vault\"\n  \
+     ha_enabled = true\n}\nlistener \"tcp\" {\n  address = \"0.0.0.0:8200\"\n  tls_disable = true\n}\n",
 );
 const FILE: (&str, &str) =
     ("vault.hcl", "storage \"file\" {\n  path = \"/v\"\n}\nlistener \"tcp\" {\n  tls_disable = true\n}\n");
 const RULES: (&str, &str) = (
     "rules.yml",
-    "groups:\n  - name: vault\n    rules:\n      - alert: VaultDown\n        expr: up{job=\"vault\"} == 0\n        for: 2m\n",
+    "groups:\n  - name: vault\n    rules:\n      - alert: VaultDown\n        expr: up{job=\"vault\"} == \
+         0\n        for: 2m\n",
 );
 
 fn has(variant: &Variant, event: Event) -> bool {
@@ -105,7 +106,8 @@ fn a_job_that_prunes_the_newest_snapshots_is_no_sound_backup() {
     use crate::testing::{RAFT, variant};
     let read = |age: &str| {
         let job = format!(
-            "0 * * * * root vault operator raft snapshot save /b/$(date +\\%s).snap; find /b -mtime {age} -delete\n"
+            "0 * * * * root vault operator raft snapshot save /b/$(date +\\%s).snap; find /b -mtime {age} \
+             -delete\n"
         );
         variant(&[RAFT, ("backup.cron", &job)]).deployment.facts.backup.is_known()
     };

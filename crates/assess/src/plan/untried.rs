@@ -10,7 +10,8 @@ pub fn differences(deployment: &Deployment) -> Vec<FileDifference> {
 /// A job can fail in more ways than a reader knows, so only its snapshot or the user's word shows that it works.
 fn backup_job(deployment: &Deployment) -> Option<FileDifference> {
     let Fact::Read(Backup::Every(_), place) = &deployment.facts.backup else { return None };
-    let untested = "whether it makes a backup. Add a fresh snapshot with its keys, or confirm `backup_every` in vaultquake.yaml";
+    let untested = "whether it makes a backup. Add a fresh snapshot with its keys, or confirm \
+                    `backup_every` in vaultquake.yaml";
     let difference = FileDifference::decisive(
         "The backup job was only read, because no command of yours is executed.",
         untested,

@@ -264,8 +264,8 @@ fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
     let (what, run) =
         readings.find_map(|reading| Some((reading.client(&client.id)?.repeats.clone()?, reading.run)))?;
     let risk = Risk::new(Code::ClientRepeats, Harm::NeedsPerson, format!("{} {what}.", client_name(client)));
-    let advice = "Fetch the certificate with `pkiCert`, which keeps one that is valid. Or add the files that write \
-                  the role and its policies.";
+    let advice = "Fetch the certificate with `pkiCert`, which keeps one that is valid. Or add the files \
+                  that write the role and its policies.";
     let (id, evidence) = (format!("{}:{}", risk.id, client.id), vec![run.join("report.html")]);
     Some(Risk { id, evidence, advice: Some(advice.to_owned()), ..risk.at([client.source.place(1)]) })
 }

@@ -133,7 +133,8 @@ fn the_token_of_a_transit_seal_must_be_periodic() {
     let found = |options: &str| {
         let seal = "seal \"transit\" {\naddress = \"https://kms\"\nkey_name = \"prod\"\n}\n";
         let script = format!(
-            "#!/bin/sh\nvault policy write unseal - <<P\npath \"transit/decrypt/prod\" {{}}\nP\nvault token create {options}\n"
+            "#!/bin/sh\nvault policy write unseal - <<P\npath \"transit/decrypt/prod\" {{}}\nP\nvault token \
+             create {options}\n"
         );
         harm(Code::SealTokenExpires, &[RAFT, ("seal.hcl", seal), ("setup.sh", &script)]).is_some()
     };

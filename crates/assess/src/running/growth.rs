@@ -61,10 +61,17 @@ impl<'r> Growth<'r> {
 
     pub fn state(&self, variant: &Variant, record: &Record, statements: &mut Statements) {
         let before = statements.counts();
-        let mut text = match (self.leases.map(|growth| duration(growth.observed.0.as_secs_f64())), self.leases_per_day()) {
-            (None, _) => "How fast the leases grow is not known. Add --prometheus, or assess again tomorrow with the same --out.".to_owned(),
+        let mut text = match (
+            self.leases.map(|growth| duration(growth.observed.0.as_secs_f64())),
+            self.leases_per_day(),
+        ) {
+            (None, _) => "How fast the leases grow is not known. Add --prometheus, or assess again tomorrow \
+                          with the same --out."
+                .to_owned(),
             (Some(time), None) => format!("The leases did not grow in the last {time}."),
-            (Some(time), Some(count)) => format!("In the last {time} the leases grew by {} a day.", about(count)),
+            (Some(time), Some(count)) => {
+                format!("In the last {time} the leases grew by {} a day.", about(count))
+            }
         };
         let mut limits = self.lease_limits(variant, record);
         limits.extend(self.first_full_disk(record));

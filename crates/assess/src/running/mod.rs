@@ -90,7 +90,8 @@ fn state_size(variant: &Variant, record: &Record, growth: &Growth, statements: &
     let [serves, whole] =
         [takeover.serves_s, takeover.loaded_s].map(|after_s| duration(takeover.elected_s + after_s));
     let text = format!(
-        "When the leader dies, another serves after {serves}, and has loaded everything after {whole}.{method}"
+        "When the leader dies, another serves after {serves}, and has loaded everything after \
+         {whole}.{method}"
     );
     statements.state(Topic::Size, Standing::OnTrack, before, text, Some(evidence));
 }

@@ -17,11 +17,15 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
     let (months, doubtful_s) = ((observed_s / MONTH_S).max(1.0), history.doubtful.0.as_secs_f64());
     if doubtful_s > 0.0 && history.outage_s() + doubtful_s > forecast.budget_s * months {
         let time = duration(doubtful_s);
-        statements.undecided.push(format!("For {time} Prometheus saw no leader, and then another one. If those were outages, the SLO was missed."));
+        statements.undecided.push(format!(
+            "For {time} Prometheus saw no leader, and then another one. If those were outages, the SLO was \
+             missed."
+        ));
     }
     if !history.sees_all_nodes {
         let text = format!(
-            "In {time} of scrapes Prometheus saw {changes} of leader. The availability is not known, because it does not see each node itself."
+            "In {time} of scrapes Prometheus saw {changes} of leader. The availability is not known, \
+             because it does not see each node itself."
         );
         statements.state(Topic::Past, Standing::Undecided, before, text, None);
         return Past::default();
@@ -59,7 +63,11 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
     } else if forecast.month_s.high <= forecast.budget_s
         && forecast.month_s.high + unexplained_s / months > forecast.budget_s
     {
-        statements.undecided.push("With the past outages that no drill explains, the forecast exceeds the budget. Find their cause.".to_owned());
+        statements.undecided.push(
+            "With the past outages that no drill explains, the forecast exceeds the budget. Find their \
+             cause."
+                .to_owned(),
+        );
     }
     let at_best = if unexplained_s > 0.0 || reached < forecast.slo_percent {
         Standing::Undecided

@@ -79,10 +79,10 @@ fn a_past_that_is_worse_than_the_forecast_counts() {
         ("2h", Standing::AtRisk, "no leader for 2 h"),
     ] {
         let history = format!(
-            "history: {{ from: \"2026-05-01T00:00:00Z\", until: \"2026-06-01T00:00:00Z\", \
- observed: 30d, doubtful: 0s, resolution: 15s, sees_all_nodes: true, \
-             leader_changes: 1, restarts: 1, seals: 0, \
-             incidents: [{{ at: \"2026-05-02T00:00:00Z\", event: leader-lost, outage: {outage} }}] }}\nunknown:"
+            "history: {{ from: \"2026-05-01T00:00:00Z\", until: \"2026-06-01T00:00:00Z\", observed: 30d, \
+             doubtful: 0s, resolution: 15s, sees_all_nodes: true, leader_changes: 1, restarts: 1, seals: 0, \
+             incidents: [{{ at: \"2026-05-02T00:00:00Z\", event: leader-lost, outage: {outage} }}] \
+             }}\nunknown:"
         );
         check(&running(record("unknown:", &history)), &[], standing, words);
         let blind = record("unknown:", &history.replace("doubtful: 0s", "doubtful: 1h"));

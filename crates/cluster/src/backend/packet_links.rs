@@ -15,7 +15,8 @@ impl Links for Controller {
         let Effect { at, rules, namespaces, took } = Controller::set(self, map).await?;
         let took_ms = took.as_secs_f64() * 1e3;
         let evidence = format!(
-            "{rules} rules read back from nftables in {namespaces} network namespaces, in force after {took_ms:.0} ms"
+            "{rules} rules read back from nftables in {namespaces} network namespaces, in force after \
+             {took_ms:.0} ms"
         );
         Ok(FaultEvidence { at, evidence })
     }

@@ -49,8 +49,8 @@ impl SealStanza {
 /// The stanza in the documented form. A local program accepts any access key.
 pub fn aws_stanza(endpoint: &str, key: &str) -> String {
     format!(
-        "seal \"awskms\" {{\n  region = \"us-east-1\"\n  kms_key_id = \"{key}\"\n  endpoint = \"{endpoint}\"\n  \
-         access_key = \"testing\"\n  secret_key = \"testing\"\n}}"
+        "seal \"awskms\" {{\n  region = \"us-east-1\"\n  kms_key_id = \"{key}\"\n  endpoint = \
+         \"{endpoint}\"\n  access_key = \"testing\"\n  secret_key = \"testing\"\n}}"
     )
 }
 

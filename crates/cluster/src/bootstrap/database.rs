@@ -76,7 +76,8 @@ pub async fn set_up_static_role(
 /// database.
 fn username_template(mark: &str) -> String {
     format!(
-        "{{{{ printf \"v-%s-{mark}-%s-%s\" (.DisplayName | truncate 8) (random 20) (unix_time) | truncate 63 }}}}"
+        "{{{{ printf \"v-%s-{mark}-%s-%s\" (.DisplayName | truncate 8) (random 20) (unix_time) | truncate \
+         63 }}}}"
     )
 }
 

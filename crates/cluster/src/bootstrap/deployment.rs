@@ -129,7 +129,8 @@ const OPERATOR: &str = "vaultquake-operator";
 
 /// Creates a token that may do everything and outlives the root token.
 pub async fn make_operator(root: &Client) -> Result<String, BootstrapError> {
-    let rules = "path \"*\" {\n  capabilities = [\"create\", \"read\", \"update\", \"patch\", \"delete\", \"list\", \"sudo\"]\n}\n";
+    let rules = "path \"*\" {\n  capabilities = [\"create\", \"read\", \"update\", \"patch\", \"delete\", \
+                 \"list\", \"sudo\"]\n}\n";
     let path = format!("sys/policies/acl/{OPERATOR}");
     let response = root.call(reqwest::Method::PUT, &path, Some(&json!({ "policy": rules }))).await?;
     response.expect_success("policy")?;

@@ -45,8 +45,8 @@ impl<'a> Identities<'a> {
         let has = |key: &str| entity[key].as_array().is_some_and(|all| !all.is_empty());
         if has("policies") || has("group_ids") || entity["disabled"] == true {
             return Err(BootstrapError::Unexpected(format!(
-                "the entity {NAME}{number} has a policy or a group, or is disabled, which would change what a tenant may \
-                 do: undo that, or run `vault delete {path}`"
+                "the entity {NAME}{number} has a policy or a group, or is disabled, which would change what \
+                 a tenant may do: undo that, or run `vault delete {path}`"
             )));
         }
         let alias = json!({ "name": role_id, "canonical_id": entity["id"], "mount_accessor": self.accessor });

@@ -31,7 +31,8 @@ impl Engine {
                 }
             };
             let _ = heard.set(format!(
-                "the container engine closed the connection{why}: it was stopped or restarted, and not by this scenario"
+                "the container engine closed the connection{why}: it was stopped or restarted, and not by \
+                 this scenario"
             ));
         });
         EngineWatch { went, task }

@@ -18,12 +18,14 @@ pub enum DockerError {
     Denied { why: String },
     /// The engine responds, but lacks something that a run needs.
     #[error(
-        "this container engine cannot be used: {why}; use one that runs on this machine as root, or `--backend process`"
+        "this container engine cannot be used: {why}; use one that runs on this machine as root, or \
+         `--backend process`"
     )]
     Unsuitable { why: String },
     #[error(
-        "there is no image `{reference}` here, and it cannot be pulled: {why}; see `docker images` for those that \
-         exist, load it with `docker load`, or build one with `vaultquake server image openbao@VERSION`"
+        "there is no image `{reference}` here, and it cannot be pulled: {why}; see `docker images` for \
+         those that exist, load it with `docker load`, or build one with `vaultquake server image \
+         openbao@VERSION`"
     )]
     NoImage { reference: String, why: String },
     #[error(
@@ -32,13 +34,13 @@ pub enum DockerError {
     )]
     NotStatic { path: String },
     #[error(
-        "the name `{name}` is in use on this engine by a {kind} that does not belong to this run; `vaultquake clean` \
-         removes it if a killed run left it behind, `docker {kind} rm {name}` in any case"
+        "the name `{name}` is in use on this engine by a {kind} that does not belong to this run; \
+         `vaultquake clean` removes it if a killed run left it behind, `docker {kind} rm {name}` in any case"
     )]
     NameTaken { kind: &'static str, name: String },
     #[error(
-        "no subnet is free for the run's network: {tried} were tried, and each overlaps with a network of the \
-         engine or a route of this machine; remove networks that are not needed (`docker network prune`)"
+        "no subnet is free for the run's network: {tried} were tried, and each overlaps with a network of \
+         the engine or a route of this machine; remove networks that are not needed (`docker network prune`)"
     )]
     NoSubnet { tried: usize },
     #[error("the container engine: cannot {doing}: {why}")]

@@ -145,10 +145,9 @@ fn way_out() -> String {
     let is_container = ["/.dockerenv", "/run/.containerenv"].iter().any(|mark| Path::new(mark).exists());
     match settings.into_iter().find(|(name, forbidding, _)| read(name).trim() == *forbidding) {
         Some((name, _, allowing)) => format!("run `sudo sysctl -w {name}={allowing}`"),
-        None if is_container => {
-            "start the container with `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`"
-                .into()
-        }
+        None if is_container => "start the container with `--security-opt seccomp=unconfined --security-opt \
+                                 apparmor=unconfined`"
+            .into(),
         None => "it needs user namespaces, and the kernel modules `bridge` and `veth`".into(),
     }
 }

@@ -113,7 +113,8 @@ pub fn lacks_loop_disks() -> Option<String> {
     }
     if let Err(error) = File::open("/dev/loop-control") {
         return Some(format!(
-            "it needs loop devices, and /dev/loop-control cannot be opened: {error}; run it on a host or in a virtual machine"
+            "it needs loop devices, and /dev/loop-control cannot be opened: {error}; run it on a host or in \
+             a virtual machine"
         ));
     }
     program("mkfs.ext4", "e2fsprogs").and(program("mount", "mount")).err().map(|error| error.to_string())

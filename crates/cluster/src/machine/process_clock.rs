@@ -94,8 +94,8 @@ fn try_on_date(by_s: i64) -> Result<()> {
 fn with_advice(error: &vaultquake_model::error::Error) -> String {
     match error.find::<io::Error>().map(io::Error::kind) {
         Some(io::ErrorKind::PermissionDenied) => format!(
-            "{error}. It needs ptrace, which kernel.yama.ptrace_scope, a seccomp filter, a debugger or the program's file \
-             capabilities can prevent"
+            "{error}. It needs ptrace, which kernel.yama.ptrace_scope, a seccomp filter, a debugger or the \
+             program's file capabilities can prevent"
         ),
         _ => error.to_string(),
     }

@@ -94,9 +94,10 @@ mod tests {
 
     #[test]
     fn a_socket_that_nobody_holds_any_more_has_no_holder() {
-        let table = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\
-             0: 0100007F:1F90 0100007F:C350 06 00000000:00000000 03:00000FA0 00000000     0        0 0 3 0\n\
-             1: 0100007F:C351 0100007F:1F90 01 00000000:00000000 00:00000000 00000000  1000        0 48213 1 0\n";
+        let table = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  \
+                     timeout inode\n0: 0100007F:1F90 0100007F:C350 06 00000000:00000000 03:00000FA0 \
+                     00000000     0        0 0 3 0\n1: 0100007F:C351 0100007F:1F90 01 00000000:00000000 \
+                     00:00000000 00000000  1000        0 48213 1 0\n";
         let at = |port| SocketAddrV4::new([127, 0, 0, 1].into(), port);
         if cfg!(target_endian = "little") {
             assert_eq!(inode_of(table, at(8080), at(50_000)), None);

@@ -41,8 +41,9 @@ mod tests {
 
     #[test]
     fn reads_libraries_and_the_linker_once() {
-        let printed = "/usr/sbin/nft:\n\tlinux-vdso.so.1 (0x00007f)\n\tlibc.so.6 => /lib/libc.so.6 (0x00007f)\n\
-                       \t/lib64/ld-linux-x86-64.so.2 (0x00007f)\n/bin/x:\n\tlibc.so.6 => /lib/libc.so.6 (0x00007f)\n";
+        let printed = "/usr/sbin/nft:\n\tlinux-vdso.so.1 (0x00007f)\n\tlibc.so.6 => /lib/libc.so.6 \
+                       (0x00007f)\n\t/lib64/ld-linux-x86-64.so.2 (0x00007f)\n/bin/x:\n\tlibc.so.6 => \
+                       /lib/libc.so.6 (0x00007f)\n";
         let found = libraries(printed).unwrap();
         assert_eq!(found, ["/lib/libc.so.6", "/lib64/ld-linux-x86-64.so.2"].map(PathBuf::from).into());
         assert!(libraries("\tlibmnl.so.0 => not found\n").unwrap_err().to_string().contains("libmnl"));

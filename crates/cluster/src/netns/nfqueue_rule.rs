@@ -24,9 +24,10 @@ pub async fn fill() -> Result<String> {
     match fill_by_target() {
         Ok(()) => Ok("NFQUEUE".to_owned()),
         Err(error) => Err(format!(
-            "this kernel cannot hold packets back: it has no nftables queue ({refused}) and no NFQUEUE ({error}); \
-             it needs CONFIG_NFT_QUEUE or CONFIG_NETFILTER_XT_TARGET_NFQUEUE"
-        ).into()),
+            "this kernel cannot hold packets back: it has no nftables queue ({refused}) and no NFQUEUE \
+             ({error}); it needs CONFIG_NFT_QUEUE or CONFIG_NETFILTER_XT_TARGET_NFQUEUE"
+        )
+        .into()),
     }
 }
 

@@ -77,7 +77,8 @@ pub fn set(part: &Part, can_hold: bool) -> String {
             // A node can always reach itself. Refusals to its own sockets also take this path.
             format!("{lo} lo accept"),
             // Without neighbour discovery, no IPv6 link works at all.
-            "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept"
+            "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } \
+             accept"
                 .to_owned(),
         ];
         for rule in ours.iter().chain(&rules) {

@@ -15,10 +15,11 @@ pub enum SandboxError {
 }
 
 const IN_CONTAINER: &str = "in a container, add to `docker run`: --security-opt seccomp=unconfined \
-                            --security-opt systempaths=unconfined --security-opt apparmor=unconfined; on a host with \
-                            Ubuntu 24.04 or later, also set sysctl kernel.apparmor_restrict_unprivileged_userns=0 there";
-const AS_USER: &str = "run the command as root, or allow user namespaces \
-                       (sysctl kernel.unprivileged_userns_clone=1 user.max_user_namespaces=10000; on Ubuntu also \
+                            --security-opt systempaths=unconfined --security-opt apparmor=unconfined; on a \
+                            host with Ubuntu 24.04 or later, also set sysctl \
+                            kernel.apparmor_restrict_unprivileged_userns=0 there";
+const AS_USER: &str = "run the command as root, or allow user namespaces (sysctl \
+                       kernel.unprivileged_userns_clone=1 user.max_user_namespaces=10000; on Ubuntu also \
                        kernel.apparmor_restrict_unprivileged_userns=0)";
 
 impl SandboxError {

@@ -21,8 +21,8 @@ fn judge(found: Vec<String>) -> Result<Vec<String>, String> {
     Err(match others.is_empty() {
         true => "the network interface lo is missing".to_owned(),
         false => format!(
-            "there are other network interfaces than lo: {}; if the kernel adds them to every new namespace, prevent it \
-             with sysctl net.core.fb_tunnels_only_for_init_net=2",
+            "there are other network interfaces than lo: {}; if the kernel adds them to every new \
+             namespace, prevent it with sysctl net.core.fb_tunnels_only_for_init_net=2",
             others.join(", ")
         ),
     })

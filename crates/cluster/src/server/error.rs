@@ -100,7 +100,8 @@ pub enum ServerError {
     Io { doing: &'static str, path: PathBuf, source: io::Error },
 
     #[error(
-        "there is no folder for downloaded servers: neither HOME nor XDG_CACHE_HOME is set; set VAULTQUAKE_CACHE"
+        "there is no folder for downloaded servers: neither HOME nor XDG_CACHE_HOME is set; set \
+         VAULTQUAKE_CACHE"
     )]
     NoCacheFolder,
 

@@ -118,8 +118,8 @@ fn locked(
         Kept::Sound(sha256) => return Ok((binary, sha256, Origin::Cache)),
         Kept::Changed { expected, got } => {
             progress(&format!(
-                "{} was changed after it was downloaded (SHA-256 expected {expected}, got {got}): removed, not \
-                 executed",
+                "{} was changed after it was downloaded (SHA-256 expected {expected}, got {got}): removed, \
+                 not executed",
                 binary.display()
             ));
             fs::remove_file(&binary).map_err(ServerError::io("remove", &binary))?;

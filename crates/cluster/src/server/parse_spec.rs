@@ -22,8 +22,8 @@ pub enum ServerSpec {
 pub enum SpecError {
     #[error(
         "`{text}` is not a server: expected `product@version` (openbao@2.7.2, vault@1.21.1), \
-         `product=/path/to/binary` (openbao=/usr/bin/bao), `openbao` or `vault` alone for the one on PATH, or \
-         `image:REF`{}",
+         `product=/path/to/binary` (openbao=/usr/bin/bao), `openbao` or `vault` alone for the one on PATH, \
+         or `image:REF`{}",
         hint(nearest)
     )]
     Form { text: String, nearest: Option<String> },

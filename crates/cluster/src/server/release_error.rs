@@ -26,8 +26,9 @@ pub enum ReleaseError {
 
     #[error(
         "cannot download {url}: the server answers {status}; check that this version exists (in full, as in \
-         1.21.1 or 1.21.1+ent), and that a mirror named in VAULTQUAKE_VAULT_MIRROR has it and lets you read it; or \
-         give your own binary with `--server vault=/path/to/vault`, which `--from` and `--to` take as well"
+         1.21.1 or 1.21.1+ent), and that a mirror named in VAULTQUAKE_VAULT_MIRROR has it and lets you read \
+         it; or give your own binary with `--server vault=/path/to/vault`, which `--from` and `--to` take \
+         as well"
     )]
     Refused { url: String, status: StatusCode },
 
@@ -41,8 +42,8 @@ pub enum ReleaseError {
     NoBuild { url: String, file: String, has: Vec<String> },
 
     #[error(
-        "{url} is not the file that HashiCorp lists: SHA-256 expected {expected}, got {got}. It was removed, neither \
-         unpacked nor executed. Try again; if it happens again, do not use that server"
+        "{url} is not the file that HashiCorp lists: SHA-256 expected {expected}, got {got}. It was \
+         removed, neither unpacked nor executed. Try again; if it happens again, do not use that server"
     )]
     Damaged { url: String, expected: String, got: String },
 
@@ -62,8 +63,8 @@ pub enum ReleaseError {
     BadSignature { why: String, key: PathBuf },
 
     #[error(
-        "VAULTQUAKE_VAULT_KEY requires a signature, but `gpgv`, which verifies it, is not on PATH; install it (Debian: \
-         apt install gpgv), or unset VAULTQUAKE_VAULT_KEY"
+        "VAULTQUAKE_VAULT_KEY requires a signature, but `gpgv`, which verifies it, is not on PATH; install \
+         it (Debian: apt install gpgv), or unset VAULTQUAKE_VAULT_KEY"
     )]
     GpgvMissing,
 

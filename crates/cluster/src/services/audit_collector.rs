@@ -148,8 +148,8 @@ impl Collector {
         }
         let waiting = self.waiting();
         let evidence = format!(
-            "it accepts connections but reads nothing: {} bytes are unread on {} connections, and no more came for \
-             {} ms; it had received {} entries",
+            "it accepts connections but reads nothing: {} bytes are unread on {} connections, and no more \
+             came for {} ms; it had received {} entries",
             waiting.iter().sum::<u64>(),
             waiting.iter().filter(|bytes| **bytes > 0).count(),
             STILL_FOR.as_millis(),
@@ -194,7 +194,8 @@ impl Collector {
         Ok((
             at,
             format!(
-                "its {open} connections are closed, and {listen} refuses new ones; it had received {entries} entries"
+                "its {open} connections are closed, and {listen} refuses new ones; it had received \
+                 {entries} entries"
             ),
         ))
     }

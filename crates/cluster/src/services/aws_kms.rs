@@ -24,8 +24,8 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const ASK_EVERY: Duration = Duration::from_millis(50);
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 /// The program reads from this header which service is meant. It does not check the signature.
-const SIGNED: &str = "AWS4-HMAC-SHA256 Credential=testing/20250101/us-east-1/kms/aws4_request, SignedHeaders=host, \
-                      Signature=0";
+const SIGNED: &str = "AWS4-HMAC-SHA256 Credential=testing/20250101/us-east-1/kms/aws4_request, \
+                      SignedHeaders=host, Signature=0";
 
 #[derive(Debug, thiserror::Error)]
 pub enum KmsError {

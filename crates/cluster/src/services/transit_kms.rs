@@ -50,8 +50,8 @@ impl TransitServer {
         let config = folder.join("server.hcl");
         let of_raft = if storage == "raft" { "node_id = \"kms\"\n  performance_multiplier = 1" } else { "" };
         let text = format!(
-            "api_addr = \"http://{api}\"\ncluster_addr = \"https://{cluster}\"\n{MLOCK}\nstorage {storage:?} {{\n  path = {:?}\n  \
-             {of_raft}\n}}\nlistener \"tcp\" {{\n  address = \"{api}\"\n  \
+            "api_addr = \"http://{api}\"\ncluster_addr = \"https://{cluster}\"\n{MLOCK}\nstorage \
+             {storage:?} {{\n  path = {:?}\n  {of_raft}\n}}\nlistener \"tcp\" {{\n  address = \"{api}\"\n  \
              cluster_address = \"{cluster}\"\n  tls_disable = true\n}}\n",
             data.display().to_string()
         );

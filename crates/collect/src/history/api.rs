@@ -40,7 +40,8 @@ impl Prometheus {
         let url = url.ok_or("this is no URL; write for example http://prometheus:9090")?;
         if !url.username().is_empty() || url.password().is_some() {
             bail!(
-                "others can see a command line; put the credentials into PROMETHEUS_USER and PROMETHEUS_TOKEN"
+                "others can see a command line; put the credentials into PROMETHEUS_USER and \
+                 PROMETHEUS_TOKEN"
             );
         }
         let mut roots = rustls::RootCertStore::empty();
@@ -72,7 +73,8 @@ impl Prometheus {
             ),
             (_, Some(error)) => bail!("it refuses a query: {error}"),
             _ => bail!(
-                "the response (status {status}) is not that of Prometheus; name the URL that precedes /api/v1"
+                "the response (status {status}) is not that of Prometheus; name the URL that precedes \
+                 /api/v1"
             ),
         }
     }

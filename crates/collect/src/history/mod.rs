@@ -114,10 +114,12 @@ impl Scope {
         let Some(job) = matcher("job") else {
             match jobs.first() {
                 Some(job) => bail!(
-                    "no series has the name of this cluster; name its targets, as in --selector 'job={job:?}'"
+                    "no series has the name of this cluster; name its targets, as in --selector \
+                     'job={job:?}'"
                 ),
                 None => bail!(
-                    "it has no metric that ends in `core_unsealed`; check --selector, and that it scrapes the nodes"
+                    "it has no metric that ends in `core_unsealed`; check --selector, and that it scrapes \
+                     the nodes"
                 ),
             }
         };

@@ -55,7 +55,8 @@ pub fn replace_template_secrets(file: &mut EditedFile, stanza: &Hcl) {
 
 fn reason() -> FileDifference {
     FileDifference::minor(
-        "The literal text of templates and the arguments of commands were replaced, because they may be secrets.",
+        "The literal text of templates and the arguments of commands were replaced, because they may be \
+         secrets.",
         "whether the application can use what is rendered",
     )
 }

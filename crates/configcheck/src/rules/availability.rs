@@ -14,7 +14,8 @@ pub fn raft(config: &Config, checked: &mut Checked) {
         let is_alone =
             config.get("cluster_addr").and_then(Address::from_setting).is_some_and(|it| it.is_loopback());
         let severity = if is_alone { Severity::Note } else { Severity::Warning };
-        let what = "there is no `retry_join`, so a node with an empty disk stays out until somebody joins it by hand";
+        let what = "there is no `retry_join`, so a node with an empty disk stays out until somebody joins \
+                    it by hand";
         let mend = "add `retry_join { leader_api_addr = \"https://HOST:8200\" }` to this block for each node";
         checked.add(severity, Code::NoRetryJoin, raft.at, what, mend);
     }
@@ -23,11 +24,11 @@ pub fn raft(config: &Config, checked: &mut Checked) {
     let severity = if multiplier > DEFAULT_MULTIPLIER { Severity::Warning } else { Severity::Note };
     let how = if setting.is_some() { "this" } else { "the default" };
     let what = format!(
-        "with {how} `performance_multiplier`, followers wait at least {multiplier} s for a dead leader before they \
-         elect a new one"
+        "with {how} `performance_multiplier`, followers wait at least {multiplier} s for a dead leader \
+         before they elect a new one"
     );
-    let mend = "set `performance_multiplier = 1` in `storage \"raft\"` if the network and the disks are fast; \
-                a leader that stalls for a second is then replaced";
+    let mend = "set `performance_multiplier = 1` in `storage \"raft\"` if the network and the disks are \
+                fast; a leader that stalls for a second is then replaced";
     let at = setting.map_or(raft.at, |setting| setting.at);
     checked.add(severity, Code::SlowFailover, at, what, mend).scenario = Some("leader-kill");
 }
@@ -36,23 +37,22 @@ pub fn other_storage(config: &Config, checked: &mut Checked) {
     let Some(storage) = config.last("ha_storage").or(config.last("storage")) else { return };
     // PostgreSQL storage compares the text.
     let is_off = |setting: Setting| setting.text().is_some_and(|text| text != "true");
-    let (severity, what, mend) = if storage.section == Section::Postgres
-        && storage.get("ha_enabled").is_none_or(is_off)
-    {
-        let what =
-            "`ha_enabled` is not \"true\", so servers on this database elect no leader and are all active";
-        let mend =
-            "for more than one server, set `ha_enabled = \"true\"`; Vault needs its `ha_table` created first";
-        (Severity::Note, what, mend)
-    } else if storage.is("inmem") || storage.is("inmem_ha") {
-        (Severity::Warning, "this storage loses all data when the server ends", "use `storage \"raft\"`")
-    } else if storage.is("file") {
-        let what = "this storage serves one server, so no other can take over";
-        let mend = "for a cluster, stop the server, keep a copy, and move the data to `raft` with \
-                    `operator migrate`; try that first with `vaultquake rehearse --migrate`";
-        (Severity::Note, what, mend)
-    } else {
-        return;
-    };
+    let (severity, what, mend) =
+        if storage.section == Section::Postgres && storage.get("ha_enabled").is_none_or(is_off) {
+            let what = "`ha_enabled` is not \"true\", so servers on this database elect no leader and are \
+                        all active";
+            let mend = "for more than one server, set `ha_enabled = \"true\"`; Vault needs its `ha_table` \
+                        created first";
+            (Severity::Note, what, mend)
+        } else if storage.is("inmem") || storage.is("inmem_ha") {
+            (Severity::Warning, "this storage loses all data when the server ends", "use `storage \"raft\"`")
+        } else if storage.is("file") {
+            let what = "this storage serves one server, so no other can take over";
+            let mend = "for a cluster, stop the server, keep a copy, and move the data to `raft` with \
+                        `operator migrate`; try that first with `vaultquake rehearse --migrate`";
+            (Severity::Note, what, mend)
+        } else {
+            return;
+        };
     checked.add(severity, Code::NoHighAvailability, storage.at, what, mend);
 }

@@ -74,7 +74,8 @@ pub fn across_files(config: &Config, checked: &mut Checked) {
 
 fn overridden(name: &str, first: Place, second: Place, checked: &mut Checked) {
     let what = format!(
-        "{} is also set in {first}, and only one counts. A server reads the files of a folder in no fixed order",
+        "{} is also set in {first}, and only one counts. A server reads the files of a folder in no fixed \
+         order",
         quoted(name)
     );
     checked.add(Severity::Note, Code::Overridden, second, what, "set it in one file");

@@ -39,8 +39,8 @@ pub fn storage(config: &Config, checked: &mut Checked) {
         let intervals =
             (seconds("autopilot_reconcile_interval", 10.0), seconds("autopilot_update_interval", 2.0));
         if matches!(intervals, (Some(reconcile_s), Some(update_s)) if reconcile_s < update_s) {
-            let what = "`autopilot_reconcile_interval` is shorter than `autopilot_update_interval`, so the server \
-                        does not start";
+            let what = "`autopilot_reconcile_interval` is shorter than `autopilot_update_interval`, so the \
+                        server does not start";
             checked.error(Code::Conflict, raft.at, what, "set both; they are 10s and 2s unless they are set");
         }
     }

@@ -10,8 +10,8 @@ use vaultquake_input::Hcl;
 
 /// The default of both `default_lease_ttl` and `max_lease_ttl`.
 const LEASE_TTL_S: f64 = 768.0 * 3600.0;
-const LOOKUPS: &str = "GetAllInterfaces GetDefaultInterfaces GetInterfaceIP GetInterfaceIPs GetPrivateIP GetPrivateIPs \
-                       GetPrivateInterfaces GetPublicIP GetPublicIPs GetPublicInterfaces";
+const LOOKUPS: &str = "GetAllInterfaces GetDefaultInterfaces GetInterfaceIP GetInterfaceIPs GetPrivateIP \
+                       GetPrivateIPs GetPrivateInterfaces GetPublicIP GetPublicIPs GetPublicInterfaces";
 
 pub fn kinds(config: &Config, checked: &mut Checked) {
     let mut placeholders = Vec::new();
@@ -37,7 +37,8 @@ pub fn kinds(config: &Config, checked: &mut Checked) {
     }
     if let Some(first) = placeholders.first() {
         checked.unknown.push(format!(
-            "the values of placeholders, first in {first}: a server does not fill them in, so check the finished file"
+            "the values of placeholders, first in {first}: a server does not fill them in, so check the \
+             finished file"
         ));
     }
 }

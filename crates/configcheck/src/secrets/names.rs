@@ -12,18 +12,19 @@ pub enum Secrecy {
     Unknown,
 }
 
-const SECRET_ENDINGS: &str = "token secret password passwd pass pwd passphrase pin key credential credentials \
-    creds jwt sig signature auth auth_info secret_id role_id access_key_id nonce";
+const SECRET_ENDINGS: &str = "token secret password passwd pass pwd passphrase pin key credential \
+                              credentials creds jwt sig signature auth auth_info secret_id role_id \
+                              access_key_id nonce";
 /// Options that end like a secret, and that name a key or a path.
 const NOT_SECRET: &str = "crypto_key tag_key use_auto_auth_token sslkey";
 /// The last words of the options of seals, storages, audit devices and Agents that hold no secret.
-const PUBLIC_ENDINGS: &str = "addr address addresses url uri endpoint host hosts hostname server port scheme \
-    domain proxy file path dir directory lib source destination name servername namespace id arn label role \
-    user username group account profile project region zone datacenter location environment resource scope ring \
-    bucket container database table service realm type mode perms format level facility tag tags prefix version \
-    mechanism slot purpose cert capath delimiter signal behavior consistency inconsistent connections alives \
-    templating ttl timeout interval duration backoff wait min max threshold retries var image sha256sum \
-    disabled enabled verify renewal err failure reading capabilities policy";
+const PUBLIC_ENDINGS: &str = "addr address addresses url uri endpoint host hosts hostname server port scheme domain proxy file path \
+     dir directory lib source destination name servername namespace id arn label role user username group \
+     account profile project region zone datacenter location environment resource scope ring bucket \
+     container database table service realm type mode perms format level facility tag tags prefix version \
+     mechanism slot purpose cert capath delimiter signal behavior consistency inconsistent connections \
+     alives templating ttl timeout interval duration backoff wait min max threshold retries var image \
+     sha256sum disabled enabled verify renewal err failure reading capabilities policy";
 
 /// `outer` are the names of the blocks around the option. All are in lower case.
 pub fn secrecy(outer: &[String], name: &str) -> Secrecy {

@@ -46,8 +46,8 @@ fn each_case_has_its_findings_and_no_others() {
 fn codes_never_change() {
     let names: Vec<_> = Code::CONFIGURATION.iter().map(|code| code.name()).collect();
     let released = "syntax byte-order-mark set-twice overridden misplaced unknown-option unsupported-option \
-                    unsupported-type bad-value missing mlock-unset conflict bad-address no-retry-join slow-failover \
-                    no-high-availability single-audit-device audit-can-block";
+                    unsupported-type bad-value missing mlock-unset conflict bad-address no-retry-join \
+                    slow-failover no-high-availability single-audit-device audit-can-block";
     assert!(names.join(" ").starts_with(released), "{names:?}");
 }
 

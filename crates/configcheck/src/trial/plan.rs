@@ -115,7 +115,8 @@ impl<'c> Plan<'c> {
 /// A start that has nothing of the user's.
 pub fn minimal_start() -> Start {
     let text = format!(
-        "disable_mlock = true\nstorage \"inmem\" {{}}\nlistener \"tcp\" {{ address = \"{CONTROL_ADDRESS}\", tls_disable = true }}\n"
+        "disable_mlock = true\nstorage \"inmem\" {{}}\nlistener \"tcp\" {{ address = \"{CONTROL_ADDRESS}\", \
+         tls_disable = true }}\n"
     );
     Start { files: vec![(path_in_sandbox(0), text)], unseals: true, ..Start::default() }
 }

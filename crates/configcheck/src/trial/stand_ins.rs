@@ -20,8 +20,8 @@ const OF_SERVICES: &str = "kms entropy cloud initialize reporting kms_library en
                            circonus_ stackdriver_ tls_acme_";
 const OF_THE_MACHINE: &str = "socket_user socket_group license_path observations";
 const FOLDERS: &str = "plugin_directory plugin_tmpdir post_unseal_trace_directory reporting_scan_directory";
-const PEM_FILES: &str = "tls_cert_file tls_key_file tls_client_ca_file leader_ca_cert_file leader_client_cert_file \
-                         leader_client_key_file";
+const PEM_FILES: &str = "tls_cert_file tls_key_file tls_client_ca_file leader_ca_cert_file \
+                         leader_client_cert_file leader_client_key_file";
 
 fn is_among(key: &str, names: &str) -> bool {
     names.split_whitespace().any(|name| name == key || name.ends_with('_') && key.starts_with(name))

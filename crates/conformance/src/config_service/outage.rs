@@ -32,7 +32,8 @@ pub fn register(cases: &mut Cases) {
     for (id, meaning, response, words) in [
         (
             "config-service/unavailable/create-fails-as-documented",
-            "while the cluster is down, a creation fails: \"Cannot create configuration: Vault is not available\"",
+            "while the cluster is down, a creation fails: \"Cannot create configuration: Vault is not \
+             available\"",
             "create while away",
             "Cannot create configuration: ",
         ),
@@ -44,7 +45,8 @@ pub fn register(cases: &mut Cases) {
         ),
         (
             "config-service/unavailable/update-fails-as-documented",
-            "while the cluster is down, an update fails: \"Cannot update configuration: Vault is not available\"",
+            "while the cluster is down, an update fails: \"Cannot update configuration: Vault is not \
+             available\"",
             "update while away",
             "Cannot update configuration: ",
         ),

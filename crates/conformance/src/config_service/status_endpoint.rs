@@ -24,7 +24,8 @@ pub fn register(cases: &mut Cases) {
         service.list("").await?.is(200)?.has("/items/0/id", 1)?;
         Ok(())
     });
-    let meaning = "changes are logged in PostgreSQL, although the document says that configurations have no entry there";
+    let meaning = "changes are logged in PostgreSQL, although the document says that configurations have no \
+                   entry there";
     add(cases, "config-service/document/history-in-postgresql", meaning, |service| async move {
         let secret = value("secret");
         service.quietly().create("api_key", &secret, true).await?.succeeds()?;
@@ -36,8 +37,8 @@ pub fn register(cases: &mut Cases) {
         let asked = service.quietly().ask(Method::GET, &path, None).await?;
         if asked.status() == 404 || asked.status() == 405 {
             return Err(CaseError::NotApplicable(format!(
-                "the document says \"no PostgreSQL entry\" and \"logged in PostgreSQL history\", and does not \
-                     say how to read it; GET /api/v1/config/api_key/history returned {}",
+                "the document says \"no PostgreSQL entry\" and \"logged in PostgreSQL history\", and does \
+                 not say how to read it; GET /api/v1/config/api_key/history returned {}",
                 asked.status()
             )));
         }

@@ -118,8 +118,8 @@ fn removals(cases: &mut Cases) {
     add(cases, "config-service/delete/event-published", meaning, |service| async move {
         service.under_test.redis()?;
         if !service.under_test.events_in_redis {
-            let missing = "the channel of its events, which is Kafka in the document: use --events-in-redis if \
-                               they are published in its Redis";
+            let missing = "the channel of its events, which is Kafka in the document: use --events-in-redis \
+                           if they are published in its Redis";
             return Err(CaseError::NotJudged(missing.into()));
         }
         let (value, key) = (value("value"), service.ctx.name("event-key"));

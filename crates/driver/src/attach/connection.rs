@@ -93,7 +93,8 @@ impl Connection {
         let addr = addr.ok_or_else(|| {
             usage(match options.instead {
                 Some(option) => format!("add {option} FILE, or set VAULT_ADDR and VAULT_TOKEN"),
-                None => "name a node of the cluster with --addr, such as https://10.0.0.11:8200, or set VAULT_ADDR"
+                None => "name a node of the cluster with --addr, such as https://10.0.0.11:8200, or set \
+                         VAULT_ADDR"
                     .to_owned(),
             })
         })?;
@@ -146,7 +147,10 @@ impl Connection {
         let variable = |name: &str| variable_of_this_process(name).filter(|_| !name.ends_with("_NAMESPACE"));
         let addr = addr.map(str::to_owned).or_else(|| Some(first_set(&variable, "ADDR")?.1));
         let addr = addr.as_deref().and_then(api_address).ok_or_else(|| {
-            usage("--cluster needs an address such as https://vault.example.com:8200, after it or in VAULT_ADDR; name your files before it")
+            usage(
+                "--cluster needs an address such as https://vault.example.com:8200, after it or in \
+                 VAULT_ADDR; name your files before it",
+            )
         })?;
         let mut connection = Self::resolve(
             &Options { addr: Some(&addr), ca_cert, token_file, instead: None },

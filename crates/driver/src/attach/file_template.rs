@@ -46,7 +46,8 @@ pub(super) fn attach_file(
         Some(file) => lines.push(format!("token_file: {}", path(file))),
         None => lines.extend(
             [
-                "# This file contains no token. `vault login` and `bao login` store theirs in the file below, and so does",
+                "# This file contains no token. `vault login` and `bao login` store theirs in the file \
+                 below, and so does",
                 "# `(umask 077; printenv VAULT_TOKEN > ~/.vault-token)`.",
                 "token_file: ~/.vault-token",
             ]
@@ -69,7 +70,8 @@ pub(super) fn attach_file(
         None => {}
     }
     lines.push(
-        "# Without this line, Vaultquake disturbs no node. Remove its `# ` only if this cluster may be harmed:"
+        "# Without this line, Vaultquake disturbs no node. Remove its `# ` only if this cluster may be \
+         harmed:"
             .to_owned(),
     );
     let id = discovery.cluster_id.as_deref().filter(|id| is_cluster_id(id));
@@ -103,9 +105,9 @@ fn node(node: &DiscoveredNode) -> String {
 
 fn service(api_addr: &str) -> String {
     format!(
-        "# This is no node's own address, so it is taken for a load balancer. Runs also read and write through it, and\n\
-         # the worst route decides. Remove these lines if it is only another address of one node.\n\
-         services:\n  - {{ id: {}, api_addr: {} }}",
+        "# This is no node's own address, so it is taken for a load balancer. Runs also read and write \
+         through it, and\n# the worst route decides. Remove these lines if it is only another address of \
+         one node.\nservices:\n  - {{ id: {}, api_addr: {} }}",
         Route::BALANCER,
         quoted(api_addr)
     )
@@ -127,7 +129,8 @@ fn hooks(options: &AttachInitOptions, product: &str) -> Vec<String> {
             "hooks: docker".to_owned(),
         ],
         (None, false) => vec![
-            "# Hooks kill, stop and start nodes. `hooks: docker` is for containers on this machine. For other machines:"
+            "# Hooks kill, stop and start nodes. `hooks: docker` is for containers on this machine. For \
+             other machines:"
                 .to_owned(),
             format!("# hooks: {{ use: systemd-over-ssh, unit: {product}, user: admin }}"),
         ],

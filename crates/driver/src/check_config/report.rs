@@ -54,8 +54,8 @@ impl Report<'_> {
             Trial::Skipped => "not started, because the text already shows an error".to_owned(),
             Trial::NoServer if self.options.text_only => "not started, because of --text-only".to_owned(),
             Trial::NoServer => format!(
-                "not started, because {} is not on this machine; name its program with `--server PRODUCT=PATH`, or \
-                 run `vaultquake server install {}`",
+                "not started, because {} is not on this machine; name its program with `--server \
+                 PRODUCT=PATH`, or run `vaultquake server install {}`",
                 self.release,
                 self.release.spec()
             ),

@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn a_key_that_is_not_there_gets_the_line_of_its_nearest_parent() {
-        let text = "injector:\n  ha: 1\nserver:\n  # ha: 2\n  service: { a: 1 }\n  \"ha\":\n    config: |\n      a = \"b:c\"\n";
+        let text = "injector:\n  ha: 1\nserver:\n  # ha: 2\n  service: { a: 1 }\n  \"ha\":\n    config: |\n      a \
+             = \"b:c\"\n";
         let lines = ["server.ha.config", "server.ha.replicas", "server.service.a", "ui.enabled"]
             .map(|key| locate(text, key));
         assert_eq!(lines, [(true, 3, 7), (false, 2, 6), (false, 2, 5), (false, 0, 1)]);

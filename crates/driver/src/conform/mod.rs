@@ -325,8 +325,8 @@ fn report_proofs(proofs: &[Proof]) -> Exit {
     let proven = proofs.iter().filter(|proof| proof.skipped.is_none() && proof.missed.is_empty()).count();
     let skipped = proofs.iter().filter(|proof| proof.skipped.is_some()).count();
     outln!(
-        "{proven} of {} cases failed in every edited run ({edits} runs, {missed} still passed); {skipped} had no \
-         answer to edit",
+        "{proven} of {} cases failed in every edited run ({edits} runs, {missed} still passed); {skipped} \
+         had no answer to edit",
         proofs.len()
     );
     match (missed, proven) {

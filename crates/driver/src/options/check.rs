@@ -39,10 +39,8 @@ pub struct CheckOptions {
 }
 
 #[derive(Args)]
-#[command(
-    after_help = "Exit codes: 0 no problem · 1 an outage or a risk · 2 not everything could be read · \
-                        3 no access to the cluster · 64 invalid arguments"
-)]
+#[command(after_help = "Exit codes: 0 no problem · 1 an outage or a risk · 2 not everything could be read \
+                        · 3 no access to the cluster · 64 invalid arguments")]
 pub struct KubeCheckOptions {
     #[command(flatten)]
     pub place: KubeLocation,

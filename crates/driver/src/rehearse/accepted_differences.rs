@@ -24,8 +24,9 @@ pub fn proposal(report: &RehearsalReport) -> Option<String> {
     };
     let entries: String = report.to_accept.iter().take(PROPOSED_MAX).map(entry).collect();
     let head = format!(
-        "# Keep the entries that you accept, give each a reason, and pass the file with --accept. At most {PROPOSED_MAX} are\n\
-         # proposed. `*` stands for any characters, and `policy: NAME` for all requests under that policy.\naccept:\n"
+        "# Keep the entries that you accept, give each a reason, and pass the file with --accept. At most \
+         {PROPOSED_MAX} are\n# proposed. `*` stands for any characters, and `policy: NAME` for all requests \
+         under that policy.\naccept:\n"
     );
     (!entries.is_empty()).then(|| head + &entries)
 }
@@ -43,8 +44,8 @@ pub fn calendar_proposal(calendar: &Calendar) -> Option<String> {
     let all: BTreeSet<_> = endings.chain(gaps.map(|gap| format!("uncovered: {}", json!(gap.path)))).collect();
     let entries = all.iter().take(PROPOSED_MAX).map(|fields| format!("  - {{ {fields}, reason: \"\" }}\n"));
     let head = format!(
-        "# Keep the entries that you accept, give each a reason, and pass the file with --accept. At most {PROPOSED_MAX} are\n\
-         # proposed. `*` stands for any characters.\naccept:\n"
+        "# Keep the entries that you accept, give each a reason, and pass the file with --accept. At most \
+         {PROPOSED_MAX} are\n# proposed. `*` stands for any characters.\naccept:\n"
     );
     (!all.is_empty()).then(|| head + &entries.collect::<String>())
 }

@@ -22,7 +22,8 @@ pub fn rehearse(options: &RehearseOptions) -> Exit {
 fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     if options.cluster.is_some() {
         return Err(usage(format!(
-            "a rehearsal never touches a running cluster: save a snapshot of it with {SAVE}, and pass the file with --snapshot"
+            "a rehearsal never touches a running cluster: save a snapshot of it with {SAVE}, and pass the \
+             file with --snapshot"
         )));
     }
     let accepted = AcceptFile::from_option(options.accept.as_deref())?;

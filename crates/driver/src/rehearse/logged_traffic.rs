@@ -14,12 +14,12 @@ pub(super) fn needs_a_copy(options: &RunOptions) -> Result<(), CommandError> {
     );
     let why = match (options.backend, &options.copy.snapshot) {
         (Backend::Attach | Backend::Kubernetes, _) => {
-            "the requests of a log overwrite secrets, so they never go to a running cluster. Remove --backend, and give \
-             --snapshot FILE --keys FILE"
+            "the requests of a log overwrite secrets, so they never go to a running cluster. Remove \
+             --backend, and give --snapshot FILE --keys FILE"
         }
         (_, None) => {
-            "a fresh cluster has none of the log's clients and paths. Add --snapshot FILE --keys FILE of the cluster that \
-             wrote it"
+            "a fresh cluster has none of the log's clients and paths. Add --snapshot FILE --keys FILE of the \
+             cluster that wrote it"
         }
         (_, Some(_)) => return Ok(()),
     };

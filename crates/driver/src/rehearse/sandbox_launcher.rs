@@ -234,7 +234,8 @@ impl CheckedSnapshot {
         if !keeps_copy && let Err(error) = remove_copy(folder) {
             let run = folder.root().display();
             return Err(CommandError::setup(format!(
-                "parts of the copied cluster are left in {run}: {error}; `vaultquake clean {run}` tries again"
+                "parts of the copied cluster are left in {run}: {error}; `vaultquake clean {run}` tries \
+                 again"
             )));
         }
         ended

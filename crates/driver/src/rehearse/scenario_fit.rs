@@ -65,8 +65,9 @@ impl CheckedSnapshot {
         let taken = seen.taken_at.map(|at| format!(" from {}", at.strftime("%F %R UTC"))).unwrap_or_default();
         let opening = if self.has_relay() { " but the key of --seal" } else { "" };
         request.overrides.push(format!(
-            "the cluster is the copy of a snapshot of {:.1} MiB{taken}, with its seal, audit devices and quotas; it could \
-             reach nothing{opening}, so databases, clouds and identity providers were not tested",
+            "the cluster is the copy of a snapshot of {:.1} MiB{taken}, with its seal, audit devices and \
+             quotas; it could reach nothing{opening}, so databases, clouds and identity providers were not \
+             tested",
             seen.bytes as f64 / 1_048_576.0
         ));
         let speed = self.traffic.as_ref().map(|traffic| traffic.speed);
@@ -75,7 +76,10 @@ impl CheckedSnapshot {
         );
         let nodes = scenario.blueprint.nodes;
         let other_size = seen.voters.filter(|voters| *voters != nodes).map(|voters| {
-            format!("the copy has {nodes} voters, and the cluster of the snapshot has {voters}; `nodes` in a scenario sets the number")
+            format!(
+                "the copy has {nodes} voters, and the cluster of the snapshot has {voters}; `nodes` in a \
+                 scenario sets the number"
+            )
         });
         let option = if request.upgraded_to.is_some() { "--from" } else { "--server" };
         for remark in other_version(seen, &request.server.version, option).into_iter().chain(other_size) {
@@ -104,8 +108,8 @@ fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool) -> Option<
         let why = match Criterion::find(id)?.not_on_a_copy {
             None if has_auto_unseal && id == InvariantId::SnapshotEqual.name() => {
                 return Some(format!(
-                    "`{id}` cannot be judged, because the copy has no unseal keys; `vaultquake rehearse --restore` \
-                     tests that your snapshot can be restored"
+                    "`{id}` cannot be judged, because the copy has no unseal keys; `vaultquake rehearse \
+                     --restore` tests that your snapshot can be restored"
                 ));
             }
             why => why?,

@@ -21,22 +21,24 @@ pub struct AutoSeal {
 pub fn read(kind: &str, file: Option<&Path>) -> Result<Option<OperatorSeal>> {
     match (kind, file) {
         ("shamir", None) => Ok(None),
-        ("shamir", Some(_)) => {
-            Err("--seal: the cluster of the snapshot is opened with unseal keys and needs no KMS; leave --seal out".into())
-        }
+        ("shamir", Some(_)) => Err("--seal: the cluster of the snapshot is opened with unseal keys and \
+                                    needs no KMS; leave --seal out"
+            .into()),
         _ if !OperatorSeal::SUPPORTED.contains(&kind) => bail!(
-            "--snapshot: its cluster unseals itself with the seal `{kind}`, and --seal works only for {}. Pass the recovery \
-             keys with --keys, and add {}",
+            "--snapshot: its cluster unseals itself with the seal `{kind}`, and --seal works only for {}. \
+             Pass the recovery keys with --keys, and add {}",
             OperatorSeal::SUPPORTED.join(", "),
             unwrap_example(kind)
         ),
         (_, None) => bail!(
-            "--snapshot: its cluster unseals itself with the seal `{kind}`, so the copy needs the key of that seal. Add \
-             --seal FILE with the `seal` stanza of your servers, and pass the recovery keys with --keys.{}",
+            "--snapshot: its cluster unseals itself with the seal `{kind}`, so the copy needs the key of \
+             that seal. Add --seal FILE with the `seal` stanza of your servers, and pass the recovery keys \
+             with --keys.{}",
             match kind {
                 "static" => String::new(),
                 _ => format!(
-                    " The sandbox then gets one opening, through which only that key of your KMS can be used. It gets none with {}",
+                    " The sandbox then gets one opening, through which only that key of your KMS can be \
+                     used. It gets none with {}",
                     unwrap_example(kind)
                 ),
             }
@@ -47,14 +49,20 @@ pub fn read(kind: &str, file: Option<&Path>) -> Result<Option<OperatorSeal>> {
 
 fn unwrap_example(kind: &str) -> String {
     let command = match kind {
-        "gcpckms" => "gcloud kms decrypt --location L --keyring R --key K --ciphertext-file - --plaintext-file -",
+        "gcpckms" => {
+            "gcloud kms decrypt --location L --keyring R --key K --ciphertext-file - --plaintext-file -"
+        }
         "azurekeyvault" => {
-            "az keyvault key decrypt --vault-name V --name K --version \"$WRAPPED_KEY_ID\" --algorithm RSA-OAEP-256 \
-             --data-type base64 --value \"$WRAPPED_BASE64\" --query result --output tsv"
+            "az keyvault key decrypt --vault-name V --name K --version \"$WRAPPED_KEY_ID\" --algorithm \
+             RSA-OAEP-256 --data-type base64 --value \"$WRAPPED_BASE64\" --query result --output tsv"
         }
         "awskms" => "aws kms decrypt --ciphertext-blob \"$WRAPPED_BASE64\" --query Plaintext --output text",
         "transit" => "vault write -field=plaintext transit/decrypt/KEY ciphertext=-",
-        _ => return "--unwrap COMMAND, with a command that decrypts its standard input with the key of that seal".to_owned(),
+        _ => {
+            return "--unwrap COMMAND, with a command that decrypts its standard input with the key of that \
+                    seal"
+                .to_owned();
+        }
     };
     format!("--unwrap and a command like '{command}'")
 }
@@ -95,7 +103,8 @@ impl AutoSeal {
         if !seal.unused().is_empty() {
             let unused = seal.unused().join(", ");
             progress(&format!(
-                "--seal: the relay does not use {unused}, so it may reach the KMS in another way than your servers do"
+                "--seal: the relay does not use {unused}, so it may reach the KMS in another way than your \
+                 servers do"
             ));
         }
         let relay = KmsRelay::new(seal).map_err(no_relay)?;

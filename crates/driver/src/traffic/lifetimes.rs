@@ -49,7 +49,8 @@ impl Lifetimes {
                 thousands(leases.round() as u64)
             };
             comments.push(format!(
-                "{rate} {noun} a second with token_ttl {ttl} add up to {leases} leases, unless the clients revoke them."
+                "{rate} {noun} a second with token_ttl {ttl} add up to {leases} leases, unless the clients \
+                 revoke them."
             ));
             comments.push(
                 "A run makes only those of its own time. `fill` adds leases before the load.".to_owned(),

@@ -13,15 +13,15 @@ pub(super) fn rate_of_one(traffic: &Traffic) -> Result<f64> {
     }
     if untimed == total {
         bail!(
-            "the log has {}, but no entry has the field `time` in RFC 3339, so they have no rate. A collector may have \
-             removed or converted it; export the entries as the audit device wrote them",
+            "the log has {}, but no entry has the field `time` in RFC 3339, so they have no rate. A \
+             collector may have removed or converted it; export the entries as the audit device wrote them",
             counted(total, "request")
         );
     }
     if traffic.span().as_secs() == 0 {
-        return Err(
-            "the requests of the log span less than a second, so they have no rate; give a longer log".into(),
-        );
+        return Err("the requests of the log span less than a second, so they have no rate; give a longer \
+                    log"
+        .into());
     }
     // Requests without a time are taken to be spread like the others.
     Ok(active.requests as f64 / (total - untimed) as f64 / active.seconds as f64)

@@ -62,7 +62,8 @@ fn own_workload(request: &Request) -> Option<&'static str> {
         }
         (_, Read) if path == "sys/mounts" => "request, name: mounts, path: sys/mounts, as: operator",
         _ if path == "sys/capabilities-self" => {
-            "request, name: capabilities, path: sys/capabilities-self, body: { paths: [\"{mount}/data/{path}\"] }"
+            "request, name: capabilities, path: sys/capabilities-self, body: { paths: \
+             [\"{mount}/data/{path}\"] }"
         }
         _ => return None,
     })
@@ -108,8 +109,9 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
     let (mut lines, rare): (Vec<_>, Vec<_>) =
         lines.into_iter().partition(|(_, times)| rate(*times) >= RATE_MIN);
     if lines.is_empty() {
-        return Err("no kind of request that has a workload comes once a minute; raise --speed, or send the log's own \
-                    requests with `vaultquake run SCENARIO --snapshot FILE --keys FILE --audit-log LOG`"
+        return Err("no kind of request that has a workload comes once a minute; raise --speed, or send \
+                    the log's own requests with `vaultquake run SCENARIO --snapshot FILE --keys FILE \
+                    --audit-log LOG`"
             .into());
     }
     lines.sort_by_key(|(_, times)| Reverse(*times));
@@ -144,7 +146,8 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
     let mut others: Vec<_> = others.into_iter().chain(rare).collect();
     others.sort_by_key(|(_, times)| Reverse(*times));
     if !others.is_empty() {
-        text += "  # Left out, because they are rare or no workload does the same. `workload: request` sends any request.\n";
+        text += "  # Left out, because they are rare or no workload does the same. `workload: request` \
+                 sends any request.\n";
     }
     for (kind, times) in others.iter().take(COMMENTS_MAX) {
         let _ = writeln!(text, "  #   {}/s  {kind}", rate(*times));
@@ -156,7 +159,8 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
     let writes = lines.iter().any(|(workload, times)| *workload == "kv2.write" && rate(*times) >= 1.0);
     let _ = writeln!(
         text,
-        "steady: {STEADY_S}s\n# timeline: [{{ at: 0s, kill: leader, heal_after: 15s }}]\nexpect: [server-sound{}]",
+        "steady: {STEADY_S}s\n# timeline: [{{ at: 0s, kill: leader, heal_after: 15s }}]\nexpect: \
+         [server-sound{}]",
         if writes { ", no-lost-writes" } else { "" }
     );
     Ok(text)
@@ -181,7 +185,8 @@ fn head(traffic: &Traffic, speed: f64, lines: &[(&str, u64)], failed: u64) -> St
         lines.iter().any(|(workload, _)| OF_WORKFLOW.iter().any(|it| workload.starts_with(it)));
     let blueprint = if needs_workflow { "workflow" } else { "alphapulse" };
     text + &format!(
-        "name: my-traffic\nsummary: The cluster serves the mix of my audit log.\nblueprint: {blueprint}\nload:\n"
+        "name: my-traffic\nsummary: The cluster serves the mix of my audit log.\nblueprint: \
+         {blueprint}\nload:\n"
     )
 }
 

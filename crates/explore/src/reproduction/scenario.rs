@@ -19,7 +19,8 @@ pub fn scenario(case: &Case) -> String {
     };
     let run = |first: usize, last: usize, node: &str| {
         format!(
-            "run: [bash, reproduce.sh, --steps, \"{first}\", \"{last}\"], node: {node}, as: operator, timeout: 1m"
+            "run: [bash, reproduce.sh, --steps, \"{first}\", \"{last}\"], node: {node}, as: operator, \
+             timeout: 1m"
         )
     };
     if case.race.is_some() {
@@ -54,9 +55,10 @@ pub fn scenario(case: &Case) -> String {
         _ => (String::new(), "kv2.read"),
     };
     format!(
-        "name: {}\nsummary: {}\nblueprint: ./blueprint.yaml\nserver: {{ performance_multiplier: 2{log} }}\n\
-         load:\n  - {{ workload: {workload}, route: leader, rate: 50/s }}\nsteady: 3s\ntimeline:\n{timeline}\
-         expect:\n  - {{ read: sys/policies/acl/the-finding-shows, on: leader, status: 404, as: operator }}\n",
+        "name: {}\nsummary: {}\nblueprint: ./blueprint.yaml\nserver: {{ performance_multiplier: 2{log} \
+         }}\nload:\n  - {{ workload: {workload}, route: leader, rate: 50/s }}\nsteady: \
+         3s\ntimeline:\n{timeline}expect:\n  - {{ read: sys/policies/acl/the-finding-shows, on: leader, \
+         status: 404, as: operator }}\n",
         case.law.name(),
         json!(format!("The run fails if this finding shows: {}", case.id())),
     )

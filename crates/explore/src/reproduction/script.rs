@@ -11,9 +11,9 @@ use vaultquake_model::Server;
 
 pub fn script(case: &Case, evidence: &Responses, server: &Server) -> String {
     let mut text = format!(
-        "#!/usr/bin/env bash\n# {}\n# On {}: {}\n#\n\
-         # Usage: bash reproduce.sh PATH_OF_VAULT_OR_BAO\n\
-         # Starts a cluster on 127.0.0.1:18200 and up. Exits with 1 if the finding shows, 0 if not, and 2 on an error.\n\n",
+        "#!/usr/bin/env bash\n# {}\n# On {}: {}\n#\n# Usage: bash reproduce.sh PATH_OF_VAULT_OR_BAO\n# \
+         Starts a cluster on 127.0.0.1:18200 and up. Exits with 1 if the finding shows, 0 if not, and 2 on \
+         an error.\n\n",
         case.id(),
         name(server),
         observation(case, evidence).replace(char::is_control, " "),

@@ -21,8 +21,8 @@ const INTERVAL_DEFAULT: Span = Span::from_secs(5 * 60);
 const WITHOUT_A_FILE: &str =
     "api_proxy { use_auto_auth_token = true }\ntemplate_config { static_secret_render_interval = \"1s\" }";
 /// The injector lets the Agent end when a template fails for good.
-const IN_A_POD: &str = "api_proxy { use_auto_auth_token = true }\n\
-                        template_config { static_secret_render_interval = \"1s\" exit_on_retry_failure = true }";
+const IN_A_POD: &str = "api_proxy { use_auto_auth_token = true }\ntemplate_config { \
+                        static_secret_render_interval = \"1s\" exit_on_retry_failure = true }";
 
 /// For each block: the keys that are kept, and those that the run sets or that have a row of their own.
 const TOP: Keys = (

@@ -8,32 +8,34 @@ use super::rewritten::{
 use vaultquake_model::HealthCheck;
 
 const KEPT_GLOBALS: &str = "maxconn maxconnrate maxsessrate spread-checks max-spread-checks";
-const KEPT: &str = "acl backlog balance compression cookie default_backend fullconn hash-type http-reuse maxconn mode \
-                    monitor monitor-uri rate-limit retries retry-on stick timeout use_backend clitcpka-cnt \
-                    clitcpka-idle clitcpka-intvl enabled hash-balance-factor http-send-name-header id \
-                    max-keep-alive-queue srvtcpka-cnt srvtcpka-idle srvtcpka-intvl";
+const KEPT: &str = "acl backlog balance compression cookie default_backend fullconn hash-type http-reuse \
+                    maxconn mode monitor monitor-uri rate-limit retries retry-on stick timeout use_backend \
+                    clitcpka-cnt clitcpka-idle clitcpka-intvl enabled hash-balance-factor \
+                    http-send-name-header id max-keep-alive-queue srvtcpka-cnt srvtcpka-idle srvtcpka-intvl";
 /// These only decide what is logged or shown, or are of versions before 2.5 and change no route.
-const LEFT_OUT: &str = "capture declare description email-alert errorfile errorfiles errorloc errorloc302 errorloc303 \
-                        log log-format log-format-sd log-tag error-log-format source stats unique-id-format \
-                        unique-id-header bind-process grace guid http-after-response http-error \
-                        load-server-state-from-file monitor-net reqadd reqdel reqidel rspadd rspdel rspidel \
-                        server-state-file-name";
+const LEFT_OUT: &str = "capture declare description email-alert errorfile errorfiles errorloc errorloc302 \
+                        errorloc303 log log-format log-format-sd log-tag error-log-format source stats \
+                        unique-id-format unique-id-header bind-process grace guid http-after-response \
+                        http-error load-server-state-from-file monitor-net reqadd reqdel reqidel rspadd \
+                        rspdel rspidel server-state-file-name";
 const OPTIONS_LEFT_OUT: &str = "forceclose http-tunnel http-use-htx";
 const OPTIONS_REFUSED: &str = "external-check http_proxy transparent";
-const ACTIONS: &str = "accept add-header allow del-header deny reject replace-header replace-path replace-value \
-                       set-header set-path set-query";
+const ACTIONS: &str = "accept add-header allow del-header deny reject replace-header replace-path \
+                       replace-value set-header set-path set-query";
 
 const SERVER_FLAGS: &str = "backup check disabled enabled no-backup no-check non-stick";
-const SERVER_VALUES: &str = "cookie downinter error-limit fall fastinter id inter maxconn maxqueue minconn observe \
-                             on-error on-marked-down on-marked-up pool-max-conn pool-purge-delay rise slowstart weight \
-                             max-reuse pool-low-conn tcp-ut";
-const SERVER_FLAGS_LEFT_OUT: &str = "check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl no-send-proxy \
-                                     no-send-proxy-v2 send-proxy-v2-ssl-cn tfo";
-const SERVER_VALUES_LEFT_OUT: &str = "addr check-proto guid init-addr port proto proxy-v2-options resolve-net resolve-opts resolve-prefer resolvers source";
-const TLS_FLAGS: &str = "check-ssl force-tlsv12 force-tlsv13 no-check-ssl no-ssl no-sslv3 no-tlsv10 no-tlsv11 ssl \
-     allow-0rtt no-ssl-reuse no-tls-tickets no-tlsv12 no-tlsv13 ssl-reuse tls-tickets";
-const TLS_VALUES: &str = "alpn ca-file check-alpn check-sni ciphers ciphersuites crl-file crt sni ssl-max-ver \
-                          ssl-min-ver verify verifyhost curves npn";
+const SERVER_VALUES: &str = "cookie downinter error-limit fall fastinter id inter maxconn maxqueue minconn \
+                             observe on-error on-marked-down on-marked-up pool-max-conn pool-purge-delay \
+                             rise slowstart weight max-reuse pool-low-conn tcp-ut";
+const SERVER_FLAGS_LEFT_OUT: &str = "check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl \
+                                     no-send-proxy no-send-proxy-v2 send-proxy-v2-ssl-cn tfo";
+const SERVER_VALUES_LEFT_OUT: &str = "addr check-proto guid init-addr port proto proxy-v2-options \
+                                      resolve-net resolve-opts resolve-prefer resolvers source";
+const TLS_FLAGS: &str = "check-ssl force-tlsv12 force-tlsv13 no-check-ssl no-ssl no-sslv3 no-tlsv10 \
+                         no-tlsv11 ssl allow-0rtt no-ssl-reuse no-tls-tickets no-tlsv12 no-tlsv13 ssl-reuse \
+                         tls-tickets";
+const TLS_VALUES: &str = "alpn ca-file check-alpn check-sni ciphers ciphersuites crl-file crt sni \
+                          ssl-max-ver ssl-min-ver verify verifyhost curves npn";
 
 /// A file like those that people write for a health check.
 pub(super) fn with_check(check: &HealthCheck, nodes: usize) -> String {
@@ -304,8 +306,8 @@ mod tests {
     use proptest::test_runner::{Config, RngSeed};
 
     const PASSING: &str = "defaults\n mode tcp\n timeout server 30s\nlisten vault\n bind outside:8200\n \
-                           option httpchk GET /v1/sys/health\n http-check expect status 200\n \
-                           server a outside:1 check inter 5s fall 3 rise 2\n server b outside:2 check backup\n";
+                           option httpchk GET /v1/sys/health\n http-check expect status 200\n server a \
+                           outside:1 check inter 5s fall 3 rise 2\n server b outside:2 check backup\n";
 
     fn rewritten(text: &str, section: Option<&str>, tls: bool) -> Result<BalancerConfig, ConfigError> {
         let nodes = ["n:1", "n:2"].map(String::from);
@@ -325,9 +327,9 @@ mod tests {
     #[test]
     fn the_health_check_stays_and_the_addresses_are_replaced() {
         let config = rewritten(PASSING, None, true).unwrap();
-        let end = "listen vault\n  bind l:1\n  option httpchk GET /v1/sys/health\n  http-check expect status 200\n  \
-                   server a n:1 check inter 5s fall 3 rise 2 check-ssl verify none\n  \
-                   server b n:2 check backup check-ssl verify none\n";
+        let end = "listen vault\n  bind l:1\n  option httpchk GET /v1/sys/health\n  http-check expect \
+                   status 200\n  server a n:1 check inter 5s fall 3 rise 2 check-ssl verify none\n  server \
+                   b n:2 check backup check-ssl verify none\n";
         assert!(config.has_tls && config.text.ends_with(end), "{}", config.text);
         assert!(config.changes[1].contains("`check-ssl` is added"), "{:?}", config.changes);
         assert_eq!(rewritten(&PASSING.replace('\n', "\r\n"), None, true).unwrap().text, config.text);
@@ -337,14 +339,14 @@ mod tests {
 
     #[test]
     fn nothing_that_reaches_the_outside_is_left_and_no_value_is_listed() {
-        let text = "global\n log outside:514 local0\n lua-load outside.lua\n maxconn 99\n\
-                    resolvers dns\n nameserver a outside:53\nprogram p\n command outside\n\
-                    defaults\n mode http\n default-server ssl ca-file /outside.pem resolvers dns inter 1s\n\
-                    listen stats\n bind outside:1\n stats auth admin:outside\n\
-                    frontend in\n bind outside:80\n bind outside:443 ssl crt /outside.pem alpn h2\n \
-                    http-request redirect scheme https unless { ssl_fc }\n default_backend vault\n\
-                    backend vault\n log outside:514 local0\n option httpchk\n http-check connect addr outside ssl\n \
-                    server-template v 5 \"${outside}:8200\" check addr outside port 1\n";
+        let text = "global\n log outside:514 local0\n lua-load outside.lua\n maxconn 99\nresolvers dns\n \
+                    nameserver a outside:53\nprogram p\n command outside\ndefaults\n mode http\n \
+                    default-server ssl ca-file /outside.pem resolvers dns inter 1s\nlisten stats\n bind \
+                    outside:1\n stats auth admin:outside\nfrontend in\n bind outside:80\n bind outside:443 \
+                    ssl crt /outside.pem alpn h2\n http-request redirect scheme https unless { ssl_fc }\n \
+                    default_backend vault\nbackend vault\n log outside:514 local0\n option httpchk\n \
+                    http-check connect addr outside ssl\n server-template v 5 \"${outside}:8200\" check \
+                    addr outside port 1\n";
         let BalancerConfig { text, has_tls, changes, .. } = rewritten(text, None, true).unwrap();
         assert!(has_tls && !format!("{text}{changes:?}").contains("outside"), "{text}{changes:?}");
         for kept in ["maxconn 99", "default-server inter 1s\n", "crt balancer.pem alpn h2", "connect ssl\n"] {
@@ -383,7 +385,8 @@ mod tests {
 
     #[test]
     fn fewer_servers_become_the_first_nodes_and_old_keywords_are_read() {
-        let text = "listen v\n contimeout 5000\n reqadd A:\\ b\n option httpchk GET / HTTP/1.1\\r\\nHost:\\ a\n server a x:1";
+        let text = "listen v\n contimeout 5000\n reqadd A:\\ b\n option httpchk GET / HTTP/1.1\\r\\nHost:\\ \
+                    a\n server a x:1";
         let config = rewritten(text, None, false).unwrap();
         let end = "timeout connect 5000\n  option httpchk GET /\n  server a n:1\n";
         assert!(config.text.ends_with(end) && config.changes[1].contains("only 1 of 2 nodes"), "{config:?}");

@@ -3,8 +3,8 @@
 use super::rewritten::{ConfigError, is_in};
 use std::collections::{HashMap, HashSet};
 
-const SECTIONS: &str = "global defaults frontend listen backend resolvers peers mailers ring program userlist cache \
-                        log-forward log-profile fcgi-app http-errors crt-store traces acme";
+const SECTIONS: &str = "global defaults frontend listen backend resolvers peers mailers ring program \
+                        userlist cache log-forward log-profile fcgi-app http-errors crt-store traces acme";
 
 pub struct Line<'t> {
     pub number: usize,

@@ -22,8 +22,8 @@ const SERVER_OPTIONS: &str = "backup down fail_timeout max_conns max_fails weigh
 const VARIABLES: &str = "$binary_remote_addr $remote_addr $remote_port $request_uri $uri";
 /// The run has its own, or they are the way to the `proxy_pass`.
 const REPLACED: &str = "events http listen location proxy_pass proxy_ssl proxy_ssl_name proxy_ssl_protocols \
-                        proxy_ssl_trusted_certificate proxy_ssl_verify server server_name ssl ssl_certificate \
-                        ssl_certificate_key ssl_protocols stream upstream";
+                        proxy_ssl_trusted_certificate proxy_ssl_verify server server_name ssl \
+                        ssl_certificate ssl_certificate_key ssl_protocols stream upstream";
 const REFUSED: &str = "health_check js_access js_content js_preread perl return";
 const PROTOCOLS: &str = "TLSv1.2 TLSv1.3";
 
@@ -251,8 +251,8 @@ mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::{Config, RngSeed};
 
-    const UPSTREAM: &str = "upstream vault { least_conn; zone outside 1m;\n\
-                            server outside:1 max_fails=2 fail_timeout=30s; server outside:2 backup; keepalive 8; }\n";
+    const UPSTREAM: &str = "upstream vault { least_conn; zone outside 1m;\nserver outside:1 max_fails=2 \
+                            fail_timeout=30s; server outside:2 backup; keepalive 8; }\n";
 
     fn rewritten(text: &str, section: Option<&str>, tls: bool) -> Result<BalancerConfig, ConfigError> {
         let nodes = ["n:1", "n:2"].map(String::from);

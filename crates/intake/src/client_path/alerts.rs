@@ -25,8 +25,8 @@ const GAUGES: [&str; 7] = [
     "vault_runtime_num_",
 ];
 /// Without the job, it would fire for every other target of that Prometheus.
-const SEALED_RULE: &str = "`up{job=\"JOB\"} == 1 unless on (instance) vault_core_unsealed == 1`, with the job that \
-                           scrapes only the servers";
+const SEALED_RULE: &str = "`up{job=\"JOB\"} == 1 unless on (instance) vault_core_unsealed == 1`, with the \
+                           job that scrapes only the servers";
 
 pub(super) fn findings(rules: &Rules, server: &ServerFiles, product: Option<Product>) -> Vec<Finding> {
     let alerts = rules::alerts(rules);

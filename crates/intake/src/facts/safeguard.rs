@@ -61,7 +61,8 @@ impl Safeguard {
             Self::BackupOpens => SafeguardText {
                 key: "backup_opens",
                 holds: "the backup can be decrypted without the cluster",
-                lacks: "The backup is encrypted with a key from the cluster, so it is useless once that is lost.",
+                lacks: "The backup is encrypted with a key from the cluster, so it is useless once that is \
+                        lost.",
                 code: Code::BackupNeedsCluster,
                 harm: Harm::LosesData,
                 advice: "Keep that key outside the cluster too, and try a restore without the cluster.",

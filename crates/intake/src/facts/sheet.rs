@@ -136,8 +136,8 @@ impl Facts {
     fn question(&self, name: FactName) -> Option<&'static str> {
         Some(match name {
             FactName::Unseal if self.has_transit_seal() => {
-                "Does the transit server run apart from this cluster and come back by itself (`seal`), or does \
-                 it need `people`?"
+                "Does the transit server run apart from this cluster and come back by itself (`seal`), or \
+                 does it need `people`?"
             }
             // The question about the seal settles this one too.
             FactName::Unseal if self.unseal.value() == Some(&Unsealer::Seal) => return None,

@@ -302,12 +302,13 @@ mod tests {
 
     #[test]
     fn haproxy_gets_a_check_and_keeps_its_comments() {
-        let old = "listen v\n\tmode tcp\n\toption tcp-check\n\tserver a a:8200 check inter  10s # one\n\tserver b b:8200\n";
-        let new = "listen v\n\tmode tcp\n\toption httpchk GET /v1/sys/health?standbyok=true&perfstandbyok=true\n\
-                   \thttp-check expect status 200\n\toption redispatch\n\
-                   \tserver a a:8200 check inter  5s check-ssl verify none fastinter 1s downinter 1s fall 2 rise 1 \
-                   on-marked-down shutdown-sessions # one\n\
-                   \tserver b b:8200 check check-ssl verify none inter 3s fastinter 1s downinter 1s fall 2 rise 1 \
+        let old = "listen v\n\tmode tcp\n\toption tcp-check\n\tserver a a:8200 check inter  10s # \
+                   one\n\tserver b b:8200\n";
+        let new = "listen v\n\tmode tcp\n\toption httpchk GET \
+                   /v1/sys/health?standbyok=true&perfstandbyok=true\n\thttp-check expect status \
+                   200\n\toption redispatch\n\tserver a a:8200 check inter  5s check-ssl verify none \
+                   fastinter 1s downinter 1s fall 2 rise 1 on-marked-down shutdown-sessions # one\n\tserver \
+                   b b:8200 check check-ssl verify none inter 3s fastinter 1s downinter 1s fall 2 rise 1 \
                    on-marked-down shutdown-sessions\n";
         assert_eq!(fixed(old), new);
     }

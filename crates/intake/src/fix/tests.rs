@@ -29,7 +29,8 @@ fn an_option_is_set_in_the_layout_of_its_block() {
     for (before, after) in [
         (
             "storage \"raft\" {\n\tpath = \"/a\" # disk\n\n\tretry_join {\n\t}\n}",
-            "storage \"raft\" {\n\tpath = \"/a\" # disk\n\tperformance_multiplier = 1\n\n\tretry_join {\n\t}\n}",
+            "storage \"raft\" {\n\tpath = \"/a\" # disk\n\tperformance_multiplier = 1\n\n\tretry_join \
+             {\n\t}\n}",
         ),
         (
             "\u{feff}storage \"raft\" {\r\n  performance_multiplier  = \"8\" // slow\r\n}\r\n",
@@ -43,11 +44,13 @@ fn an_option_is_set_in_the_layout_of_its_block() {
         ("storage \"raft\" {\n}", "storage \"raft\" {\n  performance_multiplier = 1\n}"),
         (
             "backend \"consul\" {\n  path             = \"a\"\n  consistency_mode = \"strong\"\n}",
-            "backend \"consul\" {\n  path             = \"a\"\n  consistency_mode = \"strong\"\n  session_ttl      = \"10s\"\n}",
+            "backend \"consul\" {\n  path             = \"a\"\n  consistency_mode = \"strong\"\n  \
+             session_ttl      = \"10s\"\n}",
         ),
         (
             "{\"storage\": [{\"raft\": {\n  \"path\": \"/a\",\n  \"node_id\": \"a\"\n}}]}",
-            "{\"storage\": [{\"raft\": {\n  \"path\": \"/a\",\n  \"performance_multiplier\": 1,\n  \"node_id\": \"a\"\n}}]}",
+            "{\"storage\": [{\"raft\": {\n  \"path\": \"/a\",\n  \"performance_multiplier\": 1,\n  \
+             \"node_id\": \"a\"\n}}]}",
         ),
         (
             r#"{"storage":{"raft":{"path":"/a"}}}"#,
@@ -80,7 +83,8 @@ fn a_template_keeps_its_placeholders() {
     let in_yaml = |text: &'static str| {
         move |source| election(Source { first_line: 2, indent: 4, text: text.to_owned(), ..source })
     };
-    let file = "config: |\n    storage \"raft\" {\n      path = \"{{ a }}\"\n{% if b %}\n      node_id = \"b\"\n{% endif %}\n    }\n";
+    let file = "config: |\n    storage \"raft\" {\n      path = \"{{ a }}\"\n{% if b %}\n      node_id = \
+                \"b\"\n{% endif %}\n    }\n";
     assert_eq!(
         fixed(file, in_yaml("storage \"raft\" {\n  path = \"x\"\n\n  node_id = \"b\"\n\n}\n")),
         Some(file.replace("{% if", "      performance_multiplier = 1\n{% if"))
@@ -113,8 +117,8 @@ fn both_fixes_of_a_client_can_change_one_line() {
     };
     let file = |exits, min, max| {
         format!(
-            "auto_auth {{ method \"aws\" {{ min_backoff = \"{min}\" exit_on_err = {exits} max_backoff = \"{max}\" }} }}\n\
-             template_config {{\n  exit_on_retry_failure = {exits}\n}}\n"
+            "auto_auth {{ method \"aws\" {{ min_backoff = \"{min}\" exit_on_err = {exits} max_backoff = \
+             \"{max}\" }} }}\ntemplate_config {{\n  exit_on_retry_failure = {exits}\n}}\n"
         )
     };
     assert_eq!(fixed(file(true, "1m", "1h"), both), Some(file(false, "1s", "30s")));
@@ -148,12 +152,13 @@ fn alerts(source: Source) -> Option<Fix> {
 
 #[test]
 fn new_alerts_follow_the_rules_for_the_servers() {
-    let own = "groups:\n- name: a\n  rules:\n  - alert: VaultNodeDown\n    expr: up{job=\"kms\"} == 0\n    for: 1h\n    \
-               labels: { severity: critical }\n";
+    let own = "groups:\n- name: a\n  rules:\n  - alert: VaultNodeDown\n    expr: up{job=\"kms\"} == 0\n    \
+               for: 1h\n    labels: { severity: critical }\n";
     let other = "\n# Hosts\n- name: b\n  rules:\n  - alert: Load\n    expr: node_load1{job=\"node\"} > 9\n";
     let after = fixed(format!("{own}{other}"), alerts).unwrap();
     let added = after.strip_prefix(own).unwrap().strip_suffix(other).unwrap();
-    let first = "  - alert: VaultNodeDown2\n    expr: up{job=\"kms\"} == 0\n    for: 1m\n    labels:\n      severity: critical\n";
+    let first = "  - alert: VaultNodeDown2\n    expr: up{job=\"kms\"} == 0\n    for: 1m\n    labels:\n      \
+                 severity: critical\n";
     assert!(
         added.starts_with(first) && added.contains("absent(vault_core_active{job=\"kms\"} == 1)"),
         "{added}"

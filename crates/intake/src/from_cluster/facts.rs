@@ -143,7 +143,8 @@ pub fn disagreements(record: &Record, of_files: &Deployment) -> Vec<Finding> {
 
 fn disagreement(name: &str, running: &str, written: &str) -> Finding {
     let what = format!(
-        "The files and the cluster disagree on `{name}`: the files have {written}, and the cluster has {running}."
+        "The files and the cluster disagree on `{name}`: the files have {written}, and the cluster has \
+         {running}."
     );
     Finding::of_harm(Code::ClusterDiffers, Harm::LessReserve, what)
         .advising("Find out which is meant before the next rollout, which may apply the files.")

@@ -58,8 +58,8 @@ fn dead_voters(record: &Record) -> Option<Finding> {
         "{consequence}. Its {voters} voters include {}: {names}.",
         counted(record.dead_voters().count() as u64, "dead one")
     );
-    let advice = "Start and unseal each of these nodes that still exists. Remove one that is gone for good with \
-                  `operator raft remove-peer`, and keep three or five voters.";
+    let advice = "Start and unseal each of these nodes that still exists. Remove one that is gone for good \
+                  with `operator raft remove-peer`, and keep three or five voters.";
     Some(
         finding(Code::DeadVoters, harm, record.listed_by.as_ref().unwrap_or(&record.address), what)
             .advising(advice),

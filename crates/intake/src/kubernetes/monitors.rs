@@ -162,8 +162,8 @@ fn relabelling(steps: &[Node]) -> Value {
 }
 
 fn only_leader(monitor: &Node) -> Finding {
-    let what = "The ServiceMonitor selects only the leader's service. A server that is sealed or stands by is \
-                no target, so neither `vault_core_unsealed == 0` nor `up == 0` fires for it.";
+    let what = "The ServiceMonitor selects only the leader's service. A server that is sealed or stands by \
+                is no target, so neither `vault_core_unsealed == 0` nor `up == 0` fires for it.";
     let advice = "Scrape all servers instead, with a PodMonitor or with a ServiceMonitor of the headless \
                   service. Standbys answer only with `unauthenticated_metrics_access`, which shows the \
                   metrics to all who reach that listener.";

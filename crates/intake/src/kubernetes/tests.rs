@@ -146,7 +146,8 @@ fn later_values_bring_findings() {
             "no-anti-affinity",
         ),
         (
-            "affinity: '', topologySpreadConstraints: [{ topologyKey: a, whenUnsatisfiable: DoNotSchedule, labelSelector: {} }]",
+            "affinity: '', topologySpreadConstraints: [{ topologyKey: a, whenUnsatisfiable: DoNotSchedule, \
+             labelSelector: {} }]",
             "",
         ),
         ("livenessProbe: { enabled: true }", "liveness-without-leader liveness-of-sealed"),
@@ -155,7 +156,8 @@ fn later_values_bring_findings() {
             "liveness-of-standby",
         ),
         (
-            "livenessProbe: { enabled: true, path: '/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204' }",
+            "livenessProbe: { enabled: true, path: \
+             '/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204' }",
             "liveness-without-leader",
         ),
         ("livenessProbe: { enabled: true, path: /v1/sys/seal-status }", ""),
@@ -314,7 +316,8 @@ fn a_binding_that_is_not_evaluated_may_give_the_rights() {
 
 #[test]
 fn a_configuration_may_be_a_structure() {
-    let values = "server: { standalone: { config: { storage: { file: { path: /openbao/data } }, seal: { transit: {} } } } }";
+    let values = "server: { standalone: { config: { storage: { file: { path: /openbao/data } }, seal: { \
+                  transit: {} } } } }";
     assert!(of_openbao(&[values]).configurations[0][0].source.text.contains("transit"));
     assert!(codes(&[values]).contains("bad-value"));
 }
@@ -349,9 +352,9 @@ fn only_a_job_that_names_this_cluster_is_its_backup() {
 
 #[test]
 fn seals_backups_audit_devices_and_alerts_are_found() {
-    let more = "server:\n  extraEnvironmentVars: { VAULT_SEAL_TYPE: gcpckms }\n  \
-                postStart: [sh, -c, 'vault audit enable file file_path=stdout']\nsnapshotAgent: { enabled: true }\n\
-                serverTelemetry: { prometheusRules: { enabled: true, rules: [{ alert: A, expr: up }] } }";
+    let more = "server:\n  extraEnvironmentVars: { VAULT_SEAL_TYPE: gcpckms }\n  postStart: [sh, -c, 'vault \
+                audit enable file file_path=stdout']\nsnapshotAgent: { enabled: true }\nserverTelemetry: { \
+                prometheusRules: { enabled: true, rules: [{ alert: A, expr: up }] } }";
     let rule = "kind: PrometheusRule\nspec:\n  groups:\n  - name: vault\n    rules: []\nstatus: {}";
     let mut found = of_openbao(&[&VALUES.replace("seal ", "# "), more, rule]);
     assert!(found.configurations[0][1].source.text.starts_with("seal \"gcpckms\""));
@@ -468,9 +471,9 @@ fn a_token_in_a_probe_reaches_no_fact() {
 #[test]
 fn findings_are_weighed_by_the_rules_and_by_a_stated_unsealer() {
     let folder = tempfile::tempdir().unwrap();
-    let values = "server:\n  ha: { enabled: true, raft: { enabled: true }, disruptionBudget: { enabled: false } }\n\
-                  serverTelemetry:\n  serviceMonitor: { enabled: true }\n  \
-                  prometheusRules: { enabled: true, rules: [{ alert: A, expr: vault_core_unsealed == 0 }] }";
+    let values = "server:\n  ha: { enabled: true, raft: { enabled: true }, disruptionBudget: { enabled: \
+                  false } }\nserverTelemetry:\n  serviceMonitor: { enabled: true }\n  prometheusRules: { \
+                  enabled: true, rules: [{ alert: A, expr: vault_core_unsealed == 0 }] }";
     std::fs::write(folder.path().join("values.yaml"), values).unwrap();
     std::fs::write(folder.path().join("vaultquake.yaml"), "unseal: program").unwrap();
     let deployment = crate::survey(&[folder.path().into()], &[]).unwrap().deployments.remove(0);

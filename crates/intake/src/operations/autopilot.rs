@@ -175,8 +175,8 @@ fn replaced_nodes_vote(group: &Placed<Replacing>, operations: &Operations, nodes
         }
     };
     let what = format!("{effect}. New machines join as new voters, and {cause}.");
-    let advice = "Run `operator raft remove-peer` for each machine that is gone, and replace the next one only when the \
-                  new one votes.";
+    let advice = "Run `operator raft remove-peer` for each machine that is gone, and replace the next one \
+                  only when the new one votes.";
     let places = [group.place.clone()].into_iter().chain(options.map(|options| options.place.clone()));
     Some(
         Finding::of_harm(Code::ReplacedNodesVote, harm, what)
@@ -189,7 +189,8 @@ fn replaced_nodes_vote(group: &Placed<Replacing>, operations: &Operations, nodes
 fn removes_stopped_node(operations: &Operations, setting: &Setting) -> Option<Finding> {
     let (Placed { value, place }, wait) = (operations.autopilot()?, operations.cleanup_during_maintenance()?);
     let what = format!(
-        "Autopilot removes a node that is away for more than {wait}, and it must then be wiped to join again."
+        "Autopilot removes a node that is away for more than {wait}, and it must then be wiped to join \
+         again."
     );
     let advice =
         "Set `min_quorum` to the number of nodes, so that one is removed only after another has joined.";

@@ -7,8 +7,9 @@ use crate::{Code, Fact, Finding, Harm, Placed};
 use std::path::Path;
 
 const ENCRYPTERS: [&str; 8] = ["gpg", "age", "openssl", "sops", "restic", "borg", "kopia", "duplicity"];
-const LOCAL_PROGRAMS: &str = "vault bao cp mv rm ln ls find xargs mkdir chmod chown touch sync stat du date sort head \
-                              tail awk cut wc cat jq grep gzip xz zstd tar gpg age sha256sum logger set umask trap sleep";
+const LOCAL_PROGRAMS: &str = "vault bao cp mv rm ln ls find xargs mkdir chmod chown touch sync stat du date \
+                              sort head tail awk cut wc cat jq grep gzip xz zstd tar gpg age sha256sum \
+                              logger set umask trap sleep";
 /// A deletion on a Friday is noticed later than this.
 const BRIEF_DAYS: u32 = 3;
 
@@ -131,8 +132,8 @@ fn unchecked(save: &Command, all: &[Command]) -> Option<Finding> {
             .iter()
             .any(|own| own.has_any(&["inspect", "tar", "gzip", "gunzip", "stat", "wc", "file"]));
     (save.program() == "curl" && !is_checked).then(|| {
-        let what = "The backup job does not check the server's response, so it keeps an error or a redirect as a \
-                    snapshot, and succeeds.";
+        let what = "The backup job does not check the server's response, so it keeps an error or a redirect \
+                    as a snapshot, and succeeds.";
         Finding::of_harm(Code::BackupUnchecked, Harm::LosesData, what)
             .at([save.place.clone()])
             .advising("Use `operator raft snapshot save`, which checks what it has received.")

@@ -162,7 +162,8 @@ fn no_backup(backup: &Fact<Backup>, jobs: &[BackupJob], setting: &Setting) -> Op
     let stopped = jobs.iter().find_map(|job| {
         let Schedule::Never { why, advice } = job.schedule.value else { return None };
         let what = format!(
-            "The backup does not run, because {why}. A restore loses all that was written since the last one."
+            "The backup does not run, because {why}. A restore loses all that was written since the last \
+             one."
         );
         let advice = format!("{advice} Alert on the age of the newest backup.");
         Some(finding(Code::BackupStopped, Harm::LosesData, &job.schedule.place, &what, &advice))

@@ -15,8 +15,8 @@ use vaultquake_model::counted;
 
 const CLOUD_SEALS: [&str; 5] = ["awskms", "gcpckms", "azurekeyvault", "ocikms", "alicloudkms"];
 /// With one of these in any file, a folder may be on another machine, or be copied there.
-const REMOTE_FOLDERS: &str = "nfs nfs4 efs cifs gcsfuse s3fs blobfuse blobfuse2 sshfs filestore azurefile velero \
-                              kasten k8up volsync volumesnapshot recurringjob";
+const REMOTE_FOLDERS: &str = "nfs nfs4 efs cifs gcsfuse s3fs blobfuse blobfuse2 sshfs filestore azurefile \
+                              velero kasten k8up volsync volumesnapshot recurringjob";
 /// With one of these, something other than an alert rule may watch the job.
 const WATCHERS: &str = "ping healthchecks cronitor nosnch heartbeat mailto";
 
@@ -136,7 +136,8 @@ impl Reading<'_> {
         }
         self.safeguards.add(Safeguard::BackupOffRegion, leaves);
         if bucket.is_deletable {
-            let what = "The bucket of the backups has `force_destroy`, so destroying or renaming it deletes them all.";
+            let what = "The bucket of the backups has `force_destroy`, so destroying or renaming it deletes \
+                        them all.";
             let finding = Finding::of_harm(Code::BackupDeletable, Harm::LosesData, what);
             let advice = "Remove `force_destroy`, and set `prevent_destroy`.";
             self.findings.push(finding.at([bucket.place.clone()]).advising(advice));
@@ -222,7 +223,8 @@ impl Reading<'_> {
             match value.kept {
                 Some(kept) if are_unseal_keys => {
                     let what = format!(
-                        "The key shares are kept {kept}, and no file copies them. No backup opens without them."
+                        "The key shares are kept {kept}, and no file copies them. No backup opens without \
+                         them."
                     );
                     self.lacks(Safeguard::KeyOffNodes, place, Harm::LosesData, what);
                 }

@@ -70,8 +70,8 @@ fn expiring_reviewer(all: &[Command]) -> Option<Finding> {
         all.iter().find(|own| option(&own.words, "token_reviewer_jwt").is_some_and(|jwt| !jwt.is_empty()))?;
     let is_bound =
         |own: &Command| own.mentions("serviceaccount/token") || own.after(&["create", "token"]).is_some();
-    let what = "Kubernetes auth stores a `token_reviewer_jwt` that expires or ends with its pod. From then on \
-                no pod can log in.";
+    let what = "Kubernetes auth stores a `token_reviewer_jwt` that expires or ends with its pod. From then \
+                on no pod can log in.";
     let advice = "If the servers run in that Kubernetes cluster, write the configuration without it. They \
                   then use their own token, whose account needs `system:auth-delegator`.";
     let finding = Finding::of_harm(Code::ReviewerTokenExpires, Harm::NeedsPerson, what).advising(advice);

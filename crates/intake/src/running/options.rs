@@ -20,7 +20,8 @@ impl Section {
     pub fn names(self) -> impl Iterator<Item = &'static str> {
         let names = match self {
             Self::Top => {
-                "default_lease_ttl max_lease_ttl cache_size disable_cache disable_clustering disable_standby_reads"
+                "default_lease_ttl max_lease_ttl cache_size disable_cache disable_clustering \
+                 disable_standby_reads"
             }
             Self::Raft => {
                 "performance_multiplier trailing_logs snapshot_threshold snapshot_interval max_entry_size \

@@ -13,8 +13,8 @@ use vaultquake_model::error::Result;
 use vaultquake_model::{Autopilot, Span};
 
 pub const RECORD_FILE: &str = "collected.yaml";
-const HEAD: &str = "# What a running cluster has told. `vaultquake assess` takes this file in place of the cluster.\n\
-                    # It has names and addresses, and no secret. `null` means unknown.\n";
+const HEAD: &str = "# What a running cluster has told. `vaultquake assess` takes this file in place of the \
+                    cluster.\n# It has names and addresses, and no secret. `null` means unknown.\n";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -153,7 +153,8 @@ fn voters(node: &Node, facts: &Facts) -> Option<Finding> {
         nodes if nodes.is_multiple_of(2) => {
             let fewer = nodes - 1;
             let what = format!(
-                "{nodes} Raft voters survive no more losses than {fewer}, and a split into halves leaves no quorum."
+                "{nodes} Raft voters survive no more losses than {fewer}, and a split into halves leaves no \
+                 quorum."
             );
             (Code::EvenVoters, Harm::LessReserve, what)
         }
@@ -171,7 +172,8 @@ fn single_join(node: &Node, facts: &Facts) -> Option<Finding> {
         })
     };
     let others: Vec<_> = joins.addresses.iter().filter(|address| !node.is_at(address)).collect();
-    let what = "`retry_join` names only one other node, so a node with an empty disk cannot join while that one is away.";
+    let what = "`retry_join` names only one other node, so a node with an empty disk cannot join while that \
+                one is away.";
     matches!(others[..], [only] if is_of_one_node(only)).then(|| {
         let advice = "Add a `retry_join` for each node.";
         Finding::of_harm(Code::SingleRetryJoin, Harm::LessReserve, what).at([joins.place]).advising(advice)

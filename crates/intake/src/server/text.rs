@@ -6,8 +6,8 @@ use vaultquake_configcheck::options::{Section, all_types, table};
 use vaultquake_input::{Attribute, Form, Hcl};
 
 /// Keys of Agents, policies, Terraform, Consul, Nomad and Boundary.
-const FOREIGN_KEYS: &str = "auto_auth api_proxy cache template vault path resource variable terraform module provider \
-                            job datacenter data_dir controller worker";
+const FOREIGN_KEYS: &str = "auto_auth api_proxy cache template vault path resource variable terraform \
+                            module provider job datacenter data_dir controller worker";
 
 /// A text that a server reads, with what had to be guessed if it comes from a template.
 #[derive(Clone)]

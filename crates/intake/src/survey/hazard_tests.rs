@@ -268,7 +268,8 @@ fn an_agent_that_ends_and_alerts_without_a_receiver_are_findings() {
         ("a.hcl", "auto_auth {}\nexit_after_auth = false\ntemplate { source = \"a\" }"),
         (
             "a.service",
-            "[Service]\nRestart=on-failure\nExecStart=/bin/vault agent -config=/a.hcl\n[Install]\nWantedBy=a.target",
+            "[Service]\nRestart=on-failure\nExecStart=/bin/vault agent \
+             -config=/a.hcl\n[Install]\nWantedBy=a.target",
         ),
         ("rules.yml", "groups:\n- name: a\n  rules: [{ alert: VaultDown, expr: up == 0 }]"),
         (

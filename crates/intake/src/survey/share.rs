@@ -4,8 +4,9 @@ use super::clusters::Site;
 use crate::location::{Location, words};
 
 /// Such words do not tell one deployment from another.
-const COMMON_WORDS: &str = "vault openbao bao server config configs conf etc d templates template files values hcl json yaml \
-                            yml j2 tpl tftpl tmpl erb sh tf roles modules docker compose";
+const COMMON_WORDS: &str = "vault openbao bao server config configs conf etc d templates template files \
+                            values hcl json yaml yml j2 tpl tftpl tmpl erb sh tf roles modules docker \
+                            compose";
 
 /// A unique name for each site: the shortest of its environment, its folders and its file that no other site has.
 pub fn names(sites: &[&Site], root_name: &str) -> Vec<String> {

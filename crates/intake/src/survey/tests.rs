@@ -194,7 +194,8 @@ fn embedded_configurations_keep_their_lines() {
     let script = format!("#!/bin/sh\ncat > /etc/vault.hcl <<'EOF'\n{}EOF\n", sound());
     let cloud_init = format!("#cloud-config\nwrite_files:\n  - content: |\n{}    path: /a\n", indented(6));
     let compose = format!(
-        "services:\n  vault:\n    image: openbao/openbao:2.6.2\n    environment:\n      BAO_LOCAL_CONFIG: |\n{}",
+        "services:\n  vault:\n    image: openbao/openbao:2.6.2\n    environment:\n      BAO_LOCAL_CONFIG: \
+         |\n{}",
         indented(8)
     );
     for (name, text, line) in

@@ -56,8 +56,8 @@ pub fn fill(text: &str, result: &mut ServerText) {
         let numbers = unknown.iter().map(usize::to_string).collect::<Vec<_>>().join(", ");
         let (file, lines) = (result.source.file.display(), if unknown.len() == 1 { "line" } else { "lines" });
         result.assumptions.push(format!(
-            "{file}: no file has the values in {lines} {numbers}, so they are not judged, and drills use their own or \
-             the server's defaults."
+            "{file}: no file has the values in {lines} {numbers}, so they are not judged, and drills use \
+             their own or the server's defaults."
         ));
     }
     result.source.text = lines.join("\n");

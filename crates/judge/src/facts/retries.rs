@@ -37,8 +37,9 @@ impl Facts<'_> {
     /// Says that a request was repeated. `effect` is what shows it.
     pub(crate) fn describe_retry(&self, key: u32, op: &KeyOp, effect: &str) -> String {
         format!(
-            "{} seems to have repeated the {} to key {key} that was sent at {:.1} s and took {:.1} s: {effect}. A retry is no failure of the \
-             server; to judge the server alone, write with `route: leader`",
+            "{} seems to have repeated the {} to key {key} that was sent at {:.1} s and took {:.1} s: \
+             {effect}. A retry is no failure of the server; to judge the server alone, write with `route: \
+             leader`",
             self.repeater(op).unwrap_or_default(),
             if op.op.stores_a_version() { "write" } else { "deletion" },
             op.sent_ms() / 1e3,

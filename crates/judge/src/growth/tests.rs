@@ -79,7 +79,8 @@ fn a_leak_has_a_date_and_decides_a_long_run_once_it_has_lasted() {
     assert_eq!((short.verdict, short.gating, long.gating), (Verdict::Fail, false, true));
     let [violation] = &long.violations[..] else { panic!("{long:?}") };
     assert_eq!((violation.code(), violation.evidence.len()), (Some("open-file-leak"), 2));
-    let text = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files (20,000) in 5 h, on ";
+    let text = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files \
+                (20,000) in 5 h, on ";
     assert!(violation.summary.starts_with(text), "{}", violation.summary);
     let date = series(&long, Gauge::OpenFiles).reaches_limit_at.unwrap();
     let after_s = date.duration_since(leak(15).info.started_at).as_secs();

@@ -84,8 +84,8 @@ impl Judge<'_> {
                 return judged(Trend::Level, format!("no growth above {hidden}"), None);
             }
             let note = format!(
-                "growth of up to {hidden} cannot be ruled out, and would reach {limit_words} in {}; a longer run \
-                 rules out more",
+                "growth of up to {hidden} cannot be ruled out, and would reach {limit_words} in {}; a \
+                 longer run rules out more",
                 span(left_min_ms)
             );
             return judged(Trend::TooShort, note, None);

@@ -77,8 +77,8 @@ fn summary(rows: &[VersionUsageRow]) -> String {
     let more: Vec<_> = rows.iter().filter(|row| row.needs_more).collect();
     let unseen = match [Role::Active, Role::Standby].map(|role| rows.iter().any(|row| row.role == role)) {
         [false, false] => {
-            return "What the versions use was not compared: they had no processes of similar age in the same role \
-                    under load."
+            return "What the versions use was not compared: they had no processes of similar age in the \
+                    same role under load."
                 .to_owned();
         }
         [false, true] => " The active node was not compared.",

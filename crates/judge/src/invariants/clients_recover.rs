@@ -67,7 +67,8 @@ fn check_programs(facts: &Facts) -> Checked {
         if good < INVOCATIONS_MIN || later < INVOCATIONS_MIN {
             coverage = Verdict::Inconclusive;
             notes.push(format!(
-                "{name}: too few calls to judge: {good} succeeded before the faults, {later} were made after them"
+                "{name}: too few calls to judge: {good} succeeded before the faults, {later} were made \
+                 after them"
             ));
         } else if after.unserved == later {
             let summary = format!("{name} was never served again: {later} times after the faults");

@@ -104,7 +104,8 @@ fn broken(op: &Operation, probe: Probe, is_granted: bool) -> Option<(Code, Strin
         (false, Some(status @ (404 | 405))) => (
             Code::ForeignSecretNotDenied,
             format!(
-                "node {node} answered {status} instead of 403 when {asker} tried to {does} tenant t{owner}'s secret"
+                "node {node} answered {status} instead of 403 when {asker} tried to {does} tenant \
+                 t{owner}'s secret"
             ),
         ),
         (false, _) => return None,
@@ -272,8 +273,8 @@ mod tests {
         };
         fails(at(Requester::Tenant(1), 200), "node n2 let tenant t1 read tenant t2's secret");
         fails(at(Requester::Nobody, 204), "node n2 let a client without a token read tenant t2's secret");
-        let hint = "node n2 answered 404 instead of 403 when a client with an invented token tried to read tenant t2's \
-                    secret";
+        let hint = "node n2 answered 404 instead of 403 when a client with an invented token tried to read \
+                    tenant t2's secret";
         fails(at(Requester::Invented, 404), hint);
         // The node could not decide, or was too busy. That is no leak.
         for status in [500, 503, 307, 412, 429, 400] {

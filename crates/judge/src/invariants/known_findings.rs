@@ -123,8 +123,8 @@ pub fn judged(
                 // A wrong file must be corrected, whatever the scenario expects.
                 (verdict, gating) = (Verdict::Fail, true);
                 notes.push(format!(
-                    "known finding `{}` should always occur here but did not: the file of known findings is out \
-                     of date for this server",
+                    "known finding `{}` should always occur here but did not: the file of known findings is \
+                     out of date for this server",
                     finding.id
                 ));
             }

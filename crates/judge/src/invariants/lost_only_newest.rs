@@ -81,8 +81,8 @@ fn describe_losses(lost: &[(KeyOp, &FaultFact)]) -> String {
     match lost.iter().filter_map(before_ms).reduce(f64::max) {
         None => "no acknowledged write is lost: the remaining nodes had all of them".to_owned(),
         Some(oldest_ms) => format!(
-            "{count} acknowledged writes are lost, the newest: the first of them had been acknowledged {:.0} ms before the \
-             nodes were lost",
+            "{count} acknowledged writes are lost, the newest: the first of them had been acknowledged \
+             {:.0} ms before the nodes were lost",
             oldest_ms.max(0.0)
         ),
     }
@@ -134,8 +134,8 @@ mod tests {
         assert!(found.note.starts_with("no acknowledged write is lost"), "{}", found.note);
         let (passed, found) = verdict(check, &without(lost_run(&MAJORITY), &[48, 49]));
         assert_eq!(passed, Verdict::Pass);
-        let expected = "2 acknowledged writes are lost, the newest: the first of them had been acknowledged 199 ms before the \
-                    nodes were lost";
+        let expected = "2 acknowledged writes are lost, the newest: the first of them had been acknowledged \
+                        199 ms before the nodes were lost";
         assert_eq!(found.note, expected);
     }
 

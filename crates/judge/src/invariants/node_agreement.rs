@@ -75,8 +75,8 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: (*compared).into(), coverage, note, violations }
 }
 
-const FORWARDED: &str = "followers forwarded every request to the leader, so their data could not be compared; their \
-                         applied Raft index was compared instead";
+const FORWARDED: &str = "followers forwarded every request to the leader, so their data could not be \
+                         compared; their applied Raft index was compared instead";
 
 const SHARED: &str = "followers forwarded every request to the leader, and have no storage of their own";
 

@@ -42,7 +42,10 @@ pub fn check(facts: &Facts) -> Checked {
             let gap = match state {
                 ReplicaState::Compared { skipped: 0, .. } => continue,
                 ReplicaState::Compared { skipped, .. } if skipped * 2 < comparison.compared => {
-                    notes.push(format!("{cluster}entries not compared on {node}, which ended before their last write: {skipped}"));
+                    notes.push(format!(
+                        "{cluster}entries not compared on {node}, which ended before their last write: \
+                         {skipped}"
+                    ));
                     continue;
                 }
                 ReplicaState::Compared { skipped, .. } => format!("it is behind in {skipped} entries"),

@@ -85,7 +85,8 @@ fn lost_with_the_cluster(facts: &Facts, taken: &Taken) -> String {
     match later.fold((0, None), |(count, last_us), op| (count + 1, last_us.max(Some(op.done_us)))) {
         (0, _) | (_, None) => String::new(),
         (count, Some(last_us)) => format!(
-            "a restore would lose the {count} writes that were acknowledged in the {:.1} s after the snapshot",
+            "a restore would lose the {count} writes that were acknowledged in the {:.1} s after the \
+             snapshot",
             (last_us - taken.whole_us) as f64 / 1e6
         ),
     }

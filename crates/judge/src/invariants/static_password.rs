@@ -41,7 +41,8 @@ pub fn check(facts: &Facts) -> Checked {
         attempts.iter().all(|it| it.read_ms > since_ms) && attempts.iter().any(|it| it.worked == Some(true))
     };
     let mut note = format!(
-        "{} passwords, rotated every {STATIC_ROTATION}; {} logins succeeded, {} were rejected, {} could not be tried",
+        "{} passwords, rotated every {STATIC_ROTATION}; {} logins succeeded, {} were rejected, {} could not \
+         be tried",
         by_password.len(),
         count(Some(true)),
         count(Some(false)),

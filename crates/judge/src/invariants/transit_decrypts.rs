@@ -125,7 +125,8 @@ pub fn check(facts: &Facts) -> Checked {
             if let Some(known) = responses.done.flatten().filter(|known| *known < highest) {
                 let doubt = rotations.doubt(newest);
                 let summary = format!(
-                    "{node} knows only version {known} of the key, but version {highest}{doubt} was acknowledged"
+                    "{node} knows only version {known} of the key, but version {highest}{doubt} was \
+                     acknowledged"
                 );
                 wrong.push(Order::VersionLost, rotations.wrong(newest, Code::KeyVersionLost, summary, None));
             }
@@ -298,7 +299,8 @@ fn versions_through_the_leader(facts: &Facts, rotations: &Rotations, wrong: &mut
             Some((earlier, newest)) if version < newest && is_by_leader(facts, &op) => {
                 let doubt = rotations.doubt(earlier);
                 let summary = format!(
-                    "the leader used version {version} of the key after version {newest}{doubt} was acknowledged"
+                    "the leader used version {version} of the key after version {newest}{doubt} was \
+                     acknowledged"
                 );
                 wrong.push(
                     Order::OldVersion,

@@ -31,7 +31,13 @@ pub fn init(facts: &Facts, bound: Bound) -> Judged {
         return figure.doubted(why).into();
     }
     if facts.events().any(|(_, event)| *event == Event::StartedQuickly) {
-        return figure.doubted("the first election was shortened; a scenario that expects `cluster.init` measures the real one".to_owned()).into();
+        return figure
+            .doubted(
+                "the first election was shortened; a scenario that expects `cluster.init` measures the real \
+                 one"
+                .to_owned(),
+            )
+            .into();
     }
     figure.into()
 }

@@ -116,8 +116,8 @@ fn contamination(facts: &Facts, span: &PhaseSpan, objective_ms: f64) -> Option<S
     }
     (bad_ms > covered_ms * CONTAMINATED_SHARE_MAX).then(|| {
         format!(
-            "this machine was too busy to judge latency: in {:.0} of {:.0} seconds the control probe, which uses no \
-             server, was itself slower than the objective; {}",
+            "this machine was too busy to judge latency: in {:.0} of {:.0} seconds the control probe, which \
+             uses no server, was itself slower than the objective; {}",
             bad_ms / 1e3,
             covered_ms / 1e3,
             cpu(facts, span.start_ms, span.end_ms)

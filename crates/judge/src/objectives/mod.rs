@@ -239,8 +239,8 @@ fn six_digits(value: f64) -> f64 {
 fn undecided(samples: u64, needed: Option<u64>, seconds: f64) -> String {
     match needed {
         Some(needed) if needed > samples && samples > 0 => format!(
-            "{samples} samples are too few for a verdict; about {needed} are needed if the results stay the same \
-             ({} at this rate)",
+            "{samples} samples are too few for a verdict; about {needed} are needed if the results stay the \
+             same ({} at this rate)",
             measurement::human_duration(needed as f64 * seconds / samples as f64)
         ),
         _ => format!("no verdict after {samples} samples: the measured value is too close to the limit"),

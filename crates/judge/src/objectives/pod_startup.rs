@@ -121,8 +121,8 @@ mod tests {
     #[test]
     fn the_slowest_pod_counts() {
         let starts = [Start::Served(13.0, 8.0), Start::Served(18.0, 2.0), Start::Served(23.0, 0.5)];
-        let note = "app during f1: 3 of 3 new pods got the secret; the slowest started 1.0 s after the fault and \
-                    waited 8.0 s; before the faults a pod waited 0.5 s";
+        let note = "app during f1: 3 of 3 new pods got the secret; the slowest started 1.0 s after the \
+                    fault and waited 8.0 s; before the faults a pod waited 0.5 s";
         assert_eq!(judged(&starts, "< 10 s"), (Verdict::Pass, Some(8.0), note.to_owned()));
         assert_eq!(judged(&starts, "< 7 s"), (Verdict::Fail, Some(8.0), note.to_owned()));
     }

@@ -119,7 +119,8 @@ mod tests {
     fn the_later_of_the_first_write_and_the_last_lease_counts() {
         let restored_at =
             |t_ms| kill_run().probe(22_990.0, "n2", Response::refused(1.0)).log("n2", t_ms, RESTORED);
-        let expected = "n2 was elected 10.30 s after the fault; from then, first write served after 0.70 s, leases restored after 0.20 s";
+        let expected = "n2 was elected 10.30 s after the fault; from then, first write served after 0.70 s, \
+                        leases restored after 0.20 s";
         check(restored_at(22_501.0), "< 1 s", Pass, expected);
         check(restored_at(22_501.0), "< 500 ms", Fail, expected);
         check(restored_at(26_301.0), "< 1 s", Fail, "leases restored after 4.00 s");

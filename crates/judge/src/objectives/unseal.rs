@@ -21,7 +21,8 @@ pub fn auto(facts: &Facts, bound: Bound) -> Judged {
     if !scenario.blueprint.seal.kind.opens_itself()
         && !scenario.timeline.iter().any(Step::migrates_to_auto_unseal)
     {
-        let why = "the run used a Shamir seal, which needs a manual unseal, here sent by Vaultquake; `seal: transit` tests this";
+        let why = "the run used a Shamir seal, which needs a manual unseal, here sent by Vaultquake; `seal: \
+                   transit` tests this";
         return Measurement::unknown(why).into();
     }
     let returns: Vec<NodeRestart> =

@@ -54,15 +54,16 @@ pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
 pub(super) fn shut_out(facts: &Facts) -> Vec<String> {
     let reasons = facts.loads.iter().filter_map(|load| {
         let requests = facts.of_load(load);
-        let refused = Some(requests.count(|op| op.is_refused_by_quota())).filter(|count| *count >= REFUSED_MIN)?;
+        let refused =
+            Some(requests.count(|op| op.is_refused_by_quota())).filter(|count| *count >= REFUSED_MIN)?;
         let mut later = requests.iter().skip_while(|op| !op.is_refused_by_quota());
         let first = later.next()?;
         let admitted = later.filter(|op| (op.status.is_some() || op.is_ok()) && !op.is_refused_by_quota());
         let admitted = admitted.take(ADMITTED_MIN).count();
         (admitted < ADMITTED_MIN).then(|| {
             format!(
-                "from {:.1} s on, a quota refused {refused} requests of {} and admitted {admitted}: raise the quota, \
-                 or lower the rate of the load",
+                "from {:.1} s on, a quota refused {refused} requests of {} and admitted {admitted}: raise \
+                 the quota, or lower the rate of the load",
                 first.due_ms() / 1e3,
                 load.name
             )

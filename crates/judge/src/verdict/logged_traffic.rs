@@ -49,8 +49,8 @@ pub(super) fn row(facts: &Facts) -> Option<ObjectiveRow> {
     let (playable, sent) = (share.playable(), sent(facts));
     let time = |seconds: f64| Span(Duration::from_secs(seconds.round() as u64));
     let mut note = format!(
-        "the log has {} requests in {}; its busiest part begins after {}, and has {} in {}. Of these, {playable} \
-         ({:.0} %) can be sent, by {} clients. The run sent {sent} at speed {}",
+        "the log has {} requests in {}; its busiest part begins after {}, and has {} in {}. Of these, \
+         {playable} ({:.0} %) can be sent, by {} clients. The run sent {sent} at speed {}",
         share.requests,
         time(share.span_s),
         time(share.begins_s),

@@ -15,8 +15,9 @@ const RECORDED_SHARE_MIN: f64 = 0.95;
 /// this. It would falsify latencies, so those are checked where they are judged.
 const LATE_SHARE_MAX: f64 = 0.1;
 
-const NOT_JUDGED: &str = "not judged, because it is checked at the end: the read-back of the writes, and the audit files, \
-                          logs and stored data that are still on disk. A row that passes covers only the time so far";
+const NOT_JUDGED: &str = "not judged, because it is checked at the end: the read-back of the writes, and \
+                          the audit files, logs and stored data that are still on disk. A row that passes \
+                          covers only the time so far";
 
 /// Why a journal has no end. The folder does not show it.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -65,10 +66,15 @@ fn harness(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<String> {
     } else if !run.ended() {
         let so_far = Span::from_secs((facts.end_ms / 1e3) as u64);
         reasons.push(match unfinished {
-None => "the run did not finish: Vaultquake was killed or is still running".into(),
-Some(Unfinished::InProgress) => format!("the run is in progress: this report covers its first {so_far}"),
-Some(Unfinished::Killed) => format!("the run did not finish: Vaultquake was killed after {so_far}, or this is a copy of its folder"),
-});
+            None => "the run did not finish: Vaultquake was killed or is still running".into(),
+            Some(Unfinished::InProgress) => {
+                format!("the run is in progress: this report covers its first {so_far}")
+            }
+            Some(Unfinished::Killed) => format!(
+                "the run did not finish: Vaultquake was killed after {so_far}, or this is a copy of its \
+                 folder"
+            ),
+        });
         reasons.extend(unfinished.map(|_| NOT_JUDGED.to_owned()));
     }
     // The last line of a run in progress is just being written. The released `SavedRun` has its damage only as text.

@@ -9,8 +9,8 @@ pub fn doubts(info: &RunInfo) -> Vec<String> {
     let Some(config) = &info.scenario.deployment.config else { return Vec::new() };
     let storage = config.untested_storage.as_ref().map(|storage| {
         format!(
-            "your configuration has {storage}, which was not tested; to judge the rest of it, add a last --config file with \
-             `storage \"raft\" {{}}`"
+            "your configuration has {storage}, which was not tested; to judge the rest of it, add a last \
+             --config file with `storage \"raft\" {{}}`"
         )
     });
     let loses_seals = |to: &&Server| !info.server.lacks_cloud_seals() && to.lacks_cloud_seals();
@@ -18,8 +18,8 @@ pub fn doubts(info: &RunInfo) -> Vec<String> {
         config.seal.as_deref().filter(|kind| !BUILT_INTO_OPENBAO.contains(kind) && !config.has_seal_plugin);
     let seal = seal.zip(info.upgraded_to.as_ref().filter(loses_seals)).map(|(kind, to)| {
         format!(
-            "a stand-in replaced your seal \"{kind}\", for which OpenBao {} needs a plugin that your configuration does not \
-             declare",
+            "a stand-in replaced your seal \"{kind}\", for which OpenBao {} needs a plugin that your \
+             configuration does not declare",
             to.version
         )
     });

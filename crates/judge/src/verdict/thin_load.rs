@@ -35,8 +35,8 @@ fn around_faults(scenario: &Scenario) -> Vec<String> {
             let sent = sent(&loads, time.as_secs_f64());
             if !loads.is_empty() && sent < SUCCESSES_MIN as f64 {
                 warnings.push(format!(
-                    "the load is too thin for a verdict: it may send only {sent} {kind} {when}, and {SUCCESSES_MIN} must \
-                     succeed; raise its `rate`, or lengthen `{key}`"
+                    "the load is too thin for a verdict: it may send only {sent} {kind} {when}, and \
+                     {SUCCESSES_MIN} must succeed; raise its `rate`, or lengthen `{key}`"
                 ));
             }
         }
@@ -79,7 +79,7 @@ fn for_promise(scenario: &Scenario, id: &str, bound: f64) -> Option<String> {
     let has_ramp = scenario.load.iter().any(|load| load.rate.ramp_length().is_some());
     let (sent, part) = loads.iter().map(of_part).find(|(sent, _)| !has_ramp && *sent < needed as f64)?;
     Some(format!(
-        "the load is too thin for a verdict: `{id}` needs {needed} requests of {part}, which may send only {sent}; raise its \
-         `rate`, or lengthen `steady`"
+        "the load is too thin for a verdict: `{id}` needs {needed} requests of {part}, which may send only \
+         {sent}; raise its `rate`, or lengthen `steady`"
     ))
 }

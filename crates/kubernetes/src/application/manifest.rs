@@ -53,9 +53,9 @@ pub fn template(servers: &Installation, runner: Option<&Pod>, has_tls: bool) -> 
     let program = servers.product.binary();
     // The sidecar logs in by itself. The token is emptied, so that nobody takes that for the loss of one.
     let init = format!(
-        "echo {STARTED}; trap 'exit 143' TERM; printf 'exit_after_auth = true\\n%s' \"$AGENT_CONFIG\" > init.hcl; \
-         {program} agent -config=init.hcl & wait $! || exit; : > {TOKEN_FILE}; read -r text < {SECRET_FILE}; \
-         case $text in *api_secret*) echo {HAS_SECRET};; *) exit 1;; esac"
+        "echo {STARTED}; trap 'exit 143' TERM; printf 'exit_after_auth = true\\n%s' \"$AGENT_CONFIG\" > \
+         init.hcl; {program} agent -config=init.hcl & wait $! || exit; : > {TOKEN_FILE}; read -r text < \
+         {SECRET_FILE}; case $text in *api_secret*) echo {HAS_SECRET};; *) exit 1;; esac"
     );
     let sidecar = format!("printf %s \"$AGENT_CONFIG\" > agent.hcl; exec {program} agent -config=agent.hcl");
     let app = "trap 'exit 0' TERM; while :; do sleep 3600 & wait; done";
@@ -130,9 +130,9 @@ mod tests {
     use vaultquake_kubecheck::resources::Resources;
 
     fn pod() -> Pod {
-        let objects = "kind: StatefulSet\nmetadata: { name: v }\n\
-            spec: { template: { metadata: { labels: { app: v } }, spec: { containers: [{ name: v, image: openbao:2 }] } } }\n\
-            ---\nkind: Pod\nmetadata: { name: r, uid: u, labels: { vaultquake: runner, team: a } }";
+        let objects = "kind: StatefulSet\nmetadata: { name: v }\nspec: { template: { metadata: { labels: { \
+                       app: v } }, spec: { containers: [{ name: v, image: openbao:2 }] } } }\n---\nkind: \
+                       Pod\nmetadata: { name: r, uid: u, labels: { vaultquake: runner, team: a } }";
         let resources = Resources::parse(objects).unwrap();
         let servers = Installation::find(&resources, None).unwrap();
         numbered(&template(&servers, servers.pod("r"), true), 2, "a = \"$(HOME)\"")

@@ -53,7 +53,8 @@ fn is_injected(chaos: &Value, pods: usize) -> bool {
 
 fn way_out(api: &KubeApi) -> String {
     format!(
-        "check that its controller and its daemons run; `kubectl --namespace {} get events` shows their errors",
+        "check that its controller and its daemons run; `kubectl --namespace {} get events` shows their \
+         errors",
         api.namespace
     )
 }

@@ -34,10 +34,8 @@ fn data_claim<'p>(pod: &'p Pod, server: &Container) -> Result<&'p str, &'static 
     match claims[..] {
         [] => Err(NONE),
         [only] => Ok(only),
-        _ => Err(
-            "it has several volumes, and none is called `data`; set VAULT_RAFT_PATH or BAO_RAFT_PATH in its \
-                  container to the path of its Raft storage",
-        ),
+        _ => Err("it has several volumes, and none is called `data`; set VAULT_RAFT_PATH or BAO_RAFT_PATH \
+                  in its container to the path of its Raft storage"),
     }
 }
 
@@ -52,7 +50,8 @@ pub(super) async fn lose(api: &KubeApi, pod_name: &str) -> Result<String, KubeEr
     let kept = |why| KubeError::failed(&format!("the volume of {pod_name} is not deleted"), why);
     let data = data_claim(&old, server).map_err(kept)?;
     if !has_fixed_id(server) {
-        let why = "its server gets a new id with an empty store; set `server.ha.raft.setNodeId: true` in the chart's values";
+        let why = "its server gets a new id with an empty store; set `server.ha.raft.setNodeId: true` in \
+                   the chart's values";
         return Err(kept(why));
     }
     let (claims, pods) = (api.namespaced::<PersistentVolumeClaim>(), api.namespaced::<Pod>());

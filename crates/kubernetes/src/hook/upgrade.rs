@@ -21,7 +21,8 @@ pub fn image_of_upgrade(
         |why: Error| KubeError::failed(&format!("the StatefulSet {} is not changed", servers.name()), why);
     let strategy = servers.spec.update_strategy.as_ref().and_then(|strategy| strategy.type_.as_deref());
     if strategy != Some("OnDelete") {
-        let why = "Kubernetes would replace all pods by itself; set `server.updateStrategyType: OnDelete` in the chart's values";
+        let why = "Kubernetes would replace all pods by itself; set `server.updateStrategyType: OnDelete` \
+                   in the chart's values";
         return Err(unchanged(why.into()));
     }
     Image::of_upgrade(servers.image(), named, version).map_err(unchanged)

@@ -268,7 +268,8 @@ mod tests {
         let context = |template: &str, pod: &str| {
             let spec = |context: &str| {
                 format!(
-                    "spec: {{ securityContext: {{ {context} }}, containers: [{{ name: vault, securityContext: {{ privileged: true }} }}] }}"
+                    "spec: {{ securityContext: {{ {context} }}, containers: [{{ name: vault, \
+                     securityContext: {{ privileged: true }} }}] }}"
                 )
             };
             let set = format!(

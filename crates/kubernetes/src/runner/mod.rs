@@ -56,7 +56,8 @@ const ALIVE_EVERY: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 /// Small images have these commands only as parts of busybox.
-const COMMANDS: &str = "for a in gzip head tail; do command -v $a >/dev/null || eval \"$a() { busybox $a \\\"\\$@\\\"; }\"; done; ";
+const COMMANDS: &str = "for a in gzip head tail; do command -v $a >/dev/null || eval \"$a() { busybox $a \
+                        \\\"\\$@\\\"; }\"; done; ";
 
 pub struct Runner {
     api: KubeApi,
@@ -334,8 +335,9 @@ impl Runner {
     /// Tells the pod that this command is alive, and reads what the run has printed after the first `known` bytes.
     pub async fn news(&self, known: u64) -> Result<PodOutput, KubeError> {
         let script = format!(
-            "cd {HOME}; : > alive; for a in {ASKS}/*; do [ ! -e \"$a\" ] || echo \"ask ${{a#{ASKS}/}} $(cat \"$a\")\" >&2; \
-             done; [ ! -e ended ] || echo \"ended $(cat ended)\" >&2; [ ! -e output ] || tail -c +{} output",
+            "cd {HOME}; : > alive; for a in {ASKS}/*; do [ ! -e \"$a\" ] || echo \"ask ${{a#{ASKS}/}} $(cat \
+             \"$a\")\" >&2; done; [ ! -e ended ] || echo \"ended $(cat ended)\" >&2; [ ! -e output ] || \
+             tail -c +{} output",
             known + 1
         );
         let ran = self.shell(&script, None, SAYS_WITHIN).await?;

@@ -69,13 +69,12 @@ fn advice_for(
     let port = servers.port();
     let cause = match present {
         None => format!(
-            "You may not list network policies. If one limits who reaches the servers, it has to admit pods with the label \
-             `{OURS}: runner` to port {port}."
+            "You may not list network policies. If one limits who reaches the servers, it has to admit pods \
+             with the label `{OURS}: runner` to port {port}."
         ),
-        Some(_) if names.is_empty() => {
-            "No NetworkPolicy applies to it. Look for policies of the network plugin or of a service mesh."
-                .to_owned()
-        }
+        Some(_) if names.is_empty() => "No NetworkPolicy applies to it. Look for policies of the network \
+                                        plugin or of a service mesh."
+            .to_owned(),
         Some(_) => format!("These network policies apply: {}.", names.join(", ")),
     };
     if needed.is_empty() {
@@ -83,7 +82,8 @@ fn advice_for(
     }
     let documents: Vec<String> = needed.iter().filter_map(|it| serde_saphyr::to_string(it).ok()).collect();
     format!(
-        "{cause} To let the runner pod through, run:\n\nkubectl --context {context} apply -f - <<'END'\n{}END",
+        "{cause} To let the runner pod through, run:\n\nkubectl --context {context} apply -f - \
+         <<'END'\n{}END",
         documents.join("---\n")
     )
 }
@@ -137,9 +137,9 @@ mod tests {
     use super::*;
     use vaultquake_kubecheck::resources::Resources;
 
-    const SERVERS: &str = "kind: StatefulSet\nmetadata: { name: v, namespace: '2024' }\n\
-        spec: { selector: { matchLabels: { app: 'no' } }, template: { spec: { containers: [{ name: vault }] } } }\n---\n\
-        kind: Pod\nmetadata: { name: v-0, labels: { app: 'no' } }";
+    const SERVERS: &str = "kind: StatefulSet\nmetadata: { name: v, namespace: '2024' }\nspec: { selector: { \
+                           matchLabels: { app: 'no' } }, template: { spec: { containers: [{ name: vault }] \
+                           } } }\n---\nkind: Pod\nmetadata: { name: v-0, labels: { app: 'no' } }";
 
     /// The text, and the policies that it prints.
     fn advised(denied: Option<&[&str]>) -> (String, Vec<Value>) {

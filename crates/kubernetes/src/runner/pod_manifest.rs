@@ -34,9 +34,9 @@ pub struct Placement<'p> {
 }
 
 /// Waits for the program, for ten minutes at most. If nobody starts the run by then, the program only removes the pod.
-const WAITS: &str = "i=0; until [ -e /vaultquake/go ]; do i=$((i + 1)); \
-                     if [ $i -ge 600 ]; then rm -f /vaultquake/arguments.json; : > /vaultquake/alive; break; fi; \
-                     sleep 1; done; exec /vaultquake/vaultquake kube-runner";
+const WAITS: &str = "i=0; until [ -e /vaultquake/go ]; do i=$((i + 1)); if [ $i -ge 600 ]; then rm -f \
+                     /vaultquake/arguments.json; : > /vaultquake/alive; break; fi; sleep 1; done; exec \
+                     /vaultquake/vaultquake kube-runner";
 
 /// The processor of this program, by the name that Kubernetes has for it.
 fn processor() -> &'static str {
@@ -115,8 +115,8 @@ mod tests {
     #[test]
     fn the_pod_fits_its_namespace_and_the_patch_has_the_last_word() {
         let resources = Resources::parse(
-            "kind: StatefulSet\nspec: { template: { spec: { containers: [{ name: vault, image: v }] } } }\n---\n\
-             kind: LimitRange\nspec: { limits: [{ type: Container, max: { cpu: 200m } }] }",
+            "kind: StatefulSet\nspec: { template: { spec: { containers: [{ name: vault, image: v }] } } \
+             }\n---\nkind: LimitRange\nspec: { limits: [{ type: Container, max: { cpu: 200m } }] }",
         )
         .unwrap();
         let servers = Installation::find(&resources, None).unwrap();
@@ -131,7 +131,8 @@ mod tests {
         assert_eq!(own["containers"][0]["volumeMounts"][1]["mountPath"], "/tmp");
         assert_eq!(own["containers"][0]["resources"]["limits"]["cpu"], "200m");
         let patched = spec(
-            "spec: { securityContext: { runAsUser: 7 }, containers: [{ name: runner, resources: { limits: { cpu: 100m } } }] }",
+            "spec: { securityContext: { runAsUser: 7 }, containers: [{ name: runner, resources: { limits: { \
+             cpu: 100m } } }] }",
         );
         assert_eq!(patched["securityContext"]["runAsUser"], 7);
         assert_eq!(patched["containers"][0]["resources"]["requests"]["cpu"], "100m");

@@ -138,9 +138,9 @@ mod tests {
     #[test]
     fn it_merges_as_kubectl_does() {
         let pod = patched(
-            "metadata: { labels: { team: 7 }, annotations: { a: null } }\nspec:\n  tolerations: [{ key: new }]\n  \
-             containers:\n  - name: runner\n    resources: { limits: { cpu: 2 } }\n    \
-             env: [{ name: A, $patch: delete }, { name: B, value: 1 }, { name: C }]\n",
+            "metadata: { labels: { team: 7 }, annotations: { a: null } }\nspec:\n  tolerations: [{ key: new \
+             }]\n  containers:\n  - name: runner\n    resources: { limits: { cpu: 2 } }\n    env: [{ name: \
+             A, $patch: delete }, { name: B, value: 1 }, { name: C }]\n",
         )
         .unwrap();
         assert_eq!(pod["metadata"]["labels"], json!({ "team": "7", "vaultquake": "runner" }));

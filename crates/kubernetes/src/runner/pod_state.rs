@@ -85,8 +85,8 @@ pub fn lacking_processor(pod: &Pod, nodes: &[Node]) -> Option<String> {
     present.dedup();
     let other = present.first().filter(|_| !present.contains(&wanted.as_str()))?;
     Some(format!(
-        "the pod runs a copy of this program and needs a node with the processor {wanted}, but the nodes have {}: start the \
-         run from a machine with {other}, or add --load-from here",
+        "the pod runs a copy of this program and needs a node with the processor {wanted}, but the nodes \
+         have {}: start the run from a machine with {other}, or add --load-from here",
         present.join(" and ")
     ))
 }
@@ -95,14 +95,16 @@ pub fn lacking_processor(pod: &Pod, nodes: &[Node]) -> Option<String> {
 pub fn way_out(text: &str) -> &'static str {
     let has = |words: &[&str]| words.iter().any(|words| text.contains(words));
     if has(&["exec format error", "Exec format error", "no match for platform"]) {
-        "the image or this program is for another processor than the node: name an image for the processor of this machine \
-         with --runner-image"
+        "the image or this program is for another processor than the node: name an image for the processor \
+         of this machine with --runner-image"
     } else if has(&["executable file not found", "applet not found", ": not found", "command not found"])
         && !has(&["ErrImage", "ImagePull"])
     {
-        "the image needs `sh` with the usual commands, such as `head` and `tail`: name one with --runner-image, such as BusyBox"
+        "the image needs `sh` with the usual commands, such as `head` and `tail`: name one with \
+         --runner-image, such as BusyBox"
     } else if has(&["ErrImage", "ImagePull", "InvalidImageName"]) {
-        "name an image that the nodes can pull with --runner-image, and its `imagePullSecrets` with --runner-patch FILE"
+        "name an image that the nodes can pull with --runner-image, and its `imagePullSecrets` with \
+         --runner-patch FILE"
     } else if has(&["exceeded quota"]) {
         "raise the quota, or add --load-from here if this machine reaches the pods"
     } else if has(&["OOMKilled", "exit code 137"]) {

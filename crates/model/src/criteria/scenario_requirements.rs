@@ -267,7 +267,8 @@ pub const AUTO_UNSEAL: Precondition = Precondition {
 pub const ALERT_WATCH: Precondition = Precondition {
     is_missing: |it| !it.watches_alerts,
     why: "the scenario does not watch alerts",
-    help: "list the alerts that must fire: add `alerts: { fires: [{ alert: VaultDown, within: 90s }] }`, or `fires: []`",
+    help: "list the alerts that must fire: add `alerts: { fires: [{ alert: VaultDown, within: 90s }] }`, or \
+           `fires: []`",
 };
 
 pub const DOCUMENTED_LEASE_TTL: Precondition = Precondition {

@@ -63,7 +63,8 @@ impl Step {
             }
             fault if fault.is_of_links() && between_peers => Some((
                 NO_QUORUM,
-                "cut a node off from the storage instead, with `isolate: leader` and `between: storage`, or use Raft",
+                "cut a node off from the storage instead, with `isolate: leader` and `between: storage`, or \
+                 use Raft",
             )),
             _ => None,
         }

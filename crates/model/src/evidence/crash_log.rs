@@ -330,7 +330,8 @@ created by github.com/hashicorp/raft.(*raftState).goFunc in goroutine 1
     fn a_caught_panic_is_a_defect_but_the_word_in_a_message_is_not() {
         let caught = [
             "2026-12-20T00:41:09.120Z [ERROR] secrets.database.postgresql: panic: runtime error: nil pointer",
-            "2026-12-20T00:41:09.120Z [INFO]  http: panic serving 127.0.0.1:5: runtime error: index out of range",
+            "2026-12-20T00:41:09.120Z [INFO]  http: panic serving 127.0.0.1:5: runtime error: index out of \
+             range",
             "2026-12-20T00:41:09.120Z [INFO]  core.http: http: panic serving 127.0.0.1:5: boom",
         ];
         for line in caught {
@@ -358,19 +359,21 @@ created by github.com/hashicorp/raft.(*raftState).goFunc in goroutine 1
         assert_eq!(exit_reason(&log_tail(PANIC)), Some("panic: failed to store data"));
         assert_eq!((log_tail(""), exit_reason(&[])), (vec![], None));
         // The output of Vault 1.21 for an invalid configuration.
-        let then = "2026-12-20T01:22:39.592Z [INFO]  proxy environment: http_proxy=\"\" https_proxy=\"\" no_proxy=\"\"\n";
+        let then = "2026-12-20T01:22:39.592Z [INFO]  proxy environment: http_proxy=\"\" https_proxy=\"\" \
+                    no_proxy=\"\"\n";
         for (why, rest) in [
             (
                 "ERROR: disable_mlock must be configured 'true' or 'false': Mlock prevents",
-                "memory from being swapped to disk for security reasons, but can cause Vault\non Integrated Storage to run \
-                 out of memory if the machine was not provisioned\nexplicitly.\n",
+                "memory from being swapped to disk for security reasons, but can cause Vault\non Integrated \
+                 Storage to run out of memory if the machine was not provisioned\nexplicitly.\n",
             ),
             ("Unknown storage type foo", ""),
             ("error parsing Seal configuration: Unknown KMS type \"foo\"", ""),
         ] {
             assert_eq!(exit_reason(&log_tail(&format!("{why}\n{rest}{then}"))), Some(why));
         }
-        let alone = "error loading configuration from c.hcl: error parsing 'seal': seal.static: unknown seal type static";
+        let alone = "error loading configuration from c.hcl: error parsing 'seal': seal.static: unknown \
+                     seal type static";
         assert_eq!(exit_reason(&log_tail(alone)), Some(alone));
     }
 }

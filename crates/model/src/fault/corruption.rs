@@ -10,8 +10,9 @@ use std::fmt;
 pub static CORRUPT: Descriptor = Descriptor {
     name: "corrupt",
     description: "\
-        Stops the node, damages a test secret in its store (see `file` and `damage`) and starts it again. Healed \
-        after `heal_after`, by default 5s: the node is removed from Raft, wiped, and joins again.",
+        Stops the node, damages a test secret in its store (see `file` and `damage`) and starts it again. \
+                  Healed after `heal_after`, by default 5s: the node is removed from Raft, wiped, and joins \
+                  again.",
     example: "corrupt: follower",
     done: "with a damaged file",
     targets: &allowed_targets::ONE_NODE,

@@ -21,8 +21,8 @@ const DRAINED: Span = Span::from_secs(15);
 pub static EVICT: Descriptor = Descriptor {
     name: "evict",
     description: "\
-        Asks Kubernetes to evict the node's pod, as a drain does it. The disruption budget may refuse. Another \
-        pod replaces it, and is unsealed after `heal_after`, by default 15s.",
+        Asks Kubernetes to evict the node's pod, as a drain does it. The disruption budget may refuse. \
+                  Another pod replaces it, and is unsealed after `heal_after`, by default 15s.",
     example: "evict: leader",
     done: "evicted",
     targets: &allowed_targets::NODES,
@@ -34,9 +34,9 @@ pub static EVICT: Descriptor = Descriptor {
 pub static DRAIN: Descriptor = Descriptor {
     name: "drain",
     description: "\
-        Drains the Kubernetes node that the pod is on: no pod may start there, and all are evicted. Healed by \
-        allowing pods there again, after `heal_after`, by default 15s. `drain: each` does it one by one, as an \
-        upgrade of Kubernetes does.",
+        Drains the Kubernetes node that the pod is on: no pod may start there, and all are evicted. Healed \
+                  by allowing pods there again, after `heal_after`, by default 15s. `drain: each` does it \
+                  one by one, as an upgrade of Kubernetes does.",
     example: "drain: each",
     done: "drained",
     targets: &allowed_targets::DRAINED,

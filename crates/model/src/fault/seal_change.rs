@@ -39,8 +39,9 @@ static MIGRATED: AllowedTargets = AllowedTargets {
 pub static MIGRATE_SEAL: Descriptor = Descriptor {
     name: "migrate-seal",
     description: "\
-        Restarts the node with the seal of `to`, and unseals it with `-migrate`. A leader steps down first. The cluster \
-        changes its seal when such a node becomes the leader. `heal_after` is the time that the node stays down, by default 1s.",
+        Restarts the node with the seal of `to`, and unseals it with `-migrate`. A leader steps down first. \
+                  The cluster changes its seal when such a node becomes the leader. `heal_after` is the \
+                  time that the node stays down, by default 1s.",
     example: "migrate-seal: each, to: transit",
     done: "restarted with another seal",
     targets: &MIGRATED,
@@ -52,9 +53,9 @@ pub static MIGRATE_SEAL: Descriptor = Descriptor {
 pub static FORCE_RESTORE: Descriptor = Descriptor {
     name: "force-restore",
     description: "\
-        Restores the snapshot of another cluster into the running one: the file of `run --snapshot`, or that of a new \
-        cluster with the same seal. Healed by restarting the nodes that have sealed themselves, by unsealing them with \
-        that cluster's keys, and by setting up the load again.",
+        Restores the snapshot of another cluster into the running one: the file of `run --snapshot`, or that \
+                  of a new cluster with the same seal. Healed by restarting the nodes that have sealed \
+                  themselves, by unsealing them with that cluster's keys, and by setting up the load again.",
     example: "force-restore: all",
     done: "given the snapshot of another cluster",
     targets: &allowed_targets::ALL,

@@ -18,8 +18,9 @@ impl fmt::Debug for HeaderText {
 }
 
 /// Among the `overrides` of a run that accepted every certificate. Reports show it with the verdict.
-pub const TLS_NOT_VERIFIED: &str = "TLS certificates are NOT verified (VAULT_SKIP_VERIFY or tls_skip_verify): any server \
-                                    could get the token, and a wrong or expired certificate goes unnoticed";
+pub const TLS_NOT_VERIFIED: &str = "TLS certificates are NOT verified (VAULT_SKIP_VERIFY or \
+                                    tls_skip_verify): any server could get the token, and a wrong or \
+                                    expired certificate goes unnoticed";
 
 /// What the user has described the cluster with. A way out in a message has to name that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

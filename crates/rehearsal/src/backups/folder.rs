@@ -58,8 +58,8 @@ pub(super) fn list(path: &Path) -> Result<Listing> {
     choose(files).ok_or_else(|| {
         let folder = path.display();
         format!(
-            "--snapshot: the folder {folder} holds no snapshot. Folders below it are not searched, and files that were \
-             packed again or encrypted must be unpacked first. Save one with {SAVE}"
+            "--snapshot: the folder {folder} holds no snapshot. Folders below it are not searched, and \
+             files that were packed again or encrypted must be unpacked first. Save one with {SAVE}"
         )
         .into()
     })

@@ -158,7 +158,8 @@ pub fn advice(ending: &Ending) -> &'static str {
             "Let the client log in again, or give it a periodic token without an explicit max TTL."
         }
         (Token, Ttl) if ending.path != BATCH_TOKENS => {
-            "Replace it, or let the client log in again. A periodic token only needs renewals, which its policies must allow."
+            "Replace it, or let the client log in again. A periodic token only needs renewals, which its \
+             policies must allow."
         }
         (Token, _) => "Give the client a new token, or let it log in again.",
         (Lease, Parent { .. }) => "Let the client fetch new credentials with a new token.",
@@ -180,12 +181,13 @@ pub fn advice(ending: &Ending) -> &'static str {
         }
         (StaticRole, _) => "Let the client read the password again after each rotation.",
         (Secret, _) => {
-            "Write a new version before then. It ends too, while the mount or the secret has delete_version_after."
+            "Write a new version before then. It ends too, while the mount or the secret has \
+             delete_version_after."
         }
         (Setting, _) => "Write a new one into this setting.",
         (Listener, _) => {
-            "Replace the file and its key on every node, and send each server SIGHUP. Only tls_client_ca_file \
-             needs a restart, and must keep the old authority until no client uses it."
+            "Replace the file and its key on every node, and send each server SIGHUP. Only \
+             tls_client_ca_file needs a restart, and must keep the old authority until no client uses it."
         }
     }
 }

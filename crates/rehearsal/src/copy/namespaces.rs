@@ -26,7 +26,8 @@ pub async fn unseal_namespaces(operator: &Client, all: &NamespaceKeys) -> Result
             None => format!("status {}: {}", status.status, status.errors()),
         };
         return Err(BootstrapError::WrongKeys(format!(
-            "--namespace-keys: the namespace {path} does not open: {why}; pass its full path, and the key shares from its creation"
+            "--namespace-keys: the namespace {path} does not open: {why}; pass its full path, and the key \
+             shares from its creation"
         )));
     }
     Ok(())

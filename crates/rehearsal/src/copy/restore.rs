@@ -137,7 +137,8 @@ async fn restore_once(
     })
     .await?;
     if is_sealed && access.opens_itself() && has_logged(cluster, node, OF_ANOTHER_SEAL) {
-        let why = "the key of --seal is not the one that sealed the snapshot; pass the stanza that its cluster had then";
+        let why = "the key of --seal is not the one that sealed the snapshot; pass the stanza that its \
+                   cluster had then";
         return Err(BootstrapError::WrongKeys(why.to_owned()));
     }
     *stage.lock().unwrap() = Stage::Open;

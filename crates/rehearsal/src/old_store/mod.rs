@@ -20,8 +20,8 @@ use std::path::Path;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
-const FORMS: &str = "name the folder that `storage \"file\"` has as its `path`, the output of `consul kv export`, or \
-                     that of `pg_dump` in its plain format, not compressed";
+const FORMS: &str = "name the folder that `storage \"file\"` has as its `path`, the output of `consul kv \
+                     export`, or that of `pg_dump` in its plain format, not compressed";
 const SEAL_CONFIG: &str = "core/seal-config";
 const LEADERS_LOCK: &str = "core/lock";
 const MIGRATION_LOCK: &str = "core/migration";

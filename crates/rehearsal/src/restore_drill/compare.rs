@@ -57,8 +57,8 @@ pub(super) fn checks(
     let before = file_name(&file.path);
     let Some(interval) = interval_ms(backups) else {
         let text = format!(
-            "The snapshot before it, {before}, is of another cluster. Either the cluster was initialised again, or two \
-             clusters write to this folder."
+            "The snapshot before it, {before}, is of another cluster. Either the cluster was initialised \
+             again, or two clusters write to this folder."
         );
         return vec![check("same-cluster", Verdict::Fail, text)];
     };
@@ -79,15 +79,15 @@ fn index_advanced(now: u64, then: u64, before: &str) -> RestoreCheck {
         std::cmp::Ordering::Equal => (
             Verdict::Inconclusive,
             format!(
-                "The Raft index is still {to}, as in {before}. Either nothing was written, or the backup job saves an \
-                 old state."
+                "The Raft index is still {to}, as in {before}. Either nothing was written, or the backup \
+                 job saves an old state."
             ),
         ),
         std::cmp::Ordering::Less => (
             Verdict::Fail,
             format!(
-                "The Raft index went back from {from} in {before} to {to}. The snapshot is of a node that is behind, or \
-                 of a cluster that was restored."
+                "The Raft index went back from {from} in {before} to {to}. The snapshot is of a node that \
+                 is behind, or of a cluster that was restored."
             ),
         ),
     };

@@ -92,8 +92,8 @@ fn file_whole(plan: &RestoreDrill) -> RestoreCheck {
             let age = time(plan.began_at.duration_since(whole.taken_at).as_millis_f64().max(0.0));
             let whole = whole.path.display();
             let text = format!(
-                "The newest snapshot, {name}, cannot be restored: {why}. The newest whole one is {whole}, which is {age} \
-                 old; pass it as --snapshot to test it."
+                "The newest snapshot, {name}, cannot be restored: {why}. The newest whole one is {whole}, \
+                 which is {age} old; pass it as --snapshot to test it."
             );
             (Verdict::Fail, text)
         }
@@ -174,7 +174,8 @@ fn key_shares(KeyShares { needed, issued, given, wrong, .. }: &KeyShares) -> Res
         (
             Verdict::Fail,
             format!(
-                "{which} not open this snapshot. That leaves {working}, and it needs {needed}. Ask the holders for the right ones."
+                "{which} not open this snapshot. That leaves {working}, and it needs {needed}. Ask the \
+                 holders for the right ones."
             ),
         )
     };
@@ -196,8 +197,8 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
         let (count, places) = (thousands(report.unreadable), places(Verdict::Fail));
         let rest = if report.undecided > 0 { format!(" Another {undecided}.") } else { String::new() };
         let text = format!(
-            "{count} of {all} cannot be decrypted: {places}. The checksums are valid, so the node that made the snapshot \
-             may have the same damage; take one while another node leads. {keys}{rest}"
+            "{count} of {all} cannot be decrypted: {places}. The checksums are valid, so the node that made \
+             the snapshot may have the same damage; take one while another node leads. {keys}{rest}"
         );
         (Verdict::Fail, text)
     } else if report.undecided > 0 && report.problems.is_empty() {
@@ -213,7 +214,8 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
         (Verdict::Inconclusive, format!("{undecided}. They are {places}. The first: {why} {keys}{clock}"))
     } else {
         let text = format!(
-            "The server decrypted {} of {all}. The other {} belong to the seal or to earlier leaders, and no API returns them.",
+            "The server decrypted {} of {all}. The other {} belong to the seal or to earlier leaders, and \
+             no API returns them.",
             thousands(report.readable),
             report.of_the_seal
         );

@@ -96,11 +96,12 @@ impl Loss {
         };
         match rate.source {
             WriteRateSource::AuditLog => format!(
-                "About {writes} writes and logins would be lost, at the {per_second} a second in {over} of the audit log."
+                "About {writes} writes and logins would be lost, at the {per_second} a second in {over} of \
+                 the audit log."
             ),
             WriteRateSource::RaftIndex => format!(
-                "About {writes} writes to storage would be lost, at the {per_second} a second by which the Raft index \
-                 advanced in the {over} between two snapshots. One request can make several."
+                "About {writes} writes to storage would be lost, at the {per_second} a second by which the \
+                 Raft index advanced in the {over} between two snapshots. One request can make several."
             ),
         }
     }

@@ -14,12 +14,11 @@ type Step = (String, String);
 pub fn runbook(report: &RestoreReport, facts: &DrillFacts) -> Option<String> {
     let (shares, product) = (facts.shares.as_ref()?, Product::from_title(&report.server.product)?);
     let mut text = format!(
-        "# Restore this cluster from a snapshot\n\n\
-         On {} these steps restored a snapshot to {} voters of {} {}. The servers needed {} for them.\n\n\
-         You need the snapshot as `backup.snap`, your servers' configuration and certificates, and {}. Keep all that, and \
-         this page, outside the cluster.\n\n\
-         **A restored cluster revokes leases and rotates passwords in your databases and clouds.** Make sure that the old \
-         nodes are off. For an exercise, use machines that cannot reach those services.\n",
+        "# Restore this cluster from a snapshot\n\nOn {} these steps restored a snapshot to {} voters of {} \
+         {}. The servers needed {} for them.\n\nYou need the snapshot as `backup.snap`, your servers' \
+         configuration and certificates, and {}. Keep all that, and this page, outside the cluster.\n\n**A \
+         restored cluster revokes leases and rotates passwords in your databases and clouds.** Make sure \
+         that the old nodes are off. For an exercise, use machines that cannot reach those services.\n",
         utc_date(report.began_at),
         report.voters,
         report.server.product,
@@ -73,41 +72,55 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
     vec![
         (
             format!(
-                "Start one node with an empty data folder, and leave the others off. Create the folders and collectors of your \
-                 audit devices. Point `VAULT_ADDR` at the node. Current versions make a root token without another token \
-                 only with this option {place}:"
+                "Start one node with an empty data folder, and leave the others off. Create the folders and \
+                 collectors of your audit devices. Point `VAULT_ADDR` at the node. Current versions make a \
+                 root token without another token only with this option {place}:"
             ),
             option.to_owned(),
         ),
-        ("Initialise it, and log in once it is active. The key and the token that it prints last only until the restore.".to_owned(), run(&[init, unseal, "login"])),
+        (
+            "Initialise it, and log in once it is active. The key and the token that it prints last only \
+             until the restore."
+                .to_owned(),
+            run(&[init, unseal, "login"]),
+        ),
         (
             format!(
-                "Load the snapshot, and wait until the node {until}. A large one needs a longer `VAULT_CLIENT_TIMEOUT`, and in the \
-                 listener a longer `http_read_timeout` and `max_request_duration`. If the node does nothing for a minute, \
-                 kill it and begin again."
+                "Load the snapshot, and wait until the node {until}. A large one needs a longer \
+                 `VAULT_CLIENT_TIMEOUT`, and in the listener a longer `http_read_timeout` and \
+                 `max_request_duration`. If the node does nothing for a minute, kill it and begin again."
             ),
             run(&["operator raft snapshot restore -force backup.snap", "status"]),
         ),
         (format!("Restart the node. {enter} Wait until it is active."), run(&[unseal, "status"])),
         (
-            format!("Make a root token. The first command prints NONCE and OTP. Run the second with {}, each in a file `share` without a line end. The last run prints ENCODED.", needed(shares)),
+            format!(
+                "Make a root token. The first command prints NONCE and OTP. Run the second with {}, each in \
+                 a file `share` without a line end. The last run prints ENCODED.",
+                needed(shares)
+            ),
             run(&[
                 "write -force -format=json sys/generate-root/attempt",
                 "write -format=json sys/generate-root/update nonce=NONCE key=@share",
                 match product {
-Product::Vault => "operator generate-root -decode=ENCODED -otp=OTP",
-// OpenBao's command needs a token even to decode.
-Product::OpenBao => "write -field=token sys/decode-token encoded_token=ENCODED otp=OTP",
-},
+                    Product::Vault => "operator generate-root -decode=ENCODED -otp=OTP",
+                    // OpenBao's command needs a token even to decode.
+                    Product::OpenBao => "write -field=token sys/decode-token encoded_token=ENCODED otp=OTP",
+                },
                 "login",
             ]),
         ),
         (
-            format!("Start each other node with an empty data folder, and point `VAULT_ADDR` at it. Join it, unless its `retry_join` does. {enter}"),
+            format!(
+                "Start each other node with an empty data folder, and point `VAULT_ADDR` at it. Join it, \
+                 unless its `retry_join` does. {enter}"
+            ),
             run(&["operator raft join -leader-ca-cert=@ca.pem ADDRESS_OF_THE_FIRST_NODE", unseal]),
         ),
         (
-            "Wait until every node is a voter. Then revoke the root token, delete `share`, and remove the option of step 1.".to_owned(),
+            "Wait until every node is a voter. Then revoke the root token, delete `share`, and remove the \
+             option of step 1."
+                .to_owned(),
             run(&["operator raft list-peers", "token revoke -self"]),
         ),
     ]

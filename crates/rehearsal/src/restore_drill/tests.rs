@@ -84,7 +84,8 @@ fn a_good_snapshot_passes_with_what_would_be_lost() {
     let report = judged(|_, _| {});
     assert_eq!(
         report.headline,
-        "The snapshot restores to 3 voters in 38 s, and no entry is unreadable. The writes of 2 h, about 7,200, would be lost."
+        "The snapshot restores to 3 voters in 38 s, and no entry is unreadable. The writes of 2 h, about \
+         7,200, would be lost."
     );
     assert_eq!((report.verdict, report.undecided, report.interval_ms), (Pass, 0, Some(21.6e6)));
     assert_eq!(report.write_rate_source, Some(WriteRateSource::RaftIndex));

@@ -93,12 +93,15 @@ fn words(gap: Gap) -> (bool, &'static str, &'static str) {
         Gap::NotRead => (
             true,
             "The old version did not return these, so their clients were not asked",
-            "Read them in your cluster to see whether only the copy fails. To go on without them, accept them as `gone`.",
+            "Read them in your cluster to see whether only the copy fails. To go on without them, accept \
+             them as `gone`.",
         ),
         Gap::SealedNamespace => (
             true,
-            "These namespaces have a seal of their own and stay sealed in the copy, so nothing in them was compared",
-            "Pass their key shares with `--namespace-keys NAMESPACE=FILE`. To go on without them, accept them as `gone`.",
+            "These namespaces have a seal of their own and stay sealed in the copy, so nothing in them was \
+             compared",
+            "Pass their key shares with `--namespace-keys NAMESPACE=FILE`. To go on without them, accept \
+             them as `gone`.",
         ),
         Gap::TooManyTokens => {
             (false, "Further issued tokens; the policies of the first were tried", OWN_SCRIPT)

@@ -27,8 +27,8 @@ const AUDIT_REFUSED: &str = "audit-refused";
 
 /// What Vault says since 1.21 of a policy that has a key twice in one block.
 const KEY_TWICE: &str = "was already set";
-const REMOVE_SECOND_KEY: &str = "The policy can no longer be parsed. Remove the second key, add its values to the first, and \
-                                 write the policy again before you upgrade.";
+const REMOVE_SECOND_KEY: &str = "The policy can no longer be parsed. Remove the second key, add its values \
+                                 to the first, and write the policy again before you upgrade.";
 
 #[derive(Default)]
 pub(super) struct Findings {

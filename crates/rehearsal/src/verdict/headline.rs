@@ -93,7 +93,8 @@ fn passed(report: &RehearsalReport, step: &str) -> String {
     };
     match report.change.as_ref().map(|change| (change.account.total(), change.entries)) {
         Some((0, _)) => {
-            return "The command wrote nothing to the store. If it should have, check that it uses VAULT_ADDR and VAULT_TOKEN."
+            return "The command wrote nothing to the store. If it should have, check that it uses \
+                    VAULT_ADDR and VAULT_TOKEN."
                 .to_owned();
         }
         Some((edits, _)) => {
@@ -103,7 +104,8 @@ fn passed(report: &RehearsalReport, step: &str) -> String {
         None => {}
     }
     format!(
-        "After {step}, all {} have the same access in {}{but}, and the copy has {data}. Clients used {} of its {}.",
+        "After {step}, all {} have the same access in {}{but}, and the copy has {data}. Clients used {} of \
+         its {}.",
         counted(clients.clients, "client"),
         counted(clients.requests, "request"),
         clients.things_used.len(),

@@ -103,7 +103,8 @@ fn row(
         (Seen::Stuck | Seen::Missing, _) => {
             let (why, _) = reason(facts, resource, names);
             let why = format!("It did not work in the sandbox before the upgrade either. {why}");
-            let advice = "If it works in production, give the sandbox what it needs. `--plugins` is for external plugins.";
+            let advice = "If it works in production, give the sandbox what it needs. `--plugins` is for \
+                          external plugins.";
             (Verdict::Inconclusive, (why, advice.to_owned()))
         }
     };

@@ -20,14 +20,14 @@ pub(super) fn missing(resource: &Resource, from: &CopyServer, to: &CopyServer) -
         EXTERNAL.iter().any(|(kind, names)| *kind == resource.kind && names.contains(&plugin.as_str()));
     let advice = match (to.product.as_str(), is_external) {
         ("OpenBao", true) => format!(
-            "Install the plugin from github.com/openbao/openbao-plugins and declare it in the configuration before the \
-             first start of {} {}. If you no longer need this {kind}, remove it on the old version: afterwards that may \
-             be impossible.",
+            "Install the plugin from github.com/openbao/openbao-plugins and declare it in the configuration \
+             before the first start of {} {}. If you no longer need this {kind}, remove it on the old \
+             version: afterwards that may be impossible.",
             to.product, to.version
         ),
         _ => format!(
-            "Move what it holds elsewhere and remove this {kind} while {} {} still runs, or register the plugin as an \
-             external one. Afterwards the {kind} may be impossible to remove.",
+            "Move what it holds elsewhere and remove this {kind} while {} {} still runs, or register the \
+             plugin as an external one. Afterwards the {kind} may be impossible to remove.",
             from.product, from.version
         ),
     };

@@ -82,7 +82,8 @@ mod tests {
     fn names_in_texts_of_servers_are_removed() {
         let names = Names::new(&copy_facts(), true);
         names.path("pki/roles/payroll");
-        let message = "no handler for route \"team/the secret one/x\". the role payroll uses path=team/ at db-1.corp:5432 of acme.test";
+        let message = "no handler for route \"team/the secret one/x\". the role payroll uses path=team/ at \
+                       db-1.corp:5432 of acme.test";
         assert_eq!(names.text(message), "no handler for route … the role … uses … at … of …");
     }
 }

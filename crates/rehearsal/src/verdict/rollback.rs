@@ -8,8 +8,8 @@ use vaultquake_model::{CopyFacts, Inventory, ResourceKind, RollbackResult, Thing
 pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names) -> WayBackRow {
     let (from, to) = (&facts.from, &facts.to);
     let only_snapshot = format!(
-        "The only way back is the snapshot from before the upgrade, and it lacks everything written since. Take one \
-         right before you start, and keep the programs of {} {}.",
+        "The only way back is the snapshot from before the upgrade, and it lacks everything written since. \
+         Take one right before you start, and keep the programs of {} {}.",
         from.product, from.version
     );
     let (possible, seen) = match &facts.way_back {
@@ -33,8 +33,8 @@ pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names
                 return WayBackRow { possible: None, said: summary.to_owned() };
             }
             Some((0, 0)) => {
-                let summary = "The old version opened the store after the upgrade and found every mount and every secret. \
-                            Take a snapshot all the same.";
+                let summary = "The old version opened the store after the upgrade and found every mount and \
+                               every secret. Take a snapshot all the same.";
                 return WayBackRow { possible: Some(true), said: summary.to_owned() };
             }
             Some((0, unread)) => {
@@ -93,8 +93,8 @@ pub(super) fn isolation(facts: &CopyFacts) -> (bool, String) {
         );
     }
     let summary = format!(
-        "The copy ran without a network: each of {looks} times before a restore or a start, the kernel listed no \
-         interface but `lo`."
+        "The copy ran without a network: each of {looks} times before a restore or a start, the kernel \
+         listed no interface but `lo`."
     );
     (true, summary)
 }

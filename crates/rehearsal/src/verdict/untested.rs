@@ -30,7 +30,8 @@ const WORLDS: [ExternalDependency; 9] = [
         plugins: &["kubernetes"],
         kinds: &[Auth, Mount],
         what: "The API of your Kubernetes",
-        advice: "Log in with a service account on a test cluster, because the new version asks the Kubernetes API.",
+        advice: "Log in with a service account on a test cluster, because the new version asks the \
+                 Kubernetes API.",
     },
     ExternalDependency {
         plugins: &["aws", "azure", "gcp", "gcpkms", "alicloud", "oci", "cf"],
@@ -48,7 +49,8 @@ const WORLDS: [ExternalDependency; 9] = [
         plugins: &["*"],
         kinds: &[Connection],
         what: "Databases",
-        advice: "Issue one credential of each role against a test database. `upgrade/rolling-engines` tests PostgreSQL.",
+        advice: "Issue one credential of each role against a test database. `upgrade/rolling-engines` tests \
+                 PostgreSQL.",
     },
     ExternalDependency {
         plugins: &["consul", "nomad", "rabbitmq", "terraform", "mongodbatlas", "venafi*"],

@@ -24,7 +24,8 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
         );
         note(
             "On Kubernetes the pods get other labels: `openbao-active` instead of `vault-active`.",
-            "Change the selectors of the services before the leader is replaced, or they lose all their pods.",
+            "Change the selectors of the services before the leader is replaced, or they lose all their \
+             pods.",
         );
     }
     if crosses(from, to, Product::Vault, [1, 20, 0]) {
@@ -48,7 +49,8 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
     if crosses(from, to, Product::OpenBao, [2, 7, 0]) {
         note(
             "Since OpenBao 2.7 the seals of the clouds and PKCS#11 are plugins.",
-            "If your nodes unseal themselves, install the KMS plugin before the upgrade, or they stay sealed.",
+            "If your nodes unseal themselves, install the KMS plugin before the upgrade, or they stay \
+             sealed.",
         );
     }
     found

@@ -38,8 +38,9 @@ pub fn run(command: &str, blob: &Blob, seal: &str) -> Result<Vec<u8>> {
     let (status, output) = run().context("cannot run the command")?;
     if !status.success() {
         bail!(
-            "the command ended with {}. It gets the wrapped key on its standard input and in $WRAPPED_BASE64, and must \
-             decrypt it with the key of the seal `{seal}`; check your login to the KMS",
+            "the command ended with {}. It gets the wrapped key on its standard input and in \
+             $WRAPPED_BASE64, and must decrypt it with the key of the seal `{seal}`; check your login to \
+             the KMS",
             describe(status)
         );
     }

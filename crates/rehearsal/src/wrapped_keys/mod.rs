@@ -52,9 +52,10 @@ impl WrappedKeys {
         // The barrier's own entries begin with the number of their key. Seal wrap ends each entry with an `s`.
         if entries.get(KEYRING).is_some_and(|value| !value.starts_with(&[0, 0]) && value.ends_with(b"s")) {
             bail!(
-                "its cluster uses seal wrap of Vault Enterprise: the KMS has encrypted many entries, and a copy would need it \
-                 for every read. Rehearse with the snapshot of a cluster that has `disable_sealwrap = true` and has rewritten \
-                 its entries since, or of one that was migrated to unseal keys"
+                "its cluster uses seal wrap of Vault Enterprise: the KMS has encrypted many entries, and a \
+                 copy would need it for every read. Rehearse with the snapshot of a cluster that has \
+                 `disable_sealwrap = true` and has rewritten its entries since, or of one that was migrated \
+                 to unseal keys"
             );
         }
         let wrapped = |path: &str| Some((path.to_owned(), entries.get(path)?.clone()));
@@ -73,7 +74,8 @@ impl WrappedKeys {
             let value = self.0.get(path).ok_or_else(|| format!("the snapshot has no entry {path}"))?;
             if value.starts_with(OF_SEVERAL_SEALS) {
                 bail!(
-                    "several seals have wrapped the keys of this snapshot; rehearse with one that was taken with one seal"
+                    "several seals have wrapped the keys of this snapshot; rehearse with one that was taken \
+                     with one seal"
                 );
             }
             let blob = Blob::parse(value).ok_or_else(|| format!("the entry {path} is no wrapped key"))?;
@@ -82,8 +84,9 @@ impl WrappedKeys {
                 command::readings(&output).find_map(|bytes| blob.open(bytes).filter(|key| is_key(path, key)));
             let Some(key) = key else {
                 bail!(
-                    "the command printed {} bytes, and they do not open {path}. It must decrypt its standard input with the \
-                     key of the seal `{seal}`, and print only the result, raw or in base64",
+                    "the command printed {} bytes, and they do not open {path}. It must decrypt its \
+                     standard input with the key of the seal `{seal}`, and print only the result, raw or in \
+                     base64",
                     output.len()
                 );
             };

@@ -58,7 +58,8 @@ fn block(part: &Block, label: &str) -> String {
         Block::Svg(svg) => svg.clone(),
         Block::Chart { wide, narrow } => {
             format!(
-                "<figure><div class=\"wide\">{wide}</div>\n<div class=\"narrow\" hidden>{narrow}</div></figure>"
+                "<figure><div class=\"wide\">{wide}</div>\n<div class=\"narrow\" \
+                 hidden>{narrow}</div></figure>"
             )
         }
         Block::Grid(figures) => {
@@ -158,9 +159,10 @@ fn icon(verdict: Verdict) -> String {
         Verdict::Inconclusive => ("#805000", "M17 18a7 7 0 1 1 10 6.4c-2 1.1-3 2.2-3 4.6M24 35.5v.1"),
     };
     format!(
-        "<svg class=\"icon\" viewBox=\"0 0 48 48\" width=\"64\" height=\"64\" aria-hidden=\"true\">\
-         <circle cx=\"24\" cy=\"24\" r=\"24\" fill=\"{fill}\" class=\"f-{}\"/><path d=\"{path}\" fill=\"none\" \
-         stroke=\"#fff\" stroke-width=\"5\" stroke-linecap=\"round\" stroke-linejoin=\"round\" class=\"s-surface\"/></svg>",
+        "<svg class=\"icon\" viewBox=\"0 0 48 48\" width=\"64\" height=\"64\" aria-hidden=\"true\"><circle \
+         cx=\"24\" cy=\"24\" r=\"24\" fill=\"{fill}\" class=\"f-{}\"/><path d=\"{path}\" fill=\"none\" \
+         stroke=\"#fff\" stroke-width=\"5\" stroke-linecap=\"round\" stroke-linejoin=\"round\" \
+         class=\"s-surface\"/></svg>",
         verdict.name()
     )
 }

@@ -57,10 +57,12 @@ pub(super) fn log(report: &RehearsalReport) -> Option<Topic> {
 fn why(fate: LogFate) -> &'static str {
     match fate {
         LogFate::PermissionOnly => {
-            "Only the permission was compared: they need a hashed value or another machine, or would stop the copy"
+            "Only the permission was compared: they need a hashed value or another machine, or would stop \
+             the copy"
         }
         LogFate::NotAsInProduction => {
-            "Compared, but the copy allows them otherwise than production did, for example after a change of a policy"
+            "Compared, but the copy allows them otherwise than production did, for example after a change of \
+             a policy"
         }
         LogFate::NoCredential => "Logins that failed in production, or that need another machine",
         LogFate::NoToken => "Their token was invalid, or only for unwrapping",

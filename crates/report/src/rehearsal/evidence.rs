@@ -185,7 +185,8 @@ fn logs(report: &UpgradeReport) -> Topic {
     let columns =
         [("Level", Short), ("Message", Prose), ("Times", Number), ("Nodes", Short), ("What it means", Prose)];
     let intro = format!(
-        "Only the new version logs these. {} further new lines are usual after a restart or without a network.",
+        "Only the new version logs these. {} further new lines are usual after a restart or without a \
+         network.",
         number_format::count(report.logs_usual)
     );
     Topic::new("New log messages", intro, Table::new(&columns, report.logs.iter().map(row)))
@@ -219,7 +220,8 @@ fn opening(opening: &KmsOpening) -> Topic {
         vec![row.what.clone(), outcome.to_owned(), number_format::count(row.count), first, last]
     };
     let intro = format!(
-        "The sandbox had one opening, for the seal `{}` at {}. It was open for {} in all. Each request was one connection.",
+        "The sandbox had one opening, for the seal `{}` at {}. It was open for {} in all. Each request was \
+         one connection.",
         opening.seal,
         opening.address,
         number_format::duration(opening.open_ms)

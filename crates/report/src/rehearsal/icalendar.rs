@@ -11,8 +11,8 @@ pub fn calendar_ics(calendar: &Calendar) -> String {
     let scope = &calendar.scope;
     let event = |id: &str, day: String, summary: &str, description: &str, alarm: String| {
         format!(
-            "BEGIN:VEVENT\nUID:{}@vaultquake\nDTSTAMP:{}\nDTSTART;VALUE=DATE:{day}\nDURATION:P1D\nTRANSP:TRANSPARENT\n\
-             SUMMARY:{}\nDESCRIPTION:{}\n{alarm}END:VEVENT\n",
+            "BEGIN:VEVENT\nUID:{}@vaultquake\nDTSTAMP:{}\nDTSTART;VALUE=DATE:{day}\nDURATION:P1D\nTRANSP:\
+             TRANSPARENT\nSUMMARY:{}\nDESCRIPTION:{}\n{alarm}END:VEVENT\n",
             escaped(id),
             scope.began_at.strftime("%Y%m%dT%H%M%SZ"),
             escaped(summary),

@@ -11,9 +11,10 @@ use crate::number_format::{bytes, count, duration};
 use quick_junit::{Report, TestSuite};
 use vaultquake_model::{RestoreCheck, RestoreReport, RestoreStep, Verdict};
 
-const NOT_TIMED: &str = "Not included: noticing the loss, getting machines, fetching the snapshot and gathering the key holders. \
-                         All nodes share this machine, and new nodes become voters after 1 s, where the default is 10 s. \
-                         Without --config, autopilot also looks at them more often than by default.";
+const NOT_TIMED: &str = "Not included: noticing the loss, getting machines, fetching the snapshot and \
+                         gathering the key holders. All nodes share this machine, and new nodes become \
+                         voters after 1 s, where the default is 10 s. Without --config, autopilot also \
+                         looks at them more often than by default.";
 
 pub fn restore_html(report: &RestoreReport) -> String {
     let (word, title) = (word(report.verdict), title(report));

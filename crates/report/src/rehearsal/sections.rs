@@ -85,8 +85,8 @@ fn not_tested(report: &UpgradeReport) -> Topic {
             if part.used_by.is_empty() { format!("{}. {}", part.what, part.why) } else { part.what.clone() };
         vec![what, used_by, part.advice.clone()]
     };
-    let intro = "The copy had no network, so that it could not touch production. The following parts can fail although \
-                 everything else works.";
+    let intro = "The copy had no network, so that it could not touch production. The following parts can \
+                 fail although everything else works.";
     Topic::new("Not tested", intro, Table::new(&columns, report.not_tested.iter().map(row)))
         .ranked(Rank::Summary)
 }

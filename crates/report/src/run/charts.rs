@@ -36,8 +36,8 @@ fn timeline_note(result: &RunResult, picture: &ChartData, drawn: &ChartData) -> 
         format!("Each point joins {seconds} seconds; latencies are those of the worst second in it.")
     });
     let crowded = chart::is_crowded(result).then(|| {
-        "Faults are marks above the nodes, and tall if they were not applied or not healed. Of roles that change too \
-         quickly to be drawn, the longest is shown."
+        "Faults are marks above the nodes, and tall if they were not applied or not healed. Of roles that \
+         change too quickly to be drawn, the longest is shown."
             .to_owned()
     });
     let (shown, loads) = (drawn.series.len(), picture.series.len());
@@ -49,8 +49,8 @@ pub fn percentiles(result: &RunResult, picture: &ChartData) -> Option<Block> {
     let [wide, narrow] = [Size::Wide, Size::Narrow].map(|size| chart::percentiles(result, picture, size));
     let figure = |((title, wide), (_, narrow))| (title, Block::Chart { wide, narrow });
     let figures = Vec::from_iter(wide.into_iter().zip(narrow).map(figure));
-    let method = "Latency is measured from the planned send time of a request until its answer or timeout. All \
-                  outcomes are included.";
+    let method = "Latency is measured from the planned send time of a request until its answer or timeout. \
+                  All outcomes are included.";
     (!figures.is_empty())
         .then(|| Main.titled("Latency by percentile", group![Block::Grid(figures), Caption.text(method)]))
 }
@@ -62,8 +62,8 @@ pub fn failovers(result: &RunResult, most: usize) -> Option<Block> {
         1 => "Steps of the failover".to_owned(),
         several => format!("Steps of {several} failovers"),
     };
-    let method = "All times are measured from the moment when the fault took effect. The server's own log is shown \
-                  for comparison. Of the measured times, only “elected” is taken from it.";
+    let method = "All times are measured from the moment when the fault took effect. The server's own log \
+                  is shown for comparison. Of the measured times, only “elected” is taken from it.";
     let all = notable::all_failovers(result, most).map(|all| Normal.text(all + " All are in result.json."));
     let shown = each(shown.into_iter().enumerate(), |(index, it)| failover(result, it, index));
     Some(Main.titled(title, group![all, shown, Caption.text(method)]))
@@ -133,14 +133,14 @@ pub fn budget(result: &RunResult) -> Option<Block> {
     let cost = if let Some(undecided) = objective(ERROR_BUDGET_ROW) {
         Strong.text("This run does not show that the promise is kept:")
             + format!(
-                " {}. Until the run ended, the faults had cost the load {burned} of service, which is {share} of a \
-                 month's budget. The bar shows only that.",
+                " {}. Until the run ended, the faults had cost the load {burned} of service, which is \
+                 {share} of a month's budget. The bar shows only that.",
                 undecided.note
             )
     } else if budget.burned_ms == 0.0 && availability.is_some_and(|it| it < budget.target_percent) {
         Plain.text(
-            "The faults of this run used none of this budget, but requests failed at other times: availability was \
-             still below the promise.",
+            "The faults of this run used none of this budget, but requests failed at other times: \
+             availability was still below the promise.",
         )
     } else {
         let failures = match budget.assumed_failures_per_month {
@@ -149,9 +149,9 @@ pub fn budget(result: &RunResult) -> Option<Block> {
         };
         let keeps = if budget.projected_month_percent >= budget.target_percent { "keeps" } else { "breaks" };
         let before = format!(
-            "The faults of this run cost {burned} of service (the failed share multiplied by the time, for the worst \
-             workload and route), which is {share} of a month's budget. With {failures} a month, each with the same \
-             average cost, the availability of the month would be "
+            "The faults of this run cost {burned} of service (the failed share multiplied by the time, for \
+             the worst workload and route), which is {share} of a month's budget. With {failures} a month, \
+             each with the same average cost, the availability of the month would be "
         );
         Strong
             .text(percent(budget.projected_month_percent))

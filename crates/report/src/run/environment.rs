@@ -72,9 +72,9 @@ fn environment(result: &RunResult, picture: &ChartData) -> Vec<(&'static str, St
         facts.push((
             "Disturbed seconds",
             format!(
-                "In {disturbed} of {windows} seconds ({share}) the control probe was slower than the strictest latency \
-                 objective. A latency objective gets no verdict if the probe was slower than it in more than 10 % of \
-                 the steady phase"
+                "In {disturbed} of {windows} seconds ({share}) the control probe was slower than the \
+                 strictest latency objective. A latency objective gets no verdict if the probe was slower \
+                 than it in more than 10 % of the steady phase"
             ),
         ));
         facts.push((
@@ -89,7 +89,8 @@ fn environment(result: &RunResult, picture: &ChartData) -> Vec<(&'static str, St
     let beside = control.side_by_side > 1;
     if beside {
         let text = format!(
-            "up to {} runs, including this one, shared the machine; latency and throughput are shown without a verdict",
+            "up to {} runs, including this one, shared the machine; latency and throughput are shown \
+             without a verdict",
             control.side_by_side
         );
         facts.push(("Side by side", text));

@@ -31,7 +31,10 @@ pub fn upgrade(result: &RunResult, most: usize) -> Option<Block> {
 
 pub fn alerts(result: &RunResult, most: usize, rules_max: usize) -> Option<Block> {
     let mut body = group![
-        Normal.text("Rules of a Prometheus that scraped every node. Broken documented rules are shown with a working replacement."),
+        Normal.text(
+            "Rules of a Prometheus that scraped every node. Broken documented rules are shown with a \
+             working replacement."
+        ),
         alerts::rules(result).cut(rules_max, "rows in result.json"),
     ];
     if !alerts::incidents(result).is_empty() {
@@ -75,8 +78,8 @@ pub fn outages(result: &RunResult, most: usize) -> Option<Block> {
 
 pub fn network(result: &RunResult, most: usize, links_max: usize) -> Option<Block> {
     let (sentences, links) = (network::sentences(result), network::links(result));
-    let method = "Measured with probe packets that Vaultquake sends in one direction between two nodes, not through \
-                  the servers: how many arrived, and their median delay.";
+    let method = "Measured with probe packets that Vaultquake sends in one direction between two nodes, not \
+                  through the servers: how many arrived, and their median delay.";
     let method = (!links.is_empty()).then(|| Small.text(method));
     let body = group![
         each(sentences.iter().take(most), |sentence| Normal.text(sentence)),
@@ -90,8 +93,8 @@ pub fn network(result: &RunResult, most: usize, links_max: usize) -> Option<Bloc
 pub fn stale_reads(result: &RunResult, most: usize) -> Option<Block> {
     let table = Table::new(&network::STALE_COLUMNS, network::stale_reads(result, most))
         .out_of(result.stale_reads.len(), "nodes in result.json; the stalest are shown");
-    let meaning = "A read is stale if a newer version of its key had been acknowledged before the read was sent. \
-                   Followers may return stale data, so this is shown but breaks no promise.";
+    let meaning = "A read is stale if a newer version of its key had been acknowledged before the read was \
+                   sent. Followers may return stale data, so this is shown but breaks no promise.";
     let body = group![table, Caption.text(meaning)];
     (!result.stale_reads.is_empty()).then(|| Main.titled("Reads from nodes that were cut off", body))
 }

@@ -30,8 +30,8 @@ pub fn refusal(scenario: &Scenario, names: &Names) -> Option<String> {
     of_actions.chain(of_expectations).chain(of_commands).next()
 }
 
-const ONLY_OURS: &str = "on an attached cluster, actions reach only the names of the run; let the path begin with `{mount}`, \
-                         or the name with `{prefix}`";
+const ONLY_OURS: &str = "on an attached cluster, actions reach only the names of the run; let the path \
+                         begin with `{mount}`, or the name with `{prefix}`";
 
 fn refused(action: &Action, names: &Names) -> Option<&'static str> {
     let fits = match &action.deed {
@@ -84,8 +84,9 @@ pub fn request_refusal(request: &RequestSpec, names: &Names) -> Option<String> {
     let words = (!is_allowed).then(|| format!("{} {}", request.method.name(), request.path));
     words.or(refused_setup.map(|action| action.words())).map(|words| {
         format!(
-            "`{words}` is refused: on an attached cluster, the load reaches only the mounts of the run; let the path \
-             begin with `{{mount}}`, or with `{{prefix}}` and the name of a mount that `setup` creates"
+            "`{words}` is refused: on an attached cluster, the load reaches only the mounts of the run; let \
+             the path begin with `{{mount}}`, or with `{{prefix}}` and the name of a mount that `setup` \
+             creates"
         )
     })
 }

@@ -172,9 +172,11 @@ fn lose_if_pending(pod: &Pod) {
 fn advice(errors: &str) -> &'static str {
     if errors.contains("permission denied") {
         "\n  the servers must reach the API of Kubernetes, and their service account needs the ClusterRole \
-         system:auth-delegator to review the pod's token; the charts bind it with `server.authDelegator.enabled: true`"
+         system:auth-delegator to review the pod's token; the charts bind it with \
+         `server.authDelegator.enabled: true`"
     } else if errors.is_empty() || errors.contains("dial tcp") {
-        "\n  if the namespace has network policies, they must let pods with the label vaultquake=application reach the servers"
+        "\n  if the namespace has network policies, they must let pods with the label vaultquake=application \
+         reach the servers"
     } else {
         ""
     }

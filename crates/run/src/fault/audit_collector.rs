@@ -90,8 +90,8 @@ async fn leader_reaction(context: &FaultContext, asked_for: Duration) -> Result<
             Err(_) => {
                 let waited_ms = KEPT_WAITING.as_millis();
                 return Ok(format!(
-                    "{leader} answered {answered} requests and kept the next one waiting for more than {waited_ms} ms; \
-                     it was sent after {asked_ms} ms"
+                    "{leader} answered {answered} requests and kept the next one waiting for more than \
+                     {waited_ms} ms; it was sent after {asked_ms} ms"
                 ));
             }
             Ok(Ok(_)) => answered += 1,

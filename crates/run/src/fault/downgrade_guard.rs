@@ -44,8 +44,8 @@ impl FaultContext {
             upgraded.iter().find(|node| self.view.index_of(node).is_some_and(|at| self.view.has_led(at)))?;
         let (from, to) = (&versions.from.product, &versions.to.product);
         Some(format!(
-            "{led} has led the cluster as {to}, so {from} would find none of its mounts in the store; to go back, restore the \
-             snapshot from before the upgrade"
+            "{led} has led the cluster as {to}, so {from} would find none of its mounts in the store; to go \
+             back, restore the snapshot from before the upgrade"
         ))
     }
 }

@@ -89,7 +89,8 @@ impl NodeFault for Rekey {
             ..Credentials::clone(&before)
         })?;
         let evidence = format!(
-            "{node} accepted {threshold} shares at {place} and returned {shares} new ones {took_ms:.0} ms after the last"
+            "{node} accepted {threshold} shares at {place} and returned {shares} new ones {took_ms:.0} ms \
+             after the last"
         );
         Ok(Applied { at_ms, evidence })
     }

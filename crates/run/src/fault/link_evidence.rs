@@ -192,7 +192,8 @@ mod tests {
         let (map, before) = (cut(Shape::Group), seen(|_, _| (100, 0.1)));
         let isolated = |from: &str, to: &str| from == "n1" || to == "n1";
         let found = shows(&map, &before, &seen(|a, b| if isolated(a, b) { (0, 0.0) } else { (100, 0.1) }));
-        let words = "0 of 400 packets arrived in 4 directions that are cut, all 200 arrived in 2 directions that are open";
+        let words = "0 of 400 packets arrived in 4 directions that are cut, all 200 arrived in 2 directions \
+                     that are open";
         assert_eq!(found.unwrap(), words);
         let leak = seen(|a, b| if isolated(a, b) { ((a == "n3").into(), 0.1) } else { (100, 0.1) });
         let why = shows(&map, &before, &leak).unwrap_err();

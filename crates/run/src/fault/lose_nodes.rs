@@ -210,7 +210,8 @@ pub(super) async fn replace(
     let serves = context.serves_again(id).await?;
     let took_ms = began.elapsed().as_millis();
     Ok(format!(
-        "{id}: {started} with an empty store; a voter {joined_ms} ms after its request to join; {serves} ({took_ms} ms in total)"
+        "{id}: {started} with an empty store; a voter {joined_ms} ms after its request to join; {serves} \
+         ({took_ms} ms in total)"
     ))
 }
 

@@ -79,7 +79,8 @@ mod tests {
         .await;
         let (context, _folder) = context(&[&node], Some(Ok("process 7 answers".into())));
         let applied = Seal.inject(&context, &NodeId::new("n1")).await.unwrap();
-        let expected = "n1 is a follower, which is sealed by a restart: Stop done; process 7 answers; n1 says sealed: true";
+        let expected = "n1 is a follower, which is sealed by a restart: Stop done; process 7 answers; n1 \
+                        says sealed: true";
         assert!(applied.evidence.starts_with(expected), "{}", applied.evidence);
     }
 }

@@ -56,7 +56,8 @@ pub(super) async fn watch(
         connection_remarks(testbed.cluster.nodes()).first().filter(|_| testbed.hosted.is_none())
     {
         return Err(RunError::SetUp(format!(
-            "alerts are not supported here, because Prometheus connects directly and verifies certificates: {remark}"
+            "alerts are not supported here, because Prometheus connects directly and verifies certificates: \
+             {remark}"
         )));
     }
     let (ca_file, client) = testbed.trust();

@@ -32,13 +32,13 @@ pub(super) async fn choose_logins(
     let (logins, more) = match Identities::are_allowed(operator).await? {
         true => (
             Logins::SharedIdentities,
-            "less those that earlier runs added: all runs share the entities `vq-client-N`. They stay, without policy or \
-             login, until `vaultquake clean --cluster FILE` removes them",
+            "less those that earlier runs added: all runs share the entities `vq-client-N`. They stay, \
+             without policy or login, until `vaultquake clean --cluster FILE` removes them",
         ),
         false => (
             Logins::NewIdentities,
-            "and so does every further run, because the token may not use the entities `vq-client-N`. To share them \
-             between runs, give it the rules of `vaultquake attach policy`",
+            "and so does every further run, because the token may not use the entities `vq-client-N`. To \
+             share them between runs, give it the rules of `vaultquake attach policy`",
         ),
     };
     steps.step(&format!("{adds}, {more}"), Duration::ZERO);

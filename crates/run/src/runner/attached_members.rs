@@ -68,14 +68,15 @@ impl Members {
         let (kind, nodes) = (self.kind, counted(named, "node"));
         if named < self.voters {
             bail!(
-                "the cluster has {} and {list} {names} {nodes}: a scenario that disturbs nodes needs every {kind} in {list}",
+                "the cluster has {} and {list} {names} {nodes}: a scenario that disturbs nodes needs every \
+                 {kind} in {list}",
                 counted(self.voters, kind),
             );
         }
         if named < self.voters + self.spare {
             bail!(
-                "the cluster has {} and, in redundancy zones, {} that may be promoted and lead, but {list} {names} {nodes}: \
-                 a scenario that disturbs nodes needs all of them in {list}",
+                "the cluster has {} and, in redundancy zones, {} that may be promoted and lead, but {list} \
+                 {names} {nodes}: a scenario that disturbs nodes needs all of them in {list}",
                 counted(self.voters, kind),
                 counted(self.spare, "non-voter"),
             );

@@ -75,8 +75,8 @@ impl Survey {
         Some(match lists_standbys {
             true => format!("{why}: health is taken from sys/health and sys/ha-status"),
             false => format!(
-                "{why}: health is taken from sys/health and a request through each node; without sys/ha-status it is \
-                 not known whether the run knows every node"
+                "{why}: health is taken from sys/health and a request through each node; without \
+                 sys/ha-status it is not known whether the run knows every node"
             ),
         })
     }
@@ -102,8 +102,8 @@ impl Survey {
         if let Some((away, limit)) = longest.zip(self.removes_after).filter(|(away, limit)| away.0 >= *limit)
         {
             bail!(
-                "a node would be away for {away}, but autopilot removes it from the cluster after {}, which no hook can \
-                 undo: shorten `heal_after`",
+                "a node would be away for {away}, but autopilot removes it from the cluster after {}, which \
+                 no hook can undo: shorten `heal_after`",
                 Span(limit)
             );
         }
@@ -117,11 +117,13 @@ impl Survey {
         match self.migration_disabled {
             Some(true) => Ok(()),
             Some(false) => bail!(
-                "automated upgrade migration is on, so autopilot would change the voters and the leader while nodes are \
-                 replaced: set `disable_upgrade_migration` to true in {AUTOPILOT_CONFIGURATION} first"
+                "automated upgrade migration is on, so autopilot would change the voters and the leader \
+                 while nodes are replaced: set `disable_upgrade_migration` to true in \
+                 {AUTOPILOT_CONFIGURATION} first"
             ),
             None => bail!(
-                "it is not known whether automated upgrade migration is off: let the token read {AUTOPILOT_CONFIGURATION}"
+                "it is not known whether automated upgrade migration is off: let the token read \
+                 {AUTOPILOT_CONFIGURATION}"
             ),
         }
     }
@@ -151,8 +153,8 @@ fn check_upgrade(
     let version = health["version"].as_str().unwrap_or_default();
     let Some(now) = Product::from_health(health).map(Product::name).filter(|_| !version.is_empty()) else {
         bail!(
-            "{id} does not report its product and version in sys/health, so an upgrade could neither be checked nor \
-             known to be safe: use the address of a listener without `redact_version`"
+            "{id} does not report its product and version in sys/health, so an upgrade could neither be \
+             checked nor known to be safe: use the address of a listener without `redact_version`"
         );
     };
     if now == Product::OpenBao.name() && to.product != now {
@@ -163,8 +165,8 @@ fn check_upgrade(
     }
     if now != to.product && !may_move {
         bail!(
-            "the nodes are {now} and would become {}, which only a snapshot can undo: rehearse it on a cluster that Vaultquake \
-             starts, or {}",
+            "the nodes are {now} and would become {}, which only a snapshot can undo: rehearse it on a \
+             cluster that Vaultquake starts, or {}",
             to.product,
             source
                 .pick("write `allow_move: true` into the attach file", "name the new image with --to-image")
@@ -174,9 +176,11 @@ fn check_upgrade(
         Some(edition) if now == to.product && enterprise_edition(&to.version) != Some(edition) => {
             let number = to.version.split('+').next().unwrap_or_default();
             Err(format!(
-                "{id} is Vault Enterprise {version}, and {} is another edition: write --to vault@{number}+{edition}",
+                "{id} is Vault Enterprise {version}, and {} is another edition: write --to \
+                 vault@{number}+{edition}",
                 to.version
-            ).into())
+            )
+            .into())
         }
         _ => Ok(()),
     }

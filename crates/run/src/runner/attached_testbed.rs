@@ -239,8 +239,8 @@ impl Attached {
         let made = bootstrap::enable_temporary_audit(operator, folder, prefix, &self.made).await;
         let file = made.map_err(|error| {
             RunError::SetUp(format!(
-                "cannot create an audit device for `audit_dir`: {error}; remove `audit_dir`, and set `audit_file` of each \
-                 node to the file of an existing device"
+                "cannot create an audit device for `audit_dir`: {error}; remove `audit_dir`, and set \
+                 `audit_file` of each node to the file of an existing device"
             ))
         })?;
         self.cluster.audits_to(file);

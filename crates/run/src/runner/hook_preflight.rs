@@ -151,7 +151,8 @@ impl HookPreflight<'_> {
         // A single node cannot be isolated.
         if followers.is_empty() && !ways.contains(&HookFault::Isolate) {
             steps.step(
-                "no follower is available to test hooks and unseal keys: the first fault will show whether they work",
+                "no follower is available to test hooks and unseal keys: the first fault will show whether \
+                 they work",
                 began.elapsed(),
             );
             return Ok(());
@@ -162,7 +163,8 @@ impl HookPreflight<'_> {
             let Some(id) = followers.iter().copied().find(has_hooks) else {
                 let names: Vec<_> = way.hooks().iter().map(|hook| format!("`{}`", hook.name())).collect();
                 return Err(RunError::SetUp(format!(
-                    "no fault is started, because no follower has the hooks {}: they are tested on a follower first",
+                    "no fault is started, because no follower has the hooks {}: they are tested on a \
+                     follower first",
                     names.join(" and ")
                 )));
             };

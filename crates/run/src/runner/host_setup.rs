@@ -25,8 +25,14 @@ pub(super) async fn place(
     if let Some(why) = lacks_loop_disks() {
         small_disks = crate::fault::disk_needs(&scenario.timeline);
         account.note(scenario.has_fault(FaultKind::PowerLoss).then(|| {
-            let done = format!("The power loss ended the servers and emptied their memory, but did not reach the disks: {why}.");
-            FileDifference::minor(done, "whether the server syncs its writes, which no option of Raft changes")
+            let done = format!(
+                "The power loss ended the servers and emptied their memory, but did not reach the disks: \
+                 {why}."
+            );
+            FileDifference::minor(
+                done,
+                "whether the server syncs its writes, which no option of Raft changes",
+            )
         }));
     }
     let placing = async {

@@ -57,7 +57,8 @@ pub(super) fn add_loads(
     let rate = share.playable() as f64 / period.as_secs_f64();
     if share.playable() == 0 {
         return Err(RunError::SetUp(format!(
-            "--audit-log: no request of the log can be sent ({}); give a snapshot of the cluster that wrote it",
+            "--audit-log: no request of the log can be sent ({}); give a snapshot of the cluster that wrote \
+             it",
             share.omissions()
         )));
     }

@@ -227,8 +227,8 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
             cluster.services().iter().map(|service| format!("`service:{}`", service.id)).collect();
         let help = match routes.is_empty() {
             true => format!(
-                "start one with `balancers: [{{ id: {name}, program: haproxy }}]`, or use `services` in an attach \
-                 file, or Kubernetes"
+                "start one with `balancers: [{{ id: {name}, program: haproxy }}]`, or use `services` in an \
+                 attach file, or Kubernetes"
             ),
             false => format!("it has {}", routes.join(", ")),
         };

@@ -22,8 +22,8 @@ fn check_tokens(scenario: &Scenario) -> Result<(), RunError> {
     let needed = Span::from_secs((longest(scenario) + SPARE_TOKEN_LIFE).as_secs_f64().ceil() as u64);
     match scenario.blueprint.approle.token_max_ttl {
         Some(max) if max < needed => Err(RunError::SetUp(format!(
-            "the tenants' tokens live for at most {max} (token_max_ttl), but this run may take {needed}: raise \
-             `token_max_ttl` in the blueprint to that{}",
+            "the tenants' tokens live for at most {max} (token_max_ttl), but this run may take {needed}: \
+             raise `token_max_ttl` in the blueprint to that{}",
             if max.0 > SPARE_TOKEN_LIFE { ", or shorten the run" } else { "" }
         ))),
         _ => Ok(()),

@@ -70,8 +70,8 @@ impl SealSetup {
             SealKind::Transit => {
                 let binary = binary.ok_or_else(|| RunError::Unsupported {
                     backend,
-                    what: "a transit seal needs the server's binary on this machine, to run the server that keeps the key; \
-                           --server names an image"
+                    what: "a transit seal needs the server's binary on this machine, to run the server that \
+                           keeps the key; --server names an image"
                         .to_owned(),
                 })?;
                 let cannot =
@@ -81,7 +81,8 @@ impl SealSetup {
             }
             SealKind::AwsKms if server.lacks_cloud_seals() => {
                 let what = format!(
-                    "{} {} has no built-in awskms seal; releases before OpenBao 2.7 have one, such as --server openbao@2.6.2",
+                    "{} {} has no built-in awskms seal; releases before OpenBao 2.7 have one, such as \
+                     --server openbao@2.6.2",
                     server.product, server.version
                 );
                 Err(RunError::Unsupported { backend, what })

@@ -16,8 +16,8 @@ pub(super) fn remarks(scenario: &Scenario, from: &Server, is_attached: bool) -> 
         .possible_steps()
         .any(|step| step.fault == FaultKind::StepDown || step.hand_over == Some(HandOver::StepDown));
     let against_advice = (scenario.replaces_versions() && from.is_vault() && steps_down).then_some(
-        "this scenario makes the leader step down during an upgrade; HashiCorp advises against that, and to stop the \
-         leader instead, as `upgrade/rolling` does",
+        "this scenario makes the leader step down during an upgrade; HashiCorp advises against that, and to \
+         stop the leader instead, as `upgrade/rolling` does",
     );
     let disabled = disables_migration(scenario, from, is_attached)
         .then_some("automated upgrade migration is turned off, because the nodes are replaced one by one");

@@ -84,7 +84,8 @@ impl Forming<'_> {
         let (leader, node, client) = (&self.hosted.nodes[0], &self.hosted.nodes[index], self.client(index)?);
         let names = leader.process.host.names();
         if !node.config.peers().iter().any(|peer| names.contains(peer)) {
-            let done = "A node was joined as with `operator raft join`, because no `leader_api_addr` leads to the first node.";
+            let done = "A node was joined as with `operator raft join`, because no `leader_api_addr` leads \
+                        to the first node.";
             let mut difference =
                 FileDifference::minor(done, "whether a new node finds the cluster by itself");
             let is_host = |peer: &String| self.hosted.site.network.find(peer).is_some();

@@ -35,7 +35,8 @@ impl Site {
         let folder = private.join("hosts");
         let ca = ca.map_or_else(|| RunCa::create(&folder).map(Arc::new), Ok)?;
         account.note([FileDifference::minor(
-            "The names, folders and certificates that the files expect were created, and every host trusts their CA.",
+            "The names, folders and certificates that the files expect were created, and every host trusts \
+             their CA.",
             "your DNS, firewalls, file permissions, real certificates and the paths of the files themselves",
         )]);
         let (client_network, service_hosts, services) = Default::default();

@@ -289,8 +289,8 @@ async fn manual_steps(cluster: &AttachCluster, id: &NodeId) -> String {
         // No key unseals a node that was removed.
         Some(status) if status.body["removed_from_cluster"] == true => String::new(),
         Some(status) if status.body["sealed"] == true => format!(
-            "; {id} is up but sealed: run `bao operator unseal -address={url}` (or `vault …`) once for each of \
-             {} keys",
+            "; {id} is up but sealed: run `bao operator unseal -address={url}` (or `vault …`) once for each \
+             of {} keys",
             status.body["t"]
         ),
         Some(_) => String::new(),

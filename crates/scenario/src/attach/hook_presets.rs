@@ -68,7 +68,8 @@ pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
         (
             hook,
             format!(
-                "\"$VQ_PROGRAM\" kube-hook {name} {context}--namespace {namespace} --pod {ID}{nodes}{image}{cuts}"
+                "\"$VQ_PROGRAM\" kube-hook {name} {context}--namespace {namespace} --pod \
+                 {ID}{nodes}{image}{cuts}"
             ),
         )
     };
@@ -130,9 +131,9 @@ fn isolate() -> String {
         )
     };
     format!(
-        "read -r up rest </proc/uptime; ssh=${{SSH_CONNECTION##* }}; ssh=${{ssh:-22}}; {rules} && {{ {undo}; }} && \
-         {IN_TIME} && {{ {}; echo \"add table inet {table}\"; \
-         {}; {}; echo \"$rules\"; }} | sudo nft -f -",
+        "read -r up rest </proc/uptime; ssh=${{SSH_CONNECTION##* }}; ssh=${{ssh:-22}}; {rules} && {{ \
+         {undo}; }} && {IN_TIME} && {{ {}; echo \"add table inet {table}\"; {}; {}; echo \"$rules\"; }} | \
+         sudo nft -f -",
         forget(&table),
         chain("from_peers", "input"),
         chain("to_peers", "output"),
@@ -162,14 +163,13 @@ fn shift_clock() -> String {
     let shift = from_here("VQ_SHIFT_S");
     // All times are in hundredths of a second, like those of /proc/uptime.
     format!(
-        "sync=; for unit in chrony chronyd systemd-timesyncd ntpsec ntpd ntp; do \
-         if systemctl is-active --quiet $unit; then sync=\"$sync $unit\"; fi; done; \
-         read -r up rest </proc/uptime; boot=$(($(date +%s%2N) - ${{up%.*}}${{up#*.}})); \
-         printf \"%s\\n\" \"read -r up rest </proc/uptime\" \"now=\\$(($boot + \\${{up%.*}}\\${{up#*.}}))\" \
-         \"date --set=@\\$((now / 100)).\\$(printf %02d \\$((now % 100)))\" \
-         \"for unit in $sync; do systemctl start \\$unit; done\" \"rm -f /run/{name}\" | sudo tee /run/{name} >/dev/null && \
-         {{ {undo}; }} && {IN_TIME} && for unit in $(echo $sync); do sudo systemctl stop $unit; done && \
-         {IN_TIME} && sudo date --set=\"{shift} seconds\""
+        "sync=; for unit in chrony chronyd systemd-timesyncd ntpsec ntpd ntp; do if systemctl is-active \
+         --quiet $unit; then sync=\"$sync $unit\"; fi; done; read -r up rest </proc/uptime; boot=$(($(date \
+         +%s%2N) - ${{up%.*}}${{up#*.}})); printf \"%s\\n\" \"read -r up rest </proc/uptime\" \
+         \"now=\\$(($boot + \\${{up%.*}}\\${{up#*.}}))\" \"date --set=@\\$((now / 100)).\\$(printf %02d \
+         \\$((now % 100)))\" \"for unit in $sync; do systemctl start \\$unit; done\" \"rm -f /run/{name}\" \
+         | sudo tee /run/{name} >/dev/null && {{ {undo}; }} && {IN_TIME} && for unit in $(echo $sync); do \
+         sudo systemctl stop $unit; done && {IN_TIME} && sudo date --set=\"{shift} seconds\""
     )
 }
 

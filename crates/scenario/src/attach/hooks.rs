@@ -48,8 +48,8 @@ fn host_of(api_addr: &str) -> String {
 
 fn check_hosts(checker: &mut ErrorCollector, nodes: &[RawNode], hosts: &[String]) {
     for (node, _) in nodes.iter().zip(hosts).filter(|(_, host)| !fits_into_a_command(host)) {
-        let help = "write an address whose host holds only letters, digits, `.`, `-`, `_` and `:`, or write out the hooks of \
-                    each node";
+        let help = "write an address whose host holds only letters, digits, `.`, `-`, `_` and `:`, or write \
+                    out the hooks of each node";
         checker.error(&node.api_addr, "the host of this address cannot stand in a hook", help);
     }
 }
@@ -60,7 +60,8 @@ fn check_apart(checker: &mut ErrorCollector, nodes: &[RawNode], hosts: &[String]
     for (node, host) in nodes.iter().zip(hosts) {
         if !seen.insert(host) {
             let message = format!("another node has the same host, and `{SYSTEMD}` tells nodes apart by it");
-            let help = "write the address of the machine that this node runs on, or write out the hooks of each node";
+            let help = "write the address of the machine that this node runs on, or write out the hooks of \
+                        each node";
             checker.error(&node.api_addr, message, help);
         }
     }
@@ -114,7 +115,8 @@ fn ready<T>(checker: &mut ErrorCollector, at: &Spanned<T>, name: &str, details: 
         KUBERNETES => match details.namespace {
             Some(namespace) => in_kubernetes(details, namespace),
             None => {
-                let help = "add `namespace` and `context`, such as `{ use: kubernetes, context: staging, namespace: vault }`";
+                let help = "add `namespace` and `context`, such as `{ use: kubernetes, context: staging, \
+                            namespace: vault }`";
                 checker.error(at, "the hooks for Kubernetes need the namespace of the pods", help);
                 Commands::new()
             }
@@ -172,8 +174,8 @@ fn key_file(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let path = file(checker, "key", "a file with an SSH key", text).to_string_lossy().into_owned();
     let fine = !path.starts_with('-') && path.chars().all(|c| is_harmless(c) || c == '/');
     if !fine {
-        let help = "its path may contain letters, digits, `/`, `.`, `-`, `_` and `:`; SSH also reads the key's path from \
-                    `IdentityFile` in ~/.ssh/config";
+        let help = "its path may contain letters, digits, `/`, `.`, `-`, `_` and `:`; SSH also reads the \
+                    key's path from `IdentityFile` in ~/.ssh/config";
         checker.error(text, "this `key` cannot stand in a hook", help);
     }
     fine.then_some(path)

@@ -19,8 +19,8 @@ use vaultquake_input::{at_home, kind_of};
 use vaultquake_model::{AttachFile, AttachNode, AttachPostgres, AttachService, NodeId};
 
 const PEM: &str = "a PEM file";
-const SECRET_HELP: &str = "store it in a separate file with mode 0600. If it is a secret, replace it, because this file does \
-                           not protect it";
+const SECRET_HELP: &str = "store it in a separate file with mode 0600. If it is a secret, replace it, \
+                           because this file does not protect it";
 
 /// Reads an attach file.
 ///
@@ -292,7 +292,8 @@ mod tests {
         let odd = "ab".repeat(33);
         std::fs::write(folder.path().join(&odd), "").unwrap();
         let text = format!(
-            "nodes: [{{ id: n1, api_addr: 'http://127.0.0.1:8200' }}]\ntoken_file: ~/t\nunseal_keys_file: {odd}\n"
+            "nodes: [{{ id: n1, api_addr: 'http://127.0.0.1:8200' }}]\ntoken_file: ~/t\nunseal_keys_file: \
+             {odd}\n"
         );
         let file = attach_file_from_text(&folder.path().join("a.yaml"), &text).unwrap();
         assert_eq!(file.token_file, Path::new(&std::env::var("HOME").unwrap()).join("t"));

@@ -35,18 +35,20 @@ pub fn write_blueprint(inventory: &Inventory) -> String {
     let nodes = inventory.nodes.filter(|nodes| (1..=9).contains(nodes)).unwrap_or(3);
     let (product, version) = (&inventory.product, &inventory.server_version);
     let mut text = format!(
-        "# Written from a cluster with {product} {version}. It contains no secret, but names, paths and policies.\n"
+        "# Written from a cluster with {product} {version}. It contains no secret, but names, paths and \
+         policies.\n"
     );
     text.push_str(&comments(inventory, &written, nodes));
     // Writing to a String cannot fail.
     let _ = write!(
         text,
-        "kind: blueprint\nname: my-cluster\nsummary: A cluster with the mounts and policies of one that exists.\n\
-         source: the cluster itself\n\nnodes: {nodes}\nseal: {{ kind: shamir, shares: {shares}, threshold: {threshold} }}\n\
-         tls: {{ enabled: true, min_version: tls12 }}\n{audit}\n# Programs that use the cluster, each with its own \
-         folder and login.\ntenants: {TENANTS}\n\nmounts:\n{}\npolicies:\n{}{policies}\n{}\n\
-         # These limits are examples, not from the cluster. Replace them with your own.\n{OBJECTIVES}\n\
-         # How often a failure like the tested one happens.\nassumed_failures_per_month: 1\n",
+        "kind: blueprint\nname: my-cluster\nsummary: A cluster with the mounts and policies of one that \
+         exists.\nsource: the cluster itself\n\nnodes: {nodes}\nseal: {{ kind: shamir, shares: {shares}, \
+         threshold: {threshold} }}\ntls: {{ enabled: true, min_version: tls12 }}\n{audit}\n# Programs that \
+         use the cluster, each with its own folder and login.\ntenants: \
+         {TENANTS}\n\nmounts:\n{}\npolicies:\n{}{policies}\n{}\n# These limits are examples, not from the \
+         cluster. Replace them with your own.\n{OBJECTIVES}\n# How often a failure like the tested one \
+         happens.\nassumed_failures_per_month: 1\n",
         mounts.text,
         mounts.policy(),
         approle(inventory),
@@ -160,8 +162,8 @@ fn pki(mounts: &mut Mounts, path: &str, roles: &[(&str, &Resource)], written: &m
     let (ttl, max_ttl) = (Span::from_secs(ttl.min(max_ttl)), Span::from_secs(max_ttl));
     let _ = writeln!(
         mounts.text,
-        "  - path: {path}\n    engine: pki\n    ca: {{ common_name: Test Root CA, ttl: 87600h }}\n    role: {{ name: \
-         {name}, domain: {domain}, ttl: {ttl}, max_ttl: {max_ttl} }}"
+        "  - path: {path}\n    engine: pki\n    ca: {{ common_name: Test Root CA, ttl: 87600h }}\n    role: \
+         {{ name: {name}, domain: {domain}, ttl: {ttl}, max_ttl: {max_ttl} }}"
     );
     mounts.allow(&format!("{path}/issue/{name}"), &["create", "update"]);
     mounts.allow(&format!("{path}/revoke"), &["update"]);
@@ -193,8 +195,8 @@ fn database(
     let (ttl, max_ttl) = (Span::from_secs(ttl.min(max_ttl)), Span::from_secs(max_ttl));
     let _ = writeln!(
         mounts.text,
-        "  - path: {path}\n    engine: database\n    connection: {connection}\n    default_ttl: {ttl}\n    max_ttl: \
-         {max_ttl}\n    roles:"
+        "  - path: {path}\n    engine: database\n    connection: {connection}\n    default_ttl: {ttl}\n    \
+         max_ttl: {max_ttl}\n    roles:"
     );
     for (name, role) in usable {
         written.add(role);
@@ -273,8 +275,8 @@ fn approle(inventory: &Inventory) -> String {
         inventory.of_kind(ResourceKind::Role).filter(|role| role.path.starts_with("auth/approle/role/"));
     let ttl = roles.map(|role| seconds(role, "token_ttl", 0)).find(|ttl| *ttl > 0).unwrap_or(3_600);
     format!(
-        "# The load logs in like this. The TTL is that of the cluster's first AppRole role.\napprole:\n  role: \
-         load-{{tenant_id}}\n  policies: [\"load-{{tenant_id}}\"]\n  token_ttl: {}\n",
+        "# The load logs in like this. The TTL is that of the cluster's first AppRole role.\napprole:\n  \
+         role: load-{{tenant_id}}\n  policies: [\"load-{{tenant_id}}\"]\n  token_ttl: {}\n",
         Span::from_secs(ttl)
     )
 }
@@ -340,7 +342,8 @@ mod tests {
                 resource.settings.insert("type".into(), json!("aes256-gcm96"));
             }
             if resource.kind == ResourceKind::Policy {
-                let rules = "# password: hunter2\n/* hunter2\n*/ path \"secret/data/shop/*\" { // hunter2\n\tcapabilities = [\"read\"]\n}\n";
+                let rules = "# password: hunter2\n/* hunter2\n*/ path \"secret/data/shop/*\" { // \
+                             hunter2\n\tcapabilities = [\"read\"]\n}\n";
                 resource.settings.insert("policy".into(), json!(rules));
             }
         }

@@ -16,8 +16,8 @@ const ALWAYS: [(&str, &str); 3] = [
     ("the servers' configuration (`run --config` has it)", "storage, listeners, TLS, timing, telemetry"),
     (
         "settings",
-        "changes to the policy `default`, the tuning of mounts, autopilot, the options of audit devices, every other \
-         option of the roles and keys below",
+        "changes to the policy `default`, the tuning of mounts, autopilot, the options of audit devices, \
+         every other option of the roles and keys below",
     ),
 ];
 

@@ -350,7 +350,8 @@ pub(super) struct RawRamp {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(
     deny_unknown_fields,
-    expecting = "a mapping such as `{ for: 60s, every: 5s to 12s, lasts: 3s to 10s, faults: { kill: 3, pause: 2 } }`"
+    expecting = "a mapping such as `{ for: 60s, every: 5s to 12s, lasts: 3s to 10s, faults: { kill: 3, \
+                 pause: 2 } }`"
 )]
 #[schemars(rename = "random")]
 pub(super) struct RawRandom {

@@ -280,8 +280,8 @@ impl JsonSchema for RawStep {
 
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let mut schema = RawOptions::json_schema(generator);
-        let about = "One fault. The key is the kind of the fault and the value is its target, such as `kill: leader`. \
-                     Each step has exactly one kind.";
+        let about = "One fault. The key is the kind of the fault and the value is its target, such as \
+                     `kill: leader`. Each step has exactly one kind.";
         schema.insert("description".to_owned(), about.into());
         if let Some(Value::Object(properties)) = schema.get_mut("properties") {
             let faults = FaultKind::CATALOGUE

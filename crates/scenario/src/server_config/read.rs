@@ -98,9 +98,9 @@ fn storage(config: &mut ServerConfig, stanzas: &[(String, &Hcl)], for_ha: &[(Str
             bail!("there is no `storage` stanza, without which no server starts; {ALL_FILES}");
         }
         _ => {
-            return Err(
-                "one file has several `storage` stanzas, and a server permits one; remove the others".into(),
-            );
+            return Err("one file has several `storage` stanzas, and a server permits one; remove the \
+                        others"
+                .into());
         }
     };
     let storage = Storage::from_name(kind);
@@ -159,8 +159,9 @@ fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<()>
     let has_certificate = has("tls_cert_file") && has("tls_key_file");
     if !chosen.1.is_on("tls_disable") && !has_certificate {
         if !entries.iter().any(|entry| entry.name().starts_with("tls_acme_")) {
-            return Err("the listener has neither `tls_disable = true` nor both `tls_cert_file` and `tls_key_file`, so a \
-                        server has no certificate; check their spelling and their place"
+            return Err("the listener has neither `tls_disable = true` nor both `tls_cert_file` and \
+                        `tls_key_file`, so a server has no certificate; check their spelling and their \
+                        place"
                 .into());
         }
         config.note(Added, "listener.tls_cert_file", CERTIFICATES);

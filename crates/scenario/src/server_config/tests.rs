@@ -85,7 +85,8 @@ fn files_are_merged_as_by_a_server() {
         "storage \"file\" { }\nmax_lease_ttl = \"2h\"\nui = true\ncache_size = 1\nlog_level = \"warn\"";
     let second = "max_lease_ttl = 60\nui = false\ncache_size = 2";
     let printed = fast(&[first, second, RAFT, LISTENER]).1;
-    let kept = "kept: max_lease_ttl = \"2h\", ui = true, log_level = \"warn\", cache_size = 2, listener.tls_disable = 1\n";
+    let kept = "kept: max_lease_ttl = \"2h\", ui = true, log_level = \"warn\", cache_size = 2, \
+                listener.tls_disable = 1\n";
     assert!(printed.contains(kept) && !printed.contains("\"file\""), "{printed}");
 }
 
@@ -113,8 +114,8 @@ fn a_scenario_names_its_configuration_and_is_written_with_it() {
     let config =
         format!("{LISTENER}seal \"awskms\" {{ }}\nstorage \"raft\" {{ performance_multiplier = 2 }}");
     std::fs::write(folder.path().join("vault.hcl"), config).unwrap();
-    let text = "name: x\nsummary: It holds.\nblueprint: alphapulse\nserver: { config: ./vault.hcl }\nload:\n  \
-                - { workload: kv2.write, route: leader, rate: 20/s }\nexpect: [no-lost-writes]\n";
+    let text = "name: x\nsummary: It holds.\nblueprint: alphapulse\nserver: { config: ./vault.hcl \
+                }\nload:\n  - { workload: kv2.write, route: leader, rate: 20/s }\nexpect: [no-lost-writes]\n";
     let path = folder.path().join("x.yaml");
     let scenario = scenario_from_text(&path, text).unwrap();
     assert!(overrides(&scenario).iter().any(|line| line.contains("replaced: seal \"awskms\"")));

@@ -123,8 +123,9 @@ fn kind(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<Actio
     }
     if let Some(text) = &raw.restore {
         if text.value.contains(['/', '.']) {
-            let help = "write the step `{ at: 0s, force-restore: all }`, and name the file with `run --snapshot FILE --keys FILE`; \
-                        a server with your data acts on real databases and clouds, so it runs in a sandbox";
+            let help = "write the step `{ at: 0s, force-restore: all }`, and name the file with `run \
+                        --snapshot FILE --keys FILE`; a server with your data acts on real databases and \
+                        clouds, so it runs in a sandbox";
             checker.error(text, "`restore` takes the name of a snapshot of this run, not a file", help);
             return None;
         }
@@ -349,13 +350,11 @@ mod tests {
     #[test]
     fn the_keys_decide_whether_an_entry_is_a_fault_or_an_action() {
         let text = format!(
-            "{HEAD}timeline:\n  \
-             - {{ at: 2s, run: [\"{{server}}\", secrets, move, old/, new/], as: operator, timeout: 20s }}\n  \
-             - {{ at: 0s, write: sys/mounts/old, data: {{ type: kv, options: {{ version: 1 }} }}, as: operator }}\n  \
-             - {{ kill: leader, at: 1s, heal_after: 5s }}\n  \
-             - {{ read: old/a, at: 0s, node: n2, status: 404, within: 2s }}\n\
-             expect:\n  - no-lost-writes\n  \
-             - {{ read: new/a, on: each, status: 200, as: operator, data.ttl: \"> 0\" }}\n"
+            "{HEAD}timeline:\n  - {{ at: 2s, run: [\"{{server}}\", secrets, move, old/, new/], as: \
+             operator, timeout: 20s }}\n  - {{ at: 0s, write: sys/mounts/old, data: {{ type: kv, options: \
+             {{ version: 1 }} }}, as: operator }}\n  - {{ kill: leader, at: 1s, heal_after: 5s }}\n  - {{ \
+             read: old/a, at: 0s, node: n2, status: 404, within: 2s }}\nexpect:\n  - no-lost-writes\n  - {{ \
+             read: new/a, on: each, status: 200, as: operator, data.ttl: \"> 0\" }}\n"
         );
         let scenario = scenario_from_text(Path::new("x.yaml"), &text).unwrap();
         assert_eq!(scenario.timeline.len(), 1);

@@ -43,7 +43,8 @@ pub(crate) fn of_scenario(
         checker.error(text, "`instance` is the id of each node", "remove this label");
     }
     if blueprint.as_ref().is_some_and(|blueprint| blueprint.alerts.is_empty()) {
-        let help = "name your rules with `rule_files: [rules.yml]`, use a blueprint with `alerts`, or remove this key";
+        let help = "name your rules with `rule_files: [rules.yml]`, use a blueprint with `alerts`, or \
+                    remove this key";
         checker.error(line, "the blueprint has no alerts", help);
         return None;
     }

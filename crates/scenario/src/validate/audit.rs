@@ -61,7 +61,8 @@ pub(crate) fn fits(
     if blueprint.has_collector() {
         let restored = expect.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
         if let Some(text) = restored {
-            let help = "the snapshot contains the address of the collector, which differs where it is restored; use only `file` devices";
+            let help = "the snapshot contains the address of the collector, which differs where it is \
+                        restored; use only `file` devices";
             checker.error(
                 text,
                 "`snapshot-equal` cannot be judged with an audit device that is a socket",
@@ -98,9 +99,9 @@ mod tests {
     use std::path::Path;
     use vaultquake_model::{AuditKind, Target};
 
-    const SCENARIO: &str = "name: x\nsummary: It holds.\nblueprint: alphapulse\nload:\n  \
-                            - { workload: kv2.write, route: leader, rate: 20/s }\n\
-                            timeline: [{ at: 0s, pause: collector, heal_after: 20s }]\nexpect: [no-lost-writes]\n";
+    const SCENARIO: &str = "name: x\nsummary: It holds.\nblueprint: alphapulse\nload:\n  - { workload: \
+                            kv2.write, route: leader, rate: 20/s }\ntimeline: [{ at: 0s, pause: collector, \
+                            heal_after: 20s }]\nexpect: [no-lost-writes]\n";
 
     fn errors(more: &str) -> String {
         scenario_from_text(Path::new("x.yaml"), &format!("{SCENARIO}{more}")).unwrap_err().to_string()

@@ -260,7 +260,8 @@ fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(Cl
         }
         (None, Some(words)) if is_agent_or_proxy(&words.value) => (
             "an Agent or Proxy cannot run as `command`",
-            "write `program: agent` or `program: proxy`, and name your file with `config`; its addresses are then replaced",
+            "write `program: agent` or `program: proxy`, and name your file with `config`; its addresses \
+             are then replaced",
         ),
         (None, Some(_)) if raw.config.is_some() => {
             ("`config` is only for an Agent or Proxy", "pass the file to your program in `command`")
@@ -381,8 +382,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("my config"), config).unwrap();
         let text = format!(
-            "name: x\nsummary: X.\nblueprint: alphapulse\nload: [{{ workload: kv2.write, route: leader, rate: 5/s }}]\n\
-             expect: [no-lost-writes]\n{more}\n"
+            "name: x\nsummary: X.\nblueprint: alphapulse\nload: [{{ workload: kv2.write, route: leader, \
+             rate: 5/s }}]\nexpect: [no-lost-writes]\n{more}\n"
         );
         (
             scenario_from_text(&folder.path().join("x.yaml"), &text).map_err(|errors| errors.to_string()),
@@ -392,7 +393,8 @@ mod tests {
 
     #[test]
     fn a_file_as_people_save_it_is_read_listed_and_written_again_but_not_stored() {
-        let more = "balancers: [{ id: a, program: haproxy, config: my config, section: v }, { id: b, program: nginx }]";
+        let more = "balancers: [{ id: a, program: haproxy, config: my config, section: v }, { id: b, \
+                    program: nginx }]";
         let utf16: Vec<u8> = format!("\u{feff}{CFG}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         let (scenario, _folder) = parsed(more, &utf16);
         let scenario = scenario.unwrap();

@@ -49,8 +49,8 @@ pub(crate) fn number_below_a_fill(
     let more = text.value.trim().parse().ok().filter(|number: &u32| (max + 1..=COUNT_MAX).contains(number));
     let Some(number) = more else { return checker.number(text, 1..=max) };
     let help = format!(
-        "for a large store, remove this and add `fill: {{ {key}: {number} }}` next to `blueprint`, or run on a copy of \
-         your cluster with --snapshot"
+        "for a large store, remove this and add `fill: {{ {key}: {number} }}` next to `blueprint`, or run \
+         on a copy of your cluster with --snapshot"
     );
     checker.error(text, format!("at most {max} {key} can be used during a run"), help);
     None
@@ -63,8 +63,8 @@ mod tests {
 
     fn parse(more: &str) -> Result<vaultquake_model::Scenario, String> {
         let text = format!(
-            "name: x\nsummary: It holds.\nblueprint: alphapulse\nload: [{{ workload: kv2.write, route: leader, rate: 9/s }}]\n\
-             expect: [no-lost-writes]\n{more}\n"
+            "name: x\nsummary: It holds.\nblueprint: alphapulse\nload: [{{ workload: kv2.write, route: \
+             leader, rate: 9/s }}]\nexpect: [no-lost-writes]\n{more}\n"
         );
         scenario_from_text(Path::new("x.yaml"), &text).map_err(|errors| errors.to_string())
     }

@@ -168,7 +168,8 @@ fn impairment(checker: &mut ErrorCollector, line: &Spanned<RawStep>) -> Option<I
     let loss = optional(&raw.loss, |text| {
         let share = checker.quantity::<Share>(text)?;
         if share.0 <= 0.0 || share.0 >= 1.0 {
-            let help = "use a share between 0% and 100%; to lose everything, use a fault that cuts the network, such as `isolate`";
+            let help = "use a share between 0% and 100%; to lose everything, use a fault that cuts the \
+                        network, such as `isolate`";
             checker.error(text, format!("a loss of {share} does not degrade a link"), help);
             return None;
         }

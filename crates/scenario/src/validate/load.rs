@@ -15,8 +15,8 @@ use vaultquake_model::{
 const TOTAL_RATE_MAX: f64 = 50_000.0;
 const STAGES_MAX: usize = 500;
 const ROUTES: [&str; 4] = ["leader", "any", "standby", "healthy"];
-const SERVICES: &str = "`service:ID` goes through the load balancer with this id in `balancers`, or in `services` \
-                        of the attach file, or through an Agent or Proxy in `clients`; \
+const SERVICES: &str = "`service:ID` goes through the load balancer with this id in `balancers`, or in \
+                        `services` of the attach file, or through an Agent or Proxy in `clients`; \
                         Kubernetes has `service:active`, `service:standby` and `service:all`";
 
 pub(crate) fn check(
@@ -46,7 +46,8 @@ pub(crate) fn check(
             raw,
             format!("all loads together send {total:.0} requests per second"),
             format!(
-                "above about {TOTAL_RATE_MAX:.0}/s the results would show the limits of this machine; use lower rates"
+                "above about {TOTAL_RATE_MAX:.0}/s the results would show the limits of this machine; use \
+                 lower rates"
             ),
         );
         return None;

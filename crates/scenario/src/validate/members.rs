@@ -129,8 +129,8 @@ mod tests {
 
     fn plan(more: &str) -> Result<String, String> {
         let text = format!(
-            "name: x\nsummary: It holds.\nblueprint: alphapulse\nload: [{{ workload: kv2.write, route: leader, \
-             rate: 10/s }}]\nexpect: [no-lost-writes]\n{more}\n"
+            "name: x\nsummary: It holds.\nblueprint: alphapulse\nload: [{{ workload: kv2.write, route: \
+             leader, rate: 10/s }}]\nexpect: [no-lost-writes]\n{more}\n"
         );
         let scenario = scenario_from_text(Path::new("x.yaml"), &text);
         scenario.map(|it| plan::describe(&it)).map_err(|errors| errors.to_string())

@@ -107,8 +107,8 @@ fn folders(checker: &mut ErrorCollector, raw: &Spanned<Vec<Text>>) -> Option<Vec
 fn folder(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let fine = is_path(&text.value.replace("{tenant_id}", "x"));
     if !fine {
-        let help = "use letters, digits, `-` and `_`, with slashes only in between, and `{tenant_id}`, such as \
-                    `production/{tenant_id}`";
+        let help = "use letters, digits, `-` and `_`, with slashes only in between, and `{tenant_id}`, such \
+                    as `production/{tenant_id}`";
         checker.error(text, format!("`{}` is not a valid folder for secrets", shorten(&text.value)), help);
     }
     fine.then(|| text.value.clone())

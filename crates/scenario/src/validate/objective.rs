@@ -79,8 +79,9 @@ pub(crate) fn is_known(checker: &mut ErrorCollector, text: &Text, what: &str, kn
             checker.error(text, message, format!("write `{level}`"));
         }
         None if ServiceLevel::operation(id).is_some() => {
-            let help = "an operation is followed by a percentile, `errors` or `availability`, as in `read.p99.9` or \
-                        `write.errors`; a route and a phase can stand between them, as in `read.leader.fault.p95`";
+            let help = "an operation is followed by a percentile, `errors` or `availability`, as in \
+                        `read.p99.9` or `write.errors`; a route and a phase can stand between them, as in \
+                        `read.leader.fault.p95`";
             checker.error(text, format!("unknown {what} `{}`", shorten(id)), help);
         }
         None if RoutedObjective::OBJECTIVES.iter().any(|it| id.starts_with(&format!("{}.", it.name()))) => {

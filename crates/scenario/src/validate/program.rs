@@ -129,10 +129,9 @@ pub(crate) fn only_known_places(checker: &mut ErrorCollector, text: &Text, fille
         }
         fine = false;
         let help = match word {
-            "token" => {
-                "all users of this machine can read arguments; the token is in VAULT_TOKEN and BAO_TOKEN"
-                    .into()
-            }
+            "token" => "all users of this machine can read arguments; the token is in VAULT_TOKEN and \
+                        BAO_TOKEN"
+                .into(),
             "value" => {
                 "all users of this machine can read arguments; the value is on standard input, as JSON".into()
             }

@@ -82,7 +82,8 @@ fn weighted<T>(
         let help = match key {
             "faults" => "give at least one a weight, such as `faults: { kill: 3, pause: 1 }`",
             _ => {
-                "give at least one a weight, such as `targets: { leader: 1, follower: 1 }`, or remove `targets`"
+                "give at least one a weight, such as `targets: { leader: 1, follower: 1 }`, or remove \
+                 `targets`"
             }
         };
         checker.error(raw, format!("`{key}` has no entry with a weight above 0"), help);

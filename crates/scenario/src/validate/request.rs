@@ -235,11 +235,13 @@ mod tests {
     fn requests_are_classified_written_again_and_shown_without_their_bodies() {
         let mut scenario = parse(&[
             "workload: request, name: one, path: '{mount}/data/{path}'",
-            "workload: request, name: two, method: list, path: sys/policies/acl, as: operator, status: [200, 404]",
+            "workload: request, name: two, method: list, path: sys/policies/acl, as: operator, status: \
+             [200, 404]",
             "workload: request, path: '{mount}/data/a/{key}', body: { data: { a: '{value}' } }, size: 1kB",
             "workload: request, path: auth/up/login/a, body: { password: hunter2 }, \
              setup: [{ write: sys/auth/up, data: { type: userpass } }]",
-            "workload: request.read, name: hash, path: sys/tools/hash, body: { input: '{base64}' }, returns: data.sum",
+            "workload: request.read, name: hash, path: sys/tools/hash, body: { input: '{base64}' }, \
+             returns: data.sum",
             "workload: userpass.login",
             "workload: kv2.write, size: 4KiB",
         ])

@@ -77,8 +77,13 @@ impl RuleSet {
             if !["condition", "refId"].iter().all(|key| source.text.contains(key)) {
                 return error;
             }
-            let help = "write each query and its threshold as the `expr` of a rule, in a file that `promtool check rules` accepts";
-            Diagnostic::of_file(&source.path, "this is an export of Grafana's own alerts, which Prometheus cannot evaluate", help)
+            let help = "write each query and its threshold as the `expr` of a rule, in a file that \
+                        `promtool check rules` accepts";
+            Diagnostic::of_file(
+                &source.path,
+                "this is an export of Grafana's own alerts, which Prometheus cannot evaluate",
+                help,
+            )
         })?;
         let groups = Vec::from_iter(documents.into_iter().flat_map(RawRuleFile::into_groups));
         if groups.iter().all(|group| group.rules.as_ref().is_none_or(Vec::is_empty)) {
@@ -92,8 +97,8 @@ impl RuleSet {
             for line in group.rules.iter().flatten() {
                 let RawRule { name, working, why, source, .. } = &line.value;
                 for text in [name, working, why, source].into_iter().flatten() {
-                    let help = "its rules have `alert` or `record`, `expr`, `for`, `keep_firing_for`, `labels` \
-                                and `annotations`";
+                    let help = "its rules have `alert` or `record`, `expr`, `for`, `keep_firing_for`, \
+                                `labels` and `annotations`";
                     checker.error(text, "Prometheus does not know this key", help);
                 }
                 self.add(&mut checker, line, &file, &of_group);
@@ -169,7 +174,8 @@ fn alert(
     let working = match (working, why) {
         (Some(expr), Some(why)) => Some(WorkingExpression { expr, why }),
         (Some(_), None) => {
-            let help = "explain in `why` what is wrong with the documented expression, or how the description was interpreted";
+            let help = "explain in `why` what is wrong with the documented expression, or how the \
+                        description was interpreted";
             checker.error(line, "`working` needs a reason", help);
             return None;
         }

@@ -76,7 +76,8 @@ pub(crate) fn fits(
                 checker.error(sealed, message, help);
             }
         } else if kind.opens_itself() {
-            let help = "a node that was sealed through its API unseals itself only after a restart; use `restart: leader`";
+            let help = "a node that was sealed through its API unseals itself only after a restart; use \
+                        `restart: leader`";
             let message = format!("a node with a {} seal cannot be unsealed by hand", kind.name());
             checker.error(sealed, message, help);
         }

@@ -175,7 +175,8 @@ fn heal_after(
         None if fault.may_stay_down() && target.is_none_or(members::may_stay_down) => Some(None),
         None if fault.heals_itself_after().is_some() => Some(fault.heals_itself_after()),
         None => {
-            let help = "add when it is healed, such as `heal_after: 15s`: only single nodes that are killed or stopped may stay down";
+            let help = "add when it is healed, such as `heal_after: 15s`: only single nodes that are killed \
+                        or stopped may stay down";
             checker.error(line, format!("`{fault}` needs `heal_after`"), help);
             None
         }
@@ -267,7 +268,8 @@ fn hand_over(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -
         return Some(fault.installs().map(|_| HandOver::default()));
     };
     if !fault.takes("hand_over") {
-        let help = "`hand_over` belongs to `upgrade` and `downgrade`; elsewhere use `stop: leader` or `step-down: leader`";
+        let help = "`hand_over` belongs to `upgrade` and `downgrade`; elsewhere use `stop: leader` or \
+                    `step-down: leader`";
         checker.error(text, format!("`{fault}` takes no `hand_over`"), help);
         return None;
     }

@@ -18,7 +18,8 @@ pub(super) fn check(
 ) -> Option<Option<Span>> {
     let Some(text) = text else { return Some(None) };
     if !(workload.is_login() || workload == Workload::DatabaseCreds) || workload.is_user_defined() {
-        let help = "it belongs to built-in logins such as `kubernetes.login`, and to `database.creds`; a `request` sets it in its `setup`";
+        let help = "it belongs to built-in logins such as `kubernetes.login`, and to `database.creds`; a \
+                    `request` sets it in its `setup`";
         checker.error(text, format!("the workload `{workload}` does not support `token_ttl`"), help);
         return None;
     }

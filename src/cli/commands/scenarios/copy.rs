@@ -84,8 +84,8 @@ fn print_next_steps(copied: &Copied, path: &Path, has_own_blueprint: bool) {
     if copied.shows_known_findings && find_known_findings(path).is_none() {
         let folder = path.parent().unwrap_or(Path::new(".")).to_string_lossy();
         errln!(
-            "This scenario shows a known finding and fails without the list of known findings. To copy the list: \
-             `vaultquake scenarios copy known-findings {}`",
+            "This scenario shows a known finding and fails without the list of known findings. To copy the \
+             list: `vaultquake scenarios copy known-findings {}`",
             shell_quote(&folder)
         );
     }

@@ -102,7 +102,8 @@ fn render(rows: &[&Row]) -> String {
         let _ = writeln!(text, "  {name:<width$}  {:>2} min  {}{requirements}", row.minutes, row.summary);
         last = folder;
     }
-    text + "\n`vaultquake run NAME` runs one; `vaultquake scenarios copy NAME` copies it here, so that you can edit it."
+    text + "\n`vaultquake run NAME` runs one; `vaultquake scenarios copy NAME` copies it here, so that you \
+            can edit it."
 }
 
 #[cfg(test)]

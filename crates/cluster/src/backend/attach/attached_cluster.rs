@@ -288,8 +288,8 @@ impl Cluster for AttachCluster {
         }
         if let (Some(storage), Ability::Isolate | Ability::Wipe) = (&self.shared_storage, ability) {
             return Some(format!(
-                "this needs Raft; with {storage} as storage the nodes keep no data, and elect their leader through the \
-                 storage"
+                "this needs Raft; with {storage} as storage the nodes keep no data, and elect their leader \
+                 through the storage"
             ));
         }
         match ability {

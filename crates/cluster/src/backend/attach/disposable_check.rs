@@ -68,8 +68,8 @@ pub(super) fn judge_of(
     for (node, id) in ids {
         if id != disposable {
             return Consent::Mismatch(format!(
-                "{} {}, but {node} belongs to cluster {id}, so nothing is done; {} the right cluster, or, if this one may be \
-                 harmed, {}",
+                "{} {}, but {node} belongs to cluster {id}, so nothing is done; {} the right cluster, or, \
+                 if this one may be harmed, {}",
                 source.pick("the attach file says", "the run has"),
                 setting(disposable),
                 source.pick("attach to", "name"),

@@ -27,7 +27,8 @@ impl Reaction {
             Reaction::Hangs => "accepts connections but does not answer",
             Reaction::Silent => "does not accept connections",
             Reaction::Unknown => {
-                "could not be asked, because this machine has no free socket, no usable TLS settings or no working proxy"
+                "could not be asked, because this machine has no free socket, no usable TLS settings or no \
+                 working proxy"
             }
         }
     }

@@ -27,7 +27,8 @@ pub async fn check_service(
         match (cluster_behind(service).await, cluster_id) {
             (Some(id), Some(expected)) if id != expected => {
                 bail!(
-                    "{name} at {url} leads to cluster {id}, but the nodes belong to cluster {expected}: correct its {}",
+                    "{name} at {url} leads to cluster {id}, but the nodes belong to cluster {expected}: \
+                     correct its {}",
                     source.pick("`api_addr` in the attach file, or the servers behind it", "selector")
                 );
             }

@@ -138,7 +138,8 @@ impl DockerCluster {
         }
         let (held_back, periods) = (after.held_back - before.held_back, after.periods - before.periods);
         Ok(format!(
-            "in the next second, it used {used:.2} of a core and was throttled in {held_back} of {periods} periods"
+            "in the next second, it used {used:.2} of a core and was throttled in {held_back} of {periods} \
+             periods"
         ))
     }
 

@@ -195,18 +195,23 @@ impl Kms {
 
     fn way_out(&self, status: Option<u16>) -> String {
         match (status, &self.api) {
-            (None, _) => "check the address and the CA in the stanza, and that this machine may connect to it".to_owned(),
-            (Some(300..=399), _) => "redirects are not followed, so name the active node or a load balancer".to_owned(),
+            (None, _) => "check the address and the CA in the stanza, and that this machine may connect to \
+                          it"
+            .to_owned(),
+            (Some(300..=399), _) => {
+                "redirects are not followed, so name the active node or a load balancer".to_owned()
+            }
             (Some(429 | 500..), _) => "try again when the KMS works".to_owned(),
             (Some(401 | 403), Api::Transit(Transit { token_origin, mount, key, .. })) => format!(
-                "the token from {token_origin} must be valid there, and have `update` on {mount}/encrypt/{key} and \
-                 {mount}/decrypt/{key}"
+                "the token from {token_origin} must be valid there, and have `update` on \
+                 {mount}/encrypt/{key} and {mount}/decrypt/{key}"
             ),
-            (Some(_), Api::Transit(_)) => {
-                "`mount_path`, `key_name` and `namespace` must name the key that sealed the snapshot".to_owned()
-            }
-            (Some(_), Api::Aws { .. }) => "`kms_key_id` and `region` must name the key that sealed the snapshot, and the \
-                                           credentials need kms:Encrypt, kms:Decrypt and kms:DescribeKey on it"
+            (Some(_), Api::Transit(_)) => "`mount_path`, `key_name` and `namespace` must name the key that \
+                                           sealed the snapshot"
+                .to_owned(),
+            (Some(_), Api::Aws { .. }) => "`kms_key_id` and `region` must name the key that sealed the \
+                                           snapshot, and the credentials need kms:Encrypt, kms:Decrypt and \
+                                           kms:DescribeKey on it"
                 .to_owned(),
         }
     }

@@ -125,8 +125,8 @@ fn find<'e>(config: &'e Hcl, kind: &str, environment: Environment<'e>) -> Result
         ),
         [] => bail!("every `seal` stanza in it is disabled, and the snapshot needs the seal `{kind}`"),
         [(other, _)] => bail!(
-            "its seal is `{other}`, and that of the snapshot is `{kind}`; pass the stanza that the cluster had when the \
-             snapshot was taken"
+            "its seal is `{other}`, and that of the snapshot is `{kind}`; pass the stanza that the cluster \
+             had when the snapshot was taken"
         ),
         _ => bail!("it has several seals that are not disabled; keep only the snapshot's, of type `{kind}`"),
     }
@@ -169,8 +169,8 @@ impl Stanza<'_> {
         };
         match others.iter().find(|other| !is_same(other)) {
             Some((_, other)) => bail!(
-                "{} and {other} differ, and it depends on the server which of them counts; keep only the one that your \
-                 servers use",
+                "{} and {other} differ, and it depends on the server which of them counts; keep only the \
+                 one that your servers use",
                 first.1
             ),
             None => Ok(Some(first.clone())),
@@ -256,8 +256,8 @@ fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>)> {
     let origin = |address: &str| reqwest::Url::parse(address).ok().map(|url| url.origin());
     match stanza.variables(&defaults).first() {
         Some((server, name)) if origin(server) != origin(&address) => bail!(
-            "{variable} is not sent to the KMS, because {name} names another server; put the token of the seal into \
-             VAULT_TRANSIT_SEAL_TOKEN"
+            "{variable} is not sent to the KMS, because {name} names another server; put the token of the \
+             seal into VAULT_TRANSIT_SEAL_TOKEN"
         ),
         _ => Ok((address, token)),
     }
@@ -305,8 +305,8 @@ fn aws_address(stanza: &Stanza, region: &str) -> Result<String> {
         (Some(endpoint), _) if endpoint.contains("://") => Ok(endpoint),
         (Some(host), _) => Ok(format!("https://{host}")),
         (None, Some((_, name))) => bail!(
-            "{name} is set, and it depends on the server whether it counts; name the address of the KMS with `endpoint` \
-             or AWS_KMS_ENDPOINT"
+            "{name} is set, and it depends on the server whether it counts; name the address of the KMS \
+             with `endpoint` or AWS_KMS_ENDPOINT"
         ),
         (None, None) if region.starts_with("cn-") => Ok(format!("https://kms.{region}.amazonaws.com.cn")),
         (None, None) => Ok(format!("https://kms.{region}.amazonaws.com")),
@@ -336,8 +336,8 @@ fn aws(stanza: &Stanza) -> Result<Kms> {
         (part("access_key", "AWS_ACCESS_KEY_ID")?, part("secret_key", "AWS_SECRET_ACCESS_KEY")?)
     else {
         bail!(
-            "its seal needs `access_key` and `secret_key`, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Profiles and \
-             the role of an instance are not used; {EXPORT}"
+            "its seal needs `access_key` and `secret_key`, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. \
+             Profiles and the role of an instance are not used; {EXPORT}"
         );
     };
     let credentials =
@@ -393,7 +393,8 @@ mod tests {
     #[test]
     fn the_enabled_stanza_is_found_in_a_whole_configuration() {
         let hcl = format!(
-            "ui = true\nseal \"awskms\" {{ disabled = \"true\" }}\nseal \"transit\" {{\n{TRANSIT}token = \"hunter2\"\n}}"
+            "ui = true\nseal \"awskms\" {{ disabled = \"true\" }}\nseal \"transit\" {{\n{TRANSIT}token = \
+             \"hunter2\"\n}}"
         );
         let json = r#"{ "seal": [{ "transit": { "address": "http://127.0.0.1:1/", "mount_path": "a/b",
             "key_name": "unseal", "token": "env://MINE", "disabled": false } }] }"#;

@@ -233,7 +233,8 @@ mod tests {
     fn relay_to(runtime: &Runtime, script: fn(&str) -> ScriptedResponse) -> (Scripted, KmsRelay) {
         let kms = runtime.block_on(Scripted::start(move |what, _| script(what)));
         let text = format!(
-            "seal \"transit\" {{ address = \"{}\", token = \"hunter2\", mount_path = \"t\", key_name = \"k\" }}",
+            "seal \"transit\" {{ address = \"{}\", token = \"hunter2\", mount_path = \"t\", key_name = \
+             \"k\" }}",
             kms.endpoint.url
         );
         let seal = OperatorSeal::from_config(&Hcl::parse(&text).unwrap(), "transit", &|_| None).unwrap();

@@ -114,8 +114,8 @@ impl Redis {
         let (port, folder) = (self.port.port(), self.folder.display());
         // Redis is only a cache here: its data is not needed after a crash, and no value may reach the disk.
         let settings = format!(
-            "bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly no\ndir \"{folder}\"\n\
-             logfile \"{folder}/redis.log\"\ndaemonize no\n"
+            "bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly no\ndir \
+             \"{folder}\"\nlogfile \"{folder}/redis.log\"\ndaemonize no\n"
         );
         write(&self.folder.join("redis.conf"), &settings)
     }

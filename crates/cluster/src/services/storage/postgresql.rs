@@ -14,12 +14,12 @@ const OWN_CONNECTIONS: usize = 20;
 /// The statements that Vault's documentation has the operator run. OpenBao creates its tables itself.
 pub fn tables_of_vault(table: &str, ha_table: &str, owner: &str) -> String {
     format!(
-        "CREATE TABLE IF NOT EXISTS {table} (parent_path TEXT COLLATE \"C\" NOT NULL, path TEXT COLLATE \"C\", \
-         key TEXT COLLATE \"C\", value BYTEA, PRIMARY KEY (path, key)); CREATE INDEX ON {table} (parent_path); \
-         CREATE TABLE IF NOT EXISTS {ha_table} (ha_key TEXT COLLATE \"C\" NOT NULL PRIMARY KEY, \
-         ha_identity TEXT COLLATE \"C\" NOT NULL, ha_value TEXT COLLATE \"C\", \
-         valid_until TIMESTAMP WITH TIME ZONE NOT NULL); ALTER TABLE {table} OWNER TO \"{owner}\"; \
-         ALTER TABLE {ha_table} OWNER TO \"{owner}\""
+        "CREATE TABLE IF NOT EXISTS {table} (parent_path TEXT COLLATE \"C\" NOT NULL, path TEXT COLLATE \
+         \"C\", key TEXT COLLATE \"C\", value BYTEA, PRIMARY KEY (path, key)); CREATE INDEX ON {table} \
+         (parent_path); CREATE TABLE IF NOT EXISTS {ha_table} (ha_key TEXT COLLATE \"C\" NOT NULL PRIMARY \
+         KEY, ha_identity TEXT COLLATE \"C\" NOT NULL, ha_value TEXT COLLATE \"C\", valid_until TIMESTAMP \
+         WITH TIME ZONE NOT NULL); ALTER TABLE {table} OWNER TO \"{owner}\"; ALTER TABLE {ha_table} OWNER \
+         TO \"{owner}\""
     )
 }
 

@@ -38,10 +38,10 @@ impl CaseContext {
         let folder = self.folder()?;
         let authority = self.ca_file().map(|path| format!("  ca_cert = {:?}\n", path.display().to_string()));
         let config = format!(
-            "vault {{\n  address = {:?}\n{}  retry {{\n    num_retries = 12\n  }}\n}}\n\
-             auto_auth {{\n  method {{\n    type = {:?}\n    mount_path = \"auth/{}\"\n    config = {{\n{}\n    }}\n  }}\n  \
-             sink {{\n    type = \"file\"\n    config = {{\n      path = {:?}\n    }}\n  }}\n}}\n\
-             template_config {{\n  static_secret_render_interval = \"1s\"\n}}\n{more}\n",
+            "vault {{\n  address = {:?}\n{}  retry {{\n    num_retries = 12\n  }}\n}}\nauto_auth {{\n  \
+             method {{\n    type = {:?}\n    mount_path = \"auth/{}\"\n    config = {{\n{}\n    }}\n  }}\n  \
+             sink {{\n    type = \"file\"\n    config = {{\n      path = {:?}\n    }}\n  \
+             }}\n}}\ntemplate_config {{\n  static_secret_render_interval = \"1s\"\n}}\n{more}\n",
             self.node().endpoint.url,
             authority.unwrap_or_default(),
             method.kind,

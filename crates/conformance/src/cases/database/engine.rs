@@ -59,8 +59,8 @@ impl CaseContext {
 /// The document's statements: a login with these privileges on every table.
 pub fn statements(rights: &str) -> String {
     format!(
-        "CREATE ROLE \"{{{{name}}}}\" WITH LOGIN PASSWORD '{{{{password}}}}' VALID UNTIL '{{{{expiration}}}}'; \
-         GRANT {rights} ON ALL TABLES IN SCHEMA public TO \"{{{{name}}}}\";"
+        "CREATE ROLE \"{{{{name}}}}\" WITH LOGIN PASSWORD '{{{{password}}}}' VALID UNTIL \
+         '{{{{expiration}}}}'; GRANT {rights} ON ALL TABLES IN SCHEMA public TO \"{{{{name}}}}\";"
     )
 }
 

@@ -23,7 +23,8 @@ impl CaseContext {
         // A mount that is still being prepared returns 400. 404 means that the server has only version 1.
         if quiet.config().await?.status() == 404 {
             return Err(CaseError::NotApplicable(
-                "the server accepted a kv mount with version 2, but its path config, which only version 2 has, returned 404"
+                "the server accepted a kv mount with version 2, but its path config, which only version 2 \
+                 has, returned 404"
                     .into(),
             ));
         }

@@ -88,7 +88,7 @@ async fn stanza(keeper: &StandaloneServer, root: &CaseContext) -> Checked<String
     let token = root.token(&[&policy]).await?;
     let address = &keeper.endpoint.url;
     Ok(format!(
-        "seal \"transit\" {{\n  address = \"{address}\"\n  token = \"{token}\"\n  disable_renewal = \"true\"\n  \
-         key_name = \"autounseal\"\n  mount_path = \"{mount}/\"\n}}"
+        "seal \"transit\" {{\n  address = \"{address}\"\n  token = \"{token}\"\n  disable_renewal = \
+         \"true\"\n  key_name = \"autounseal\"\n  mount_path = \"{mount}/\"\n}}"
     ))
 }

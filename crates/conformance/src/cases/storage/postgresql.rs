@@ -119,8 +119,8 @@ async fn stanza(ctx: &CaseContext, password: Option<&str>) -> Checked<String> {
         session.execute(&tables).await.map_err(CaseError::broken)?;
     }
     Ok(format!(
-        "storage \"postgresql\" {{\n  connection_url = {url:?}\n  ha_enabled = true\n  table = \"{table}\"\n  \
-         ha_table = \"{table}_ha\"\n  max_parallel = 4\n}}"
+        "storage \"postgresql\" {{\n  connection_url = {url:?}\n  ha_enabled = true\n  table = \
+         \"{table}\"\n  ha_table = \"{table}_ha\"\n  max_parallel = 4\n}}"
     ))
 }
 

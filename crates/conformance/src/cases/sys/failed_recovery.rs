@@ -215,7 +215,8 @@ fn joining(ctx: &CaseContext, addresses: &[&str]) -> Checked<SpareConfig> {
     let retries: String = retries.collect();
     let (data, node) = (data.display().to_string(), ctx.name("joining"));
     let stanza = format!(
-        "storage \"raft\" {{\n  path = {data:?}\n  node_id = {node:?}\n  performance_multiplier = 1\n{retries}}}"
+        "storage \"raft\" {{\n  path = {data:?}\n  node_id = {node:?}\n  performance_multiplier = \
+         1\n{retries}}}"
     );
     Ok(SpareConfig::new(Storage::Stanza(stanza)))
 }

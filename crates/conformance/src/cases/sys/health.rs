@@ -33,7 +33,8 @@ pub fn register(cases: &mut Cases) {
         }
         Ok(())
     });
-    let meaning = "the readiness probe `sys/health?standbyok=true&perfstandbyok=true` gets 200 from every unsealed node";
+    let meaning = "the readiness probe `sys/health?standbyok=true&perfstandbyok=true` gets 200 from every \
+                   unsealed node";
     cases.add("sys/health/readiness-probe", source, meaning, |ctx| async move {
         let path = "sys/health?standbyok=true&perfstandbyok=true";
         ctx.anonymous().get(path).await?.is(200)?.has("/sealed", false)?;

@@ -21,7 +21,8 @@ pub fn render(blueprint: &Blueprint, image: &str) -> Result<String, ComposeError
 /// Like [`render`], but publishes the first node on `first_port` and each further node on the port two higher.
 pub fn render_at(blueprint: &Blueprint, image: &str, first_port: u16) -> Result<String, ComposeError> {
     let Blueprint { name, summary, .. } = blueprint;
-    let mut file = format!("# {summary}
+    let mut file = format!(
+        "# {summary}
 #
 # Written by `vaultquake compose {name}` from the blueprint; edit the blueprint, not this file. The node configurations
 # and certificates must be in the same folder: `vaultquake compose {name} --out DIR` writes all files there, the keys with
@@ -34,7 +35,8 @@ pub fn render_at(blueprint: &Blueprint, image: &str, first_port: u16) -> Result<
 # VAULTQUAKE_IMAGE selects any image with `bao` on its PATH. Without a registry, build one with
 # `vaultquake server image`.
 services:
-");
+"
+    );
     for node in nodes_of(blueprint, first_port) {
         let (id, container, host_port) = (node.id, node.container, node.host_port);
         file += &format!(

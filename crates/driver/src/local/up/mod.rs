@@ -61,7 +61,8 @@ pub enum UpError {
     #[error("`{0}` is not a valid name for a cluster: use lower-case letters, digits and `-`, at most 40")]
     BadName(String),
     #[error(
-        "a cluster named `{name}` is already up; stop it with `vaultquake down {name}`, or choose another name"
+        "a cluster named `{name}` is already up; stop it with `vaultquake down {name}`, or choose another \
+         name"
     )]
     AlreadyUp { name: String },
     #[error("no cluster named `{name}` is up; running clusters: {}", up.join(", "))]

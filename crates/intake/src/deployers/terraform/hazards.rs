@@ -10,9 +10,9 @@ use crate::{Code, Finding, Harm, Place};
 const OF_MACHINE: &str = "instance_type machine_type size sku priority spot_price scheduling.preemptible \
                           scheduling.provisioning_model instance_market_options.market_type";
 /// The last that is set counts, because a further disk is that of the store.
-const OF_DISK: &str = "root_block_device.volume_type boot_disk.initialize_params.type os_disk.storage_account_type \
-                       block_device_mappings.ebs.volume_type disk.disk_type ebs_block_device.volume_type \
-                       data_disk.storage_account_type";
+const OF_DISK: &str = "root_block_device.volume_type boot_disk.initialize_params.type \
+                       os_disk.storage_account_type block_device_mappings.ebs.volume_type disk.disk_type \
+                       ebs_block_device.volume_type data_disk.storage_account_type";
 /// The resources that are a disk of their own.
 const VOLUMES: [&str; 3] = ["aws_ebs_volume", "google_compute_disk", "azurerm_managed_disk"];
 

@@ -15,7 +15,8 @@ pub fn check(facts: &Facts) -> Checked {
             Some((entry, [])) if file.is_store() => {
                 let after_s = (entry.t_ms - file.records[0].0.t_ms) / 1e3;
                 let text = format!(
-                    "{after_s:.0} s later the node runs, passes its health check, is healthy in autopilot and has logged no damage"
+                    "{after_s:.0} s later the node runs, passes its health check, is healthy in autopilot \
+                     and has logged no damage"
                 );
                 Outcome::Violated(Code::DamageUnnoticed, text, entry)
             }

@@ -110,7 +110,8 @@ impl<'f> Grace<'f> {
         }
         if self.without_database_ms > 0.0 {
             note += &format!(
-                ", plus the server's own delay between attempts once the database is back (it was down for {})",
+                ", plus the server's own delay between attempts once the database is back (it was down for \
+                 {})",
                 span(self.without_database_ms)
             );
         }

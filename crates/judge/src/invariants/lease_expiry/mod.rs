@@ -115,13 +115,16 @@ pub fn check(facts: &Facts) -> Checked {
     if tally.undecided > 0 {
         let late = tally.undecided;
         missing.push(format!(
-            "{late} database users were removed late, but a busy machine or slow database requests can explain the \
-             delay"
+            "{late} database users were removed late, but a busy machine or slow database requests can \
+             explain the delay"
         ));
     }
     if tally.by_clock.remaining > 0 {
         let remaining = tally.by_clock.remaining;
-        missing.push(format!("{remaining} database users outlived their lease and the run, which a wrong clock can explain; a `recovery.hold` as long as the offset decides it"));
+        missing.push(format!(
+            "{remaining} database users outlived their lease and the run, which a wrong clock can explain; \
+             a `recovery.hold` as long as the offset decides it"
+        ));
     }
     if !watch.was_reached {
         missing.push("the database was never reached".to_owned());
@@ -360,8 +363,8 @@ fn check_orphans(
             }
             let over_ms = alive_ms - end_ms;
             let summary = format!(
-                "the database user {user}, whose credentials no client received, still existed {over_ms:.0} ms after \
-                 its time"
+                "the database user {user}, whose credentials no client received, still existed {over_ms:.0} \
+                 ms after its time"
             );
             let seen = [line(track.appeared.entry)].into_iter().chain(watch.line_of_end(track));
             violations.push(violation(Code::DatabaseUserOrphaned, summary, seen.collect()));
@@ -371,8 +374,8 @@ fn check_orphans(
         (0, 0) => String::new(),
         (users, requests) => {
             format!(
-                "{requests} requests for credentials got no clear answer; {users} database users were created whose \
-                 credentials no client received"
+                "{requests} requests for credentials got no clear answer; {users} database users were \
+                 created whose credentials no client received"
             )
         }
     };
@@ -414,7 +417,8 @@ fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tall
         (tried(None), "logins could not be tried"),
         (
             tally.ended_somehow,
-            "ended, but it is unknown whether by expiry or by a revocation, because the revocation got no clear answer",
+            "ended, but it is unknown whether by expiry or by a revocation, because the revocation got no \
+             clear answer",
         ),
         (tally.unfinished, "had not ended when the run ended"),
         (tally.unseen, "could not be observed"),

@@ -26,7 +26,8 @@ pub fn summary(
             format!("version {version} of key {key} was there before any request that can have written it")
         }
         Counterexample::NoOrder if whole => format!(
-            "{} requests to key {key} fit no order in which each takes effect between its sending and its answer",
+            "{} requests to key {key} fit no order in which each takes effect between its sending and its \
+             answer",
             kept.len()
         ),
         Counterexample::NoOrder => {
@@ -79,7 +80,8 @@ fn pair(key: u32, through: &str, later: &Step, earlier: &Step) -> String {
     match later.kind {
         Kind::Read { version, .. } | Kind::ReadDeleted { version } => {
             format!(
-                "stale read of key {key}{through}: version {version} was found by a read sent {after} {before}"
+                "stale read of key {key}{through}: version {version} was found by a read sent {after} \
+                 {before}"
             )
         }
         Kind::ReadNone => {

@@ -207,7 +207,8 @@ mod tests {
 
     #[test]
     fn a_write_that_made_two_versions_is_the_agents() {
-        let words = "the Agent `agent` seems to have repeated the write to key 7 that was sent at 0.1 s and took 1.4 s: it made versions 2 and 3";
+        let words = "the Agent `agent` seems to have repeated the write to key 7 that was sent at 0.1 s and \
+                     took 1.4 s: it made versions 2 and 3";
         judged(&[slow(3), write(4, 4_000, 4_010)], Inconclusive, words);
         judged(&[slow(3), valued(read(2, 500, 510), 99)], Inconclusive, words);
         judged(&[slow(4), write(3, 700, 710)], Inconclusive, "versions 2 and 4");

@@ -209,8 +209,8 @@ fn values_without_versions_are_judged_by_their_writes() {
     let (summary, evidence) = broken(of_version_1([before.clone(), vec![read(1, 60, 61)]].concat()));
     assert!(
         summary.contains(
-            "stale read of key 7 through n1: the old value was found by a read sent 20.000 ms after a new value had \
-             been acknowledged"
+            "stale read of key 7 through n1: the old value was found by a read sent 20.000 ms after a new \
+             value had been acknowledged"
         ),
         "{summary}"
     );

@@ -338,7 +338,8 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
         when(
             disputed > 0,
             format!(
-                "{disputed} acknowledged versions were missing on a node while another node also claimed to lead"
+                "{disputed} acknowledged versions were missing on a node while another node also claimed to \
+                 lead"
             ),
         ),
         when(
@@ -348,8 +349,8 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
         when(
             replaced > 0,
             format!(
-                "{replaced} acknowledged writes could not be checked, because later writes may have replaced them and \
-                 KV version 1 keeps only the newest value"
+                "{replaced} acknowledged writes could not be checked, because later writes may have \
+                 replaced them and KV version 1 keeps only the newest value"
             ),
         ),
         when(
@@ -362,7 +363,8 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
         when(
             emptied > 0,
             format!(
-                "{emptied} acknowledged versions belong to keys that the load deleted from, and were checked only for duplicates"
+                "{emptied} acknowledged versions belong to keys that the load deleted from, and were \
+                 checked only for duplicates"
             ),
         ),
     ]);

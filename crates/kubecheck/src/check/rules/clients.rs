@@ -41,10 +41,23 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
             group.iter().find(|service| active_selector(service).is_some_and(|(_, value)| value == "true"));
         let finding = match of_leader.filter(|_| may_label) {
             Some(service) => checked
-                .add(Severity::Error, Code::NotReadyAddresses, *service, "After the loss of the leader's node, clients are still sent to its dead pod")
-                .why("the server itself labels its pod as active, and nobody removes the label of a dead one; about half of the writes then fail, for as long as the node is away"),
+                .add(
+                    Severity::Error,
+                    Code::NotReadyAddresses,
+                    *service,
+                    "After the loss of the leader's node, clients are still sent to its dead pod",
+                )
+                .why(
+                    "the server itself labels its pod as active, and nobody removes the label of a dead \
+                     one; about half of the writes then fail, for as long as the node is away",
+                ),
             None => checked
-                .add(Severity::Warning, Code::NotReadyAddresses, group[0], format!("Clients of {names} are sent to sealed and dead pods"))
+                .add(
+                    Severity::Warning,
+                    Code::NotReadyAddresses,
+                    group[0],
+                    format!("Clients of {names} are sent to sealed and dead pods"),
+                )
                 .why("the service keeps pods that are not ready"),
         };
         let mend = match server.unseals_itself() {

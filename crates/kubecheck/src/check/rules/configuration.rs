@@ -26,7 +26,10 @@ pub fn files(server: &Server, checked: &mut Checked) {
             .add(Severity::Error, Code::FileNotMounted, server.set, "The server does not start")
             .why("it ends if a path after `-config` does not exist")
             .seen(format!("no volume has a file at {path}"))
-            .mend(Mend::by_hand("correct the path in server.extraArgs, or mount the file with server.volumes and server.volumeMounts"));
+            .mend(Mend::by_hand(
+                "correct the path in server.extraArgs, or mount the file with server.volumes and \
+                 server.volumeMounts",
+            ));
     }
     let context = server.container.security_context.as_ref();
     let is_read_only = context.and_then(|context| context.read_only_root_filesystem) == Some(true);
@@ -104,7 +107,10 @@ fn mend_of(server: &Server, finding: &Finding, path: &Path, line: usize) -> Mend
             match (has_tls, server.process.variable("CACERT")) {
                 (false, _) => mend,
                 (true, Some(_)) => mend.advise("the certificate must be valid for these names"),
-                (true, None) => mend.advise("the certificate must be valid for these names; add `leader_ca_cert_file` for a CA of your own"),
+                (true, None) => mend.advise(
+                    "the certificate must be valid for these names; add `leader_ca_cert_file` for a CA of \
+                     your own",
+                ),
             }
         }
         _ => configure(Edit::Described { line: Some(line), text: finding.mend.to_string() }),
@@ -214,12 +220,22 @@ pub fn seal(server: &Server, checked: &mut Checked) {
         (Some(false), None) => {
             let text = "add a `seal` stanza, such as one for the KMS of your cloud".to_owned();
             checked
-                .add(Severity::Warning, Code::UnsealedByHand, server.holder_of(server.main_file()), "After every restart of a pod, somebody has to unseal it")
-                .why("drains, evictions, updates and crashes restart pods, also at night; until then the pod serves nobody")
+                .add(
+                    Severity::Warning,
+                    Code::UnsealedByHand,
+                    server.holder_of(server.main_file()),
+                    "After every restart of a pod, somebody has to unseal it",
+                )
+                .why(
+                    "drains, evictions, updates and crashes restart pods, also at night; until then the pod \
+                     serves nobody",
+                )
                 .seen("the configuration has no `seal` stanza that unseals")
-                .mend(server.configure(server.main_file(), Edit::Described { line: None, text }).advise(
-                    "servers that are initialised then need `operator unseal -migrate`",
-                ));
+                .mend(
+                    server
+                        .configure(server.main_file(), Edit::Described { line: None, text })
+                        .advise("servers that are initialised then need `operator unseal -migrate`"),
+                );
         }
     }
 }

@@ -90,10 +90,23 @@ pub fn budget(server: &Server, checked: &mut Checked) {
     let Some(((key, limit), away)) = limit.zip(allowed(spec, pods)) else { return };
     let finding = match away {
         0 => checked
-            .add(Severity::Warning, Code::BudgetOfNone, budget, "No node with one of these pods can be drained")
-            .why("the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the pod by hand"),
+            .add(
+                Severity::Warning,
+                Code::BudgetOfNone,
+                budget,
+                "No node with one of these pods can be drained",
+            )
+            .why(
+                "the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the \
+                 pod by hand",
+            ),
         _ if away > can_miss => checked
-            .add(Severity::Error, Code::BudgetTooLarge, budget, format!("Drains may take {away} of {pods} servers away, and {lost} with them"))
+            .add(
+                Severity::Error,
+                Code::BudgetTooLarge,
+                budget,
+                format!("Drains may take {away} of {pods} servers away, and {lost} with them"),
+            )
             .why(if is_raft { "Raft needs more than half of its voters" } else { "one server must stay" }),
         _ => return,
     };
@@ -192,7 +205,8 @@ pub fn update_strategy(server: &Server, checked: &mut Checked) {
     let why = match server.election() {
         _ if seals_all => "a sealed pod counts as ready, so Kubernetes goes on until all servers are sealed",
         Election::Raft => {
-            "Kubernetes goes on when a pod is ready, which is up to 20 s before the server may vote again; with two away, nobody leads for over a minute"
+            "Kubernetes goes on when a pod is ready, which is up to 20 s before the server may vote again; \
+             with two away, nobody leads for over a minute"
         }
         _ => "Kubernetes goes on when a pod is ready, without regard to who leads",
     };
@@ -223,8 +237,16 @@ pub fn old_revisions(server: &Server, checked: &mut Checked) {
     let old: Vec<&str> = old.into_iter().map(name).collect();
     let Some(first) = old.first() else { return };
     checked
-        .add(Severity::Warning, Code::OldRevision, server.set, "The next drain or crash is an upgrade as well")
-        .why("these pods still run what the StatefulSet was before its last change, and come back with what it is now")
+        .add(
+            Severity::Warning,
+            Code::OldRevision,
+            server.set,
+            "The next drain or crash is an upgrade as well",
+        )
+        .why(
+            "these pods still run what the StatefulSet was before its last change, and come back with what \
+             it is now",
+        )
         .seen(format!("{} are not of revision {newest}", old.join(", ")))
         .mend(Mend::by_hand(server.kubectl(&["delete", "pod", first]) + "   # one by one, the leader last"));
 }
@@ -245,7 +267,10 @@ pub fn grace(server: &Server, checked: &mut Checked) {
     };
     checked
         .add(Severity::Error, Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
-        .why("the pod's time to end is over before the server gets the signal to stop, so every planned restart is a crash")
+        .why(
+            "the pod's time to end is over before the server gets the signal to stop, so every planned \
+             restart is a crash",
+        )
         .seen(format!("terminationGracePeriodSeconds {grace_s}, of which preStop sleeps {sleep_s} s"))
         .mend(Mend::set("server.terminationGracePeriodSeconds", sleep_s.saturating_add(10)));
 }

@@ -53,7 +53,8 @@ pub fn registration(server: &Server, checked: &mut Checked) {
             .unknown
             .push(format!("whether the servers label their pods, which {names} depend on"));
     }
-    let without_services = "set server.service.active.enabled and server.service.standby.enabled to false, and send clients and the ingress to the service of all servers";
+    let without_services = "set server.service.active.enabled and server.service.standby.enabled to false, \
+                            and send clients and the ingress to the service of all servers";
     let mend = if stanza.is_some() || server.election() == Election::None {
         Mend::by_hand(without_services)
     } else {
@@ -72,7 +73,10 @@ pub fn registration(server: &Server, checked: &mut Checked) {
             mend
         };
         match server.config.last("storage").is_some_and(|storage| storage.is("consul")) {
-            true => mend.advise(format!("the servers then no longer register in Consul; if clients find them there, instead {without_services}")),
+            true => mend.advise(format!(
+                "the servers then no longer register in Consul; if clients find them there, instead \
+                 {without_services}"
+            )),
             false => mend,
         }
     };
@@ -212,9 +216,21 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
                 (false, false) => Mend::by_hand(format!("let it select the label of {}", product.title())),
             };
             checked
-                .add(severity, Code::LabelsOfTheOtherProduct, service, format!("Every client of the service {name} is cut off"))
-                .why("it selects pods by a label that these servers do not write, so it stays empty although they are healthy")
-                .seen(format!("{name} selects {selected}, and {} writes {}", product.title(), product.active_label()))
+                .add(
+                    severity,
+                    Code::LabelsOfTheOtherProduct,
+                    service,
+                    format!("Every client of the service {name} is cut off"),
+                )
+                .why(
+                    "it selects pods by a label that these servers do not write, so it stays empty although \
+                     they are healthy",
+                )
+                .seen(format!(
+                    "{name} selects {selected}, and {} writes {}",
+                    product.title(),
+                    product.active_label()
+                ))
                 .mend(mend);
         } else if product == Product::Vault
             && is_of_leader
@@ -222,10 +238,23 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
             && !name.ends_with("-ui")
         {
             checked
-                .add(Severity::Note, Code::LabelsAfterAMove, service, format!("A change of the image to OpenBao cuts off every client of {name}"))
-                .why("OpenBao writes other labels than Vault, so the service becomes empty once OpenBao leads")
-                .seen(format!("{name} selects {selected}; OpenBao writes {}", Product::OpenBao.active_label()))
-                .mend(label_all(selected).advise("set this together with OpenBao's image, and not before; the service of the standbys then runs empty"));
+                .add(
+                    Severity::Note,
+                    Code::LabelsAfterAMove,
+                    service,
+                    format!("A change of the image to OpenBao cuts off every client of {name}"),
+                )
+                .why(
+                    "OpenBao writes other labels than Vault, so the service becomes empty once OpenBao leads",
+                )
+                .seen(format!(
+                    "{name} selects {selected}; OpenBao writes {}",
+                    Product::OpenBao.active_label()
+                ))
+                .mend(label_all(selected).advise(
+                    "set this together with OpenBao's image, and not before; the service of the standbys \
+                     then runs empty",
+                ));
         }
     }
 }

@@ -51,10 +51,12 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
             .advise("each new server needs a node of its own, and must join and be unsealed"),
         Election::Lock if server.is_chart_ha() => Mend::set("server.ha.replicas", enough),
         Election::Raft => Mend::by_hand(
-            "copy your whole configuration to server.ha.raft.config, and only then enable server.ha and server.ha.raft, which read that key",
+            "copy your whole configuration to server.ha.raft.config, and only then enable server.ha and \
+             server.ha.raft, which read that key",
         ),
         Election::Lock => Mend::by_hand(
-            "copy your whole configuration to server.ha.config, and only then enable server.ha, which reads that key",
+            "copy your whole configuration to server.ha.config, and only then enable server.ha, which reads \
+             that key",
         ),
         _ => {
             Mend::by_hand("more servers need a storage that elects a leader, such as Raft").advise(NEW_STORE)
@@ -162,7 +164,10 @@ pub fn joins(server: &Server, checked: &mut Checked) {
             server.holder_of(first.at.path),
             "A new pod, or one that has lost its volume, never joins",
         )
-        .why("no `retry_join` names one of these pods; their names depend on the name and the namespace of the release")
+        .why(
+            "no `retry_join` names one of these pods; their names depend on the name and the namespace of \
+             the release",
+        )
         .seen(format!("{}, and the first pod is {own} in the namespace {}", first.at, server.namespace()))
         .mend(server.configure(first.at.path, Edit::Described { line: Some(first.at.line), text }));
 }

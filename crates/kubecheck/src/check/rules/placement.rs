@@ -78,8 +78,16 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
     let nodes = server.resources.nodes.iter().filter(is_usable).count() as u64;
     if by_rule && nodes > 0 && nodes <= server.replicas() {
         checked
-            .add(Severity::Note, Code::NoSpareNode, server.set, "The pod of a drained node waits until the node is back")
-            .why("every node already has a server, and two may not share one, so the cluster has no reserve in the meantime")
+            .add(
+                Severity::Note,
+                Code::NoSpareNode,
+                server.set,
+                "The pod of a drained node waits until the node is back",
+            )
+            .why(
+                "every node already has a server, and two may not share one, so the cluster has no reserve \
+                 in the meantime",
+            )
             .seen(format!("{nodes} usable nodes for {} servers", server.replicas()))
             .mend(Mend::by_hand("add a node before you drain one"));
     }
@@ -108,12 +116,25 @@ pub fn volumes(server: &Server, checked: &mut Checked) {
     bound.retain(|(_, volume)| is_stuck(volume, &resources.nodes));
     if !bound.is_empty() {
         checked
-            .add(Severity::Warning, Code::VolumeCannotFollow, server.set, "A pod whose node is lost cannot start elsewhere")
-            .why("its volume exists on that node only, so the server is away until the node is back or somebody deletes the claim")
-            .seen(format!("{} can be used on one node only", bound.iter().map(|(claim, _)| *claim).collect::<Vec<_>>().join(", ")))
-            .mend(Mend::by_hand("for new volumes, name a class that any node can mount in \
-                server.dataStorage.storageClass; they begin empty, so make a backup, \
-                and replace one at a time only among three or more Raft voters"));
+            .add(
+                Severity::Warning,
+                Code::VolumeCannotFollow,
+                server.set,
+                "A pod whose node is lost cannot start elsewhere",
+            )
+            .why(
+                "its volume exists on that node only, so the server is away until the node is back or \
+                 somebody deletes the claim",
+            )
+            .seen(format!(
+                "{} can be used on one node only",
+                bound.iter().map(|(claim, _)| *claim).collect::<Vec<_>>().join(", ")
+            ))
+            .mend(Mend::by_hand(
+                "for new volumes, name a class that any node can mount in server.dataStorage.storageClass; \
+                 they begin empty, so make a backup, and replace one at a time only among three or more \
+                 Raft voters",
+            ));
     }
 }
 

@@ -232,7 +232,8 @@ fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut C
         ),
         (_, Some(_)) if wants_certificate && probe.tcp_socket.is_none() && !has_certificate => (
             format!("the listener requires a client certificate, and {name} has none"),
-            "let the probe run `status` with the variables CLIENT_CERT and CLIENT_KEY, or give it a listener of its own",
+            "let the probe run `status` with the variables CLIENT_CERT and CLIENT_KEY, or give it a \
+             listener of its own",
         ),
         (Some(test), _) if !test.passes(State::Active) => {
             (test.describe(name, State::Active), "correct the parameters of its path")
@@ -361,7 +362,8 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
             ),
             _ => (
                 Severity::Error,
-                "as without a readiness probe, clients are sent to it, and the budget lets a drain take a second server away",
+                "as without a readiness probe, clients are sent to it, and the budget lets a drain take a \
+                 second server away",
             ),
         };
         checked
@@ -377,8 +379,16 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
     if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
         let who = if state == State::Standby { "standbys" } else { "performance standbys" };
         checked
-            .add(Severity::Warning, Code::StandbyNotReady, server.set, format!("The {who} never become ready, so drains and updates hang"))
-            .why("the budget counts them as away, and a StatefulSet that starts its pods in order waits for them")
+            .add(
+                Severity::Warning,
+                Code::StandbyNotReady,
+                server.set,
+                format!("The {who} never become ready, so drains and updates hang"),
+            )
+            .why(
+                "the budget counts them as away, and a StatefulSet that starts its pods in order waits for \
+                 them",
+            )
             .seen(test.describe(NAME, state))
             .mend(mend);
     }

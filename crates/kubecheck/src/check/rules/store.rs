@@ -52,8 +52,8 @@ pub fn default_consul(server: &Server, checked: &mut Checked) {
         .filter(|it| it.is("consul"))
         .and_then(|it| Address::from_setting(it.get("address")?));
     if address.is_some_and(|it| server.process.environment.get("HOST_IP") == Some(&it.host)) {
-        let what = "whether every node has the agent of Consul that the storage needs; for Raft, set server.ha.raft.enabled \
-                    before the first start";
+        let what = "whether every node has the agent of Consul that the storage needs; for Raft, set \
+                    server.ha.raft.enabled before the first start";
         checked.unknown.push(what.to_owned());
     }
 }
@@ -72,9 +72,15 @@ fn give_volume(server: &Server, path: &str) -> Mend {
         return mend.advise(SAVE_FIRST);
     }
     let mend = mend.and_set("server.dataStorage.enabled", true).advise(SAVE_FIRST);
-    let mend = mend.advise("an installed StatefulSet takes no new volume, so delete it with --cascade=orphan before `helm upgrade`");
+    let mend = mend.advise(
+        "an installed StatefulSet takes no new volume, so delete it with --cascade=orphan before `helm \
+         upgrade`",
+    );
     match server.is_chart_ha() {
-        true => mend.advise("the chart claims the volume only with server.ha.raft.enabled, and then reads server.ha.raft.config"),
+        true => mend.advise(
+            "the chart claims the volume only with server.ha.raft.enabled, and then reads \
+             server.ha.raft.config",
+        ),
         false => mend,
     }
 }
@@ -104,12 +110,22 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
         if server.product == Product::Vault && storage.is("raft") && is_below && !is_prepared {
             let text = format!("for a new cluster, set `path` to {}", place.mount.mount_path);
             checked
-                .add(Severity::Error, Code::StoreFolderMissing, server.holder_of(storage.at.path), "A server with a new volume does not start")
+                .add(
+                    Severity::Error,
+                    Code::StoreFolderMissing,
+                    server.holder_of(storage.at.path),
+                    "A server with a new volume does not start",
+                )
                 .why("Vault does not make the folder of its store")
                 .seen(format!("the store is at {path}, and the volume at {}", place.mount.mount_path))
-                .mend(server.configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text }).advise(
-                    "with data, keep the path, and make the folder in one of server.extraInitContainers",
-                ));
+                .mend(
+                    server
+                        .configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text })
+                        .advise(
+                            "with data, keep the path, and make the folder in one of \
+                             server.extraInitContainers",
+                        ),
+                );
         }
         return;
     };
@@ -136,7 +152,10 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
     {
         checked
             .add(Severity::Error, Code::SharedVolume, server.set, "All servers use the same store")
-            .why("each needs its own: Raft locks its files against a second server, and other storage is corrupted by one")
+            .why(
+                "each needs its own: Raft locks its files against a second server, and other storage is \
+                 corrupted by one",
+            )
             .seen(format!("{path} is on the volume {}, which is the same for every pod", volume.name))
             .mend(mend.advise(SAVE_FIRST));
     }

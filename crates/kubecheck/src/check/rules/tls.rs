@@ -54,7 +54,8 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
         (true, false) => Mend::set("global.tlsDisable", true)
             .advise("or, if you meant to have TLS, give the listener a certificate and remove `tls_disable`"),
         (false, _) => Mend::by_hand(format!(
-            "replace {scheme}:// in the addresses that you have set, such as in server.extraEnvironmentVars and server.ha.apiAddr"
+            "replace {scheme}:// in the addresses that you have set, such as in server.extraEnvironmentVars \
+             and server.ha.apiAddr"
         )),
     };
     let finding = checked.add(
@@ -65,7 +66,10 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
     );
     finding.harm = harm;
     finding
-        .why("a listener speaks either TLS or plain HTTP; a pod whose probe fails never becomes ready, or is restarted")
+        .why(
+            "a listener speaks either TLS or plain HTTP; a pod whose probe fails never becomes ready, or is \
+             restarted",
+        )
         .seen(format!("the listener has {listener}, and they use {scheme}"))
         .mend(mend);
 }

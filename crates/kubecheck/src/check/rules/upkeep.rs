@@ -48,14 +48,23 @@ pub fn certificates(server: &Server, checked: &mut Checked) {
         (
             !is_loaded,
             "is read only at the start and on SIGHUP, which nothing in the pod sends",
-            "send SIGHUP after each renewal, for example from one of server.extraContainers with shareProcessNamespace",
+            "send SIGHUP after each renewal, for example from one of server.extraContainers with \
+             shareProcessNamespace",
         ),
     ];
     let (seen, advice): (Vec<_>, Vec<_>) =
         causes.into_iter().filter(|it| it.0).map(|it| (it.1, it.2)).unzip();
     checked
-        .add(Severity::Warning, Code::CertificateNotReloaded, server.set, "A renewed certificate is never served, so clients fail when the old one expires")
-        .why("a server keeps the certificate that it has loaded; `vaultquake run renewed-never-loaded` shows the outage")
+        .add(
+            Severity::Warning,
+            Code::CertificateNotReloaded,
+            server.set,
+            "A renewed certificate is never served, so clients fail when the old one expires",
+        )
+        .why(
+            "a server keeps the certificate that it has loaded; `vaultquake run renewed-never-loaded` shows \
+             the outage",
+        )
         .seen(format!("{path} {}", seen.join(", and ")))
         .mend(Mend::by_hand(advice.join("; ")));
 }
@@ -76,11 +85,17 @@ pub fn audit_volume(server: &Server, checked: &mut Checked) {
             .push(format!("whether the start command rotates the files in {}", mount.mount_path));
     }
     checked
-        .add(Severity::Warning, Code::AuditNotRotated, server.set, "The audit volume fills up, and then the server refuses requests")
+        .add(
+            Severity::Warning,
+            Code::AuditNotRotated,
+            server.set,
+            "The audit volume fills up, and then the server refuses requests",
+        )
         .why("a server never rotates its audit file, and serves nothing that it cannot log")
         .seen(format!("no other container mounts the volume {} at {}", mount.name, mount.mount_path))
         .mend(Mend::by_hand(
-            "let one of server.extraContainers rotate the file and send SIGHUP, with shareProcessNamespace; a device that logs to stdout needs neither",
+            "let one of server.extraContainers rotate the file and send SIGHUP, with shareProcessNamespace; \
+             a device that logs to stdout needs neither",
         ));
 }
 
@@ -93,8 +108,16 @@ pub fn image_capability(server: &Server, checked: &mut Checked) {
         || context.is_some_and(|it| it.privileged == Some(true));
     if image.ends_with("hashicorp/vault:2.0.1") && !may_lock {
         checked
-            .add(Severity::Error, Code::ImageNeedsCapability, server.set, "The server does not start: `operation not permitted`")
-            .why("the program in this image needs the capability IPC_LOCK, even with `disable_mlock` (hashicorp/vault#31977; read, not run)")
+            .add(
+                Severity::Error,
+                Code::ImageNeedsCapability,
+                server.set,
+                "The server does not start: `operation not permitted`",
+            )
+            .why(
+                "the program in this image needs the capability IPC_LOCK, even with `disable_mlock` \
+                 (hashicorp/vault#31977; read, not run)",
+            )
             .seen(format!("the image is {image}, and the container does not add IPC_LOCK"))
             .mend(Mend::set("server.image.tag", "2.0.2"));
     }

@@ -49,7 +49,8 @@ fn quotas_and_limit_ranges_are_judged_with_their_defaults() {
         format!("kind: LimitRange\nmetadata: {{ name: a }}\nspec: {{ limits: [{{ type: {item} }}] }}")
     };
     let used = format!("{}\nstatus: {{ used: {{ memory: 300Mi }} }}", quota("{ memory: 1Gi }"));
-    let pod = "kind: Pod\nmetadata: { name: openbao-0 }\nspec: { containers: [{ name: a, resources: { requests: { memory: 256Mi } } }] }";
+    let pod = "kind: Pod\nmetadata: { name: openbao-0 }\nspec: { containers: [{ name: a, resources: { \
+               requests: { memory: 256Mi } } }] }";
     let limited = (REQUESTS, "requests: { memory: 256Mi }, limits: { memory: 1Gi }");
     expect(&[
         (&[(REQUESTS, "")], "risk no-memory-request"),

@@ -100,7 +100,8 @@ fn the_start_command_and_the_environment_count() {
         (&[("//openbao-0.openbao-internal", "//vault-active.example.com")], ""),
     ]);
     let sealed_by = format!(
-        "{ENV}            - {{ name: BAO_SEAL_TYPE, valueFrom: {{ secretKeyRef: {{ name: a, key: b }} }} }}\n"
+        "{ENV}            - {{ name: BAO_SEAL_TYPE, valueFrom: {{ secretKeyRef: {{ name: a, key: b }} }} \
+         }}\n"
     );
     expect_unknown(&checked(&[(SEAL, ""), (ENV, &sealed_by)]), "whether the servers unseal themselves");
     let on_node = format!(

@@ -4,15 +4,17 @@ use super::{END, Edit, TWO, as_vault, checked, checked_text, expect, mend, probl
 
 const INJECTOR: Edit = (
     END,
-    "kind: Deployment\nmetadata: { name: injector }\nspec: { replicas: 2, selector: {}, template: { metadata: { labels: { app: injector } }, \
-     spec: { containers: [{ name: a, env: [{ name: AGENT_INJECT_LISTEN, value: ':8080' }] }] } } }\n---\n\
-     kind: Service\nmetadata: { name: injector }\nspec: { selector: { app: injector } }\n---\n\
-     kind: MutatingWebhookConfiguration\nmetadata: { name: injector }\nwebhooks: [{ name: a, failurePolicy: Ignore, sideEffects: None, \
-     admissionReviewVersions: [v1], clientConfig: { service: { name: injector, namespace: prod } } }]",
+    "kind: Deployment\nmetadata: { name: injector }\nspec: { replicas: 2, selector: {}, template: { \
+     metadata: { labels: { app: injector } }, spec: { containers: [{ name: a, env: [{ name: \
+     AGENT_INJECT_LISTEN, value: ':8080' }] }] } } }\n---\nkind: Service\nmetadata: { name: injector \
+     }\nspec: { selector: { app: injector } }\n---\nkind: MutatingWebhookConfiguration\nmetadata: { name: \
+     injector }\nwebhooks: [{ name: a, failurePolicy: Ignore, sideEffects: None, admissionReviewVersions: \
+     [v1], clientConfig: { service: { name: injector, namespace: prod } } }]",
 );
 const BUDGET: Edit = (
     END,
-    "kind: PodDisruptionBudget\nmetadata: { name: injector }\nspec: { maxUnavailable: 1, selector: { matchLabels: { app: injector } } }",
+    "kind: PodDisruptionBudget\nmetadata: { name: injector }\nspec: { maxUnavailable: 1, selector: { \
+     matchLabels: { app: injector } } }",
 );
 const SHARED: Edit = ("      containers:\n", "      shareProcessNamespace: true\n      containers:\n");
 
@@ -36,7 +38,7 @@ fn sidecar(mounts: &str) -> String {
 #[test]
 fn a_certificate_must_reach_the_pod_and_be_loaded() {
     let second = "listener \"tcp\" {\n      address = \"[::]:8300\"\n      tls_cert_file = \"/tls/crt\"\n      \
-                  tls_key_file = \"/tls/crt\"\n    }\n    storage ";
+         tls_key_file = \"/tls/crt\"\n    }\n    storage ";
     let (listener, volume) =
         (("storage ", second), ("volumes: [", "volumes: [{ name: tls, secret: { secretName: tls } }, "));
     let folder = ("volumeMounts: [", "volumeMounts: [{ name: tls, mountPath: /tls }, ");

@@ -194,9 +194,10 @@ fn what_only_a_running_cluster_shows_is_found() {
              status: {{ phase: Running, conditions: [{{ type: Ready, status: '{ready}' }}] }}"
         )
     };
-    let volume = "kind: PersistentVolumeClaim\nmetadata: { name: data-openbao-0 }\nspec: { volumeName: pv }\n---\n\
-                  kind: PersistentVolume\nmetadata: { name: pv }\nspec: { nodeAffinity: { required: { nodeSelectorTerms: \
-                  [{ matchExpressions: [{ key: kubernetes.io/hostname, operator: In, values: [node-1] }] }] } } }";
+    let volume = "kind: PersistentVolumeClaim\nmetadata: { name: data-openbao-0 }\nspec: { volumeName: pv \
+                  }\n---\nkind: PersistentVolume\nmetadata: { name: pv }\nspec: { nodeAffinity: { required: \
+                  { nodeSelectorTerms: [{ matchExpressions: [{ key: kubernetes.io/hostname, operator: In, \
+                  values: [node-1] }] }] } } }";
     let updated = (
         "  volumeClaimTemplates: [{ metadata: { name: data } }]",
         "  volumeClaimTemplates: [{ metadata: { name: data } }]\nstatus: { updateRevision: b }",

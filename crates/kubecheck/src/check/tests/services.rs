@@ -34,7 +34,8 @@ fn somebody_must_label_the_pods_and_be_allowed_to() {
 fn each_service_is_mended_by_its_own_value() {
     let published = |name: &str| {
         format!(
-            "kind: Service\nmetadata: {{ name: {name} }}\nspec: {{ publishNotReadyAddresses: true, selector: {{ app: openbao }} }}"
+            "kind: Service\nmetadata: {{ name: {name} }}\nspec: {{ publishNotReadyAddresses: true, \
+             selector: {{ app: openbao }} }}"
         )
     };
     assert_eq!(mend(&checked(&[(END, &published("openbao-ui"))])), "ui: { publishNotReadyAddresses: false }");
@@ -132,7 +133,8 @@ fn listener_probes_and_clients_must_agree() {
         ("address = \"[::]:8200\"", "address = \"[::]:8200\" tls_require_and_verify_client_cert = true");
     let policy = |port: &str| {
         format!(
-            "kind: NetworkPolicy\nmetadata: {{ name: a }}\nspec: {{ podSelector: {{}}, ingress: [{{ ports: [{{ port: {port} }}] }}] }}"
+            "kind: NetworkPolicy\nmetadata: {{ name: a }}\nspec: {{ podSelector: {{}}, ingress: [{{ ports: \
+             [{{ port: {port} }}] }}] }}"
         )
     };
     expect(&[
@@ -159,9 +161,10 @@ fn listener_probes_and_clients_must_agree() {
 fn a_snapshot_job_must_reach_the_leader() {
     let job = |service: &str| {
         format!(
-            "kind: ConfigMap\nmetadata: {{ name: job }}\ndata: {{ BAO_ADDR: 'http://{service}.prod.svc:8200' }}\n---\n\
-             kind: CronJob\nmetadata: {{ name: job }}\nspec: {{ jobTemplate: {{ spec: {{ template: {{ spec: {{ containers: \
-             [{{ name: a, image: openbao-snapshot-agent, envFrom: [{{ configMapRef: {{ name: job }} }}] }}] }} }} }} }} }}"
+            "kind: ConfigMap\nmetadata: {{ name: job }}\ndata: {{ BAO_ADDR: \
+             'http://{service}.prod.svc:8200' }}\n---\nkind: CronJob\nmetadata: {{ name: job }}\nspec: {{ \
+             jobTemplate: {{ spec: {{ template: {{ spec: {{ containers: [{{ name: a, image: \
+             openbao-snapshot-agent, envFrom: [{{ configMapRef: {{ name: job }} }}] }}] }} }} }} }} }}"
         )
     };
     let (old, own) = (

@@ -47,7 +47,8 @@ fn read(path: &Path) -> Option<Vec<Vec<u8>>> {
 
 pub fn find(search: &Search, issuers: &[Certificate]) {
     let Some(files) = &search.plan.listeners else {
-        let why = "Without it, the certificates of the listeners are unknown, and max_lease_ttl is taken to be 32 days.";
+        let why = "Without it, the certificates of the listeners are unknown, and max_lease_ttl is taken to \
+                   be 32 days.";
         return search.uncovered("--config", why);
     };
     for ListenerFile { path, is_client_ca, certificates } in files {

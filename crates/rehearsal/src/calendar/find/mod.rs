@@ -28,8 +28,8 @@ use vaultquake_model::{CalendarGap, CalendarScope};
 const SELF_CONTAINED: &str =
     "agent_registry approle cert cubbyhole generic identity kv pki ssh system token totp transit userpass";
 /// Plugins that rely on another service.
-const DEPENDENT: &str = "ad alicloud aws azure cf consul database gcp gcpkms github jwt kerberos kubernetes ldap \
-                         mongodbatlas nomad oci oidc okta openldap rabbitmq radius terraform";
+const DEPENDENT: &str = "ad alicloud aws azure cf consul database gcp gcpkms github jwt kerberos kubernetes \
+                         ldap mongodbatlas nomad oci oidc okta openldap rabbitmq radius terraform";
 
 /// Returns the dates in their order, and completes the scope.
 pub async fn find(
@@ -58,8 +58,8 @@ pub async fn find(
             "It is more than a week old, and lacks all that was created since. Take a new one.",
         );
     } else if plan.fixed_clock.is_some() && age > MINUTE * 10 {
-        let why = "The clock of the copy cannot be set back, so it has removed what expired since the snapshot. Use a \
-                   snapshot that is less than 10 minutes old.";
+        let why = "The clock of the copy cannot be set back, so it has removed what expired since the \
+                   snapshot. Use a snapshot that is less than 10 minutes old.";
         search.undecided("--snapshot#clock", why);
     }
     progress.step("compute the dates", began.elapsed());

@@ -90,8 +90,8 @@ impl<'s> Search<'s> {
         const OPTION: &str = "--audit-log";
         let CredentialHistory { requests, left_out, .. } = &self.history;
         if self.plan.audit_logs.is_empty() {
-            let why = "Without it, nothing shows who logs in again, which TTLs clients request for certificates, or \
-                       which batch tokens and client certificates are in use.";
+            let why = "Without it, nothing shows who logs in again, which TTLs clients request for \
+                       certificates, or which batch tokens and client certificates are in use.";
             self.uncovered(OPTION, why);
             return Coverage::NoLog;
         }

@@ -177,8 +177,8 @@ impl<'r> Reader<'r> {
             && lease.last_renewal.is_some()
             && expires.duration_since(issued) > max_ttl + MINUTE
         {
-            let why = "Leases live longer than the default max_lease_ttl allows, so the dates at which renewals end are \
-                       wrong. Pass the configuration of your servers.";
+            let why = "Leases live longer than the default max_lease_ttl allows, so the dates at which \
+                       renewals end are wrong. Pass the configuration of your servers.";
             search.undecided("--config", why);
         }
         Some(Some(lease))

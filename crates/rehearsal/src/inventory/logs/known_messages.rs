@@ -20,49 +20,53 @@ const CAUSES: [Cause; 26] = [
         id: "engine-removed",
         parts: &[&["associated with removed builtin"]],
         effect: Breaks,
-        means: "The new version no longer contains a plugin that a mount needs. At the first start of a new major \
-                version the server shuts down because of it.",
-        advice: "Before the upgrade, move the data of this mount elsewhere and disable the mount, or register the \
-                 plugin as an external one.",
+        means: "The new version no longer contains a plugin that a mount needs. At the first start of a new \
+                major version the server shuts down because of it.",
+        advice: "Before the upgrade, move the data of this mount elsewhere and disable the mount, or \
+                 register the plugin as an external one.",
     },
     Cause {
         id: "engine-pending-removal",
         parts: &[&["associated with pending removal builtin"]],
         effect: Breaks,
         means: "A mount uses a plugin that is about to be removed, and the new version refuses to start it.",
-        advice: "Replace the plugin before the upgrade. VAULT_ALLOW_PENDING_REMOVAL_MOUNTS=true in the environment of \
-                 the server allows it for one more version.",
+        advice: "Replace the plugin before the upgrade. VAULT_ALLOW_PENDING_REMOVAL_MOUNTS=true in the \
+                 environment of the server allows it for one more version.",
     },
     Cause {
         id: "plugin-missing",
         parts: &[&["plugin not found in the catalog"]],
         effect: Breaks,
-        means: "The new version does not contain the plugin of this mount, so the mount does not work. Its data stays \
-                in the store.",
-        advice: "Register the plugin in the version that the mount uses before the upgrade, or move the data elsewhere \
-                 and disable the mount on the old version.",
+        means: "The new version does not contain the plugin of this mount, so the mount does not work. Its \
+                data stays in the store.",
+        advice: "Register the plugin in the version that the mount uses before the upgrade, or move the \
+                 data elsewhere and disable the mount on the old version.",
     },
     Cause {
         id: "plugin-catalogue",
         parts: &[&["failed to decode plugin entry"]],
         effect: Breaks,
-        means: "OpenBao cannot read the external plugins that Vault has registered, so no node serves any request.",
-        advice: "While Vault still runs, disable the mounts of external plugins and remove the plugins from its catalogue \
-                 (`vault plugin deregister`). Register them again in OpenBao.",
+        means: "OpenBao cannot read the external plugins that Vault has registered, so no node serves any \
+                request.",
+        advice: "While Vault still runs, disable the mounts of external plugins and remove the plugins from \
+                 its catalogue (`vault plugin deregister`). Register them again in OpenBao.",
     },
     Cause {
         id: "plugin-file",
         parts: &[&["entry: path=", "no such file or directory"]],
         effect: Breaks,
         means: "The file of an external plugin is not in the `plugin_directory`, so its mounts do not work.",
-        advice: "Copy the file to every new node. The sandbox takes it from the folder that you name with `--plugins`.",
+        advice: "Copy the file to every new node. The sandbox takes it from the folder that you name with \
+                 `--plugins`.",
     },
     Cause {
         id: "plugin-changed",
         parts: &[&["checksums did not match"]],
         effect: Breaks,
-        means: "The file of an external plugin is not the one that was registered, so its mounts do not work.",
-        advice: "Register the SHA-256 of the new file (`plugin register`), then restart or reload the plugin.",
+        means: "The file of an external plugin is not the one that was registered, so its mounts do not \
+                work.",
+        advice: "Register the SHA-256 of the new file (`plugin register`), then restart or reload the \
+                 plugin.",
     },
     Cause {
         id: "plugin-skipped",
@@ -81,15 +85,15 @@ const CAUSES: [Cause; 26] = [
         parts: &[&["cannot write to storage during setup"]],
         effect: Breaks,
         means: "A mount whose plugin did not start cannot be written, configured or disabled.",
-        advice: "Disable the mount on the old version before the upgrade, or make its plugin available before the first \
-                 start of the new version.",
+        advice: "Disable the mount on the old version before the upgrade, or make its plugin available \
+                 before the first start of the new version.",
     },
     Cause {
         id: "old-key-format",
         parts: &[&["crypto/aes: invalid key size"]],
         effect: Breaks,
-        means: "The new version cannot read the format of the unseal key. Stores that were created before Vault 1.3 \
-                have the old format.",
+        means: "The new version cannot read the format of the unseal key. Stores that were created before \
+                Vault 1.3 have the old format.",
         advice: "Rekey on the old version (`operator rekey`), take a new snapshot, and rehearse again.",
     },
     Cause {
@@ -97,16 +101,16 @@ const CAUSES: [Cause; 26] = [
         parts: &[&["failed to decrypt keys from storage"], &["fetching stored unseal keys failed"]],
         effect: Breaks,
         means: "The new version cannot decrypt the stored keys with the given unseal keys or seal.",
-        advice: "Check that the keys belong to this snapshot. If the old version opens the store with them, do not \
-                 upgrade.",
+        advice: "Check that the keys belong to this snapshot. If the old version opens the store with them, \
+                 do not upgrade.",
     },
     Cause {
         id: "mlock-unset",
         parts: &[&["disable_mlock must be configured"]],
         effect: Breaks,
         means: "The new version does not start unless the configuration sets `disable_mlock`.",
-        advice: "Add `disable_mlock = true` to the configuration of every node before the upgrade; disable swap on \
-                 these machines.",
+        advice: "Add `disable_mlock = true` to the configuration of every node before the upgrade; disable \
+                 swap on these machines.",
     },
     Cause {
         id: "seal-missing",
@@ -119,7 +123,8 @@ const CAUSES: [Cause; 26] = [
         id: "audit-twice",
         parts: &[&["audit device in configuration was already created by API"]],
         effect: Breaks,
-        means: "The configuration names an audit device that the store already contains, so the server does not serve.",
+        means: "The configuration names an audit device that the store already contains, so the server does \
+                not serve.",
         advice: "Remove the `audit` stanza from the configuration of the new nodes.",
     },
     Cause {
@@ -141,21 +146,23 @@ const CAUSES: [Cause; 26] = [
         parts: &[&["JSON ", "exceeds allowed"]],
         effect: Warns,
         means: "The new version refuses JSON bodies above its limits, such as texts of more than 1 MB.",
-        advice: "Raise `max_json_string_value_length` and its siblings on the listener, and test your largest secrets.",
+        advice: "Raise `max_json_string_value_length` and its siblings on the listener, and test your \
+                 largest secrets.",
     },
     Cause {
         id: "node-removed",
         parts: &[&["removed from the HA cluster"]],
         effect: Breaks,
         means: "A node believes that it was removed from the cluster and takes no part in it.",
-        advice: "Check the list of peers. If the node is still in it, restart the node; otherwise delete its data and \
-                 join it again.",
+        advice: "Check the list of peers. If the node is still in it, restart the node; otherwise delete \
+                 its data and join it again.",
     },
     Cause {
         id: "mixed-products",
         parts: &[&["is not a supported transaction operation"]],
         effect: Breaks,
-        means: "A Vault node received writes of an OpenBao leader and cannot apply them. The Vault node ends.",
+        means: "A Vault node received writes of an OpenBao leader and cannot apply them. The Vault node \
+                ends.",
         advice: "Upgrade the leader last, and never let a Vault node start again once OpenBao leads.",
     },
     Cause {
@@ -176,10 +183,10 @@ const CAUSES: [Cause; 26] = [
         id: "static-rotation",
         parts: &[&["unable to rotate credentials"], &["rotation failed, attempting to re-queue"]],
         effect: Warns,
-        means: "The server tried to change a static password. The sandbox prevented it; in production it will \
-                happen right after the start.",
-        advice: "Some versions rotate every static role at the first start after an upgrade. Prepare the programs \
-                 that keep a copy of these passwords.",
+        means: "The server tried to change a static password. The sandbox prevented it; in production it \
+                will happen right after the start.",
+        advice: "Some versions rotate every static role at the first start after an upgrade. Prepare the \
+                 programs that keep a copy of these passwords.",
     },
     Cause {
         id: "lease-revocation",
@@ -259,8 +266,8 @@ mod tests {
         ),
         (
             "engine-pending-removal",
-            "core: skipping deprecated mount entry: name=ad path=ad/ error=\"mount entry associated with pending \
-             removal builtin\"",
+            "core: skipping deprecated mount entry: name=ad path=ad/ error=\"mount entry associated with \
+             pending removal builtin\"",
             "core: removal of a mount is pending: path=ad/",
         ),
         (
@@ -270,20 +277,21 @@ mod tests {
         ),
         (
             "plugin-catalogue",
-            "core: post-unseal setup failed: error=\"failed to set up declarative plugins: while listing plugins of type \
-             unknown: failed to list plugins: failed to decode plugin entry: json: cannot unmarshal string into Go struct \
-             field PluginRunner.type of type consts.PluginType\"",
+            "core: post-unseal setup failed: error=\"failed to set up declarative plugins: while listing \
+             plugins of type unknown: failed to list plugins: failed to decode plugin entry: json: cannot \
+             unmarshal string into Go struct field PluginRunner.type of type consts.PluginType\"",
             "core: failed to decode entry",
         ),
         (
             "plugin-file",
-            "core: failed to create mount entry: path=eth/ error=\"error while validating the command path: lstat \
-             /opt/plugins/eth: no such file or directory\"",
+            "core: failed to create mount entry: path=eth/ error=\"error while validating the command path: \
+             lstat /opt/plugins/eth: no such file or directory\"",
             "core: failed to create mount entry: path=eth/ error=\"permission denied\"",
         ),
         (
             "plugin-changed",
-            "core: failed to create mount entry: path=eth/ error=\"invalid backend version: checksums did not match\"",
+            "core: failed to create mount entry: path=eth/ error=\"invalid backend version: checksums did \
+             not match\"",
             "core: checksums matched",
         ),
         (
@@ -308,7 +316,8 @@ mod tests {
         ),
         (
             "mlock-unset",
-            "ERROR: disable_mlock must be configured 'true' or 'false': Mlock prevents memory from being swapped",
+            "ERROR: disable_mlock must be configured 'true' or 'false': Mlock prevents memory from being \
+             swapped",
             "core: disable_mlock is set",
         ),
         (
@@ -339,7 +348,8 @@ mod tests {
         ("node-removed", "core: this node has been removed from the HA cluster", "core: a mount was removed"),
         (
             "mixed-products",
-            "storage.raft.fsm: failed to store data: error=\"\\\"@\\\" is not a supported transaction operation\"",
+            "storage.raft.fsm: failed to store data: error=\"\\\"@\\\" is not a supported transaction \
+             operation\"",
             "secrets.kv: not a supported operation",
         ),
         (
@@ -364,7 +374,8 @@ mod tests {
         ),
         (
             "peer-away",
-            "storage.raft: failed to heartbeat to: peer=127.0.0.1:8201 error=\"dial tcp: connection refused\"",
+            "storage.raft: failed to heartbeat to: peer=127.0.0.1:8201 error=\"dial tcp: connection \
+             refused\"",
             "storage: failed",
         ),
         (

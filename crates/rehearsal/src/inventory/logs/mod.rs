@@ -113,22 +113,24 @@ mod tests {
     use super::*;
     use vaultquake_model::CauseEffect;
 
-    const LOG: &str = "==> OpenBao server started! Log data will stream in below:\n\
-        2026-12-20T00:41:09.120Z [INFO]  core: post-unseal setup starting\n\
-        2026-12-20T00:41:09.121Z [ERROR] core: failed to create mount entry: path=aws/ error=\"plugin not found in the catalog: aws\"\n\
-        2026-12-20T00:41:09.122Z [WARN]  core: skipping plugin-based mount entry: path=aws/\n\
-        2026-12-20T00:41:09.123Z [ERROR] core: failed to create mount entry: path=team/aws/ error=\"plugin not found in the catalog: aws\"\n\
-        2026-12-20T00:41:10.000Z [ERROR] expiration: failed to revoke lease: lease_id=database/creds/app/8sYk2 error=\n  \
-        | failed to revoke entry: dial tcp 10.0.0.5:5432: connect: network is unreachable\n  \
-        | \n\
-        2026-12-20T00:41:11.000Z [ERROR] expiration: failed to revoke lease: lease_id=database/creds/app/9xQz1 error=\"lookup db: no such host\"\n\
-        2026-12-20T00:41:12.000Z [ERROR] storage.raft: failed to heartbeat to: peer=127.0.0.1:8201 error=\"dial tcp 127.0.0.1:8201: connect: connection refused\"\n";
+    const LOG: &str = "==> OpenBao server started! Log data will stream in below:\n2026-12-20T00:41:09.120Z [INFO]  core: \
+         post-unseal setup starting\n2026-12-20T00:41:09.121Z [ERROR] core: failed to create mount entry: \
+         path=aws/ error=\"plugin not found in the catalog: aws\"\n2026-12-20T00:41:09.122Z [WARN]  core: \
+         skipping plugin-based mount entry: path=aws/\n2026-12-20T00:41:09.123Z [ERROR] core: failed to \
+         create mount entry: path=team/aws/ error=\"plugin not found in the catalog: \
+         aws\"\n2026-12-20T00:41:10.000Z [ERROR] expiration: failed to revoke lease: \
+         lease_id=database/creds/app/8sYk2 error=\n  | failed to revoke entry: dial tcp 10.0.0.5:5432: \
+         connect: network is unreachable\n  | \n2026-12-20T00:41:11.000Z [ERROR] expiration: failed to \
+         revoke lease: lease_id=database/creds/app/9xQz1 error=\"lookup db: no such \
+         host\"\n2026-12-20T00:41:12.000Z [ERROR] storage.raft: failed to heartbeat to: peer=127.0.0.1:8201 \
+         error=\"dial tcp 127.0.0.1:8201: connect: connection refused\"\n";
 
     #[test]
     fn an_error_on_lines_of_its_own_belongs_to_its_message() {
-        let log = "2026-12-20T23:37:38.436Z [ERROR] core: failed to create mount entry: path=eth/\n  error=\n  \
-                   | invalid backend version: 2 errors occurred:\n  | \\t* checksums did not match\n  | \n  \n\
-                   2026-12-20T23:37:38.436Z [WARN]  core: skipping plugin-based mount entry: path=eth/\n";
+        let log = "2026-12-20T23:37:38.436Z [ERROR] core: failed to create mount entry: path=eth/\n  \
+                   error=\n  | invalid backend version: 2 errors occurred:\n  | \\t* checksums did not \
+                   match\n  | \n  \n2026-12-20T23:37:38.436Z [WARN]  core: skipping plugin-based mount \
+                   entry: path=eth/\n";
         let groups = group(log);
         assert_eq!(groups.len(), 2);
         assert_eq!(groups[0].cause.as_ref().unwrap().id, "plugin-changed");

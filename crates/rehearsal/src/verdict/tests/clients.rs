@@ -24,8 +24,8 @@ fn lost_and_gained_access_are_no_go_and_another_response_is_undecided() {
     let with = |effect| of_clients(&client_facts(vec![Difference { effect, ..lost_access() }]), &[]).copy;
     let lost = with(Effect::Lost);
     assert_eq!((lost.verdict, lost.headline.as_str()), (Fail, "1 of 214 clients would be refused."));
-    let what = "gitlab-deploy (auth/jwt, role deploy): read secret/data/shop/deploy, 200 before, 403 after; 4,812 times \
-                in the log.";
+    let what = "gitlab-deploy (auth/jwt, role deploy): read secret/data/shop/deploy, 200 before, 403 after; \
+                4,812 times in the log.";
     assert_eq!(decisive(&lost), [what]);
     assert!(lost.findings[0].advice.contains("policy shop, path"), "{}", lost.findings[0].advice);
     assert_eq!(with(Effect::Gained).headline, "1 of 214 clients would gain access.");

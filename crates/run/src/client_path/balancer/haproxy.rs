@@ -13,11 +13,12 @@ pub const STATS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 64_999);
 const PATH: &str = "/etc/haproxy/haproxy.cfg";
 const ADDED: &str = "/.sandbox/added.cfg";
 /// These run code of the user, or read what we cannot make up.
-const NOT_HOSTED: &str = "external-check lua-load lua-load-per-thread program crt-store crl-file tls-ticket-keys \
-    agent-check spoe usesrc";
+const NOT_HOSTED: &str = "external-check lua-load lua-load-per-thread program crt-store crl-file \
+                          tls-ticket-keys agent-check spoe usesrc";
 /// Only some versions or builds know these.
-const OF_OTHER_VERSIONS: &str = "debug nbproc bind-process grace contimeout clitimeout srvtimeout forceclose \
-    http-tunnel guid init-state hash-key ocsp-update sigalgs curves log-profile cpu-policy thread-groups use-service";
+const OF_OTHER_VERSIONS: &str = "debug nbproc bind-process grace contimeout clitimeout srvtimeout \
+                                 forceclose http-tunnel guid init-state hash-key ocsp-update sigalgs curves \
+                                 log-profile cpu-policy thread-groups use-service";
 
 pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
     let text = with_variables(text)?;

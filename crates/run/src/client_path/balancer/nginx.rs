@@ -21,8 +21,9 @@ const STOCK_FILES: &str = "mime.types fastcgi_params fastcgi.conf uwsgi_params o
 const PROXY_PARAMS: &str = "proxy_set_header Host $host; proxy_set_header X-Real-IP $remote_addr;
     proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for; proxy_set_header X-Forwarded-Proto $scheme;";
 /// Only some versions, editions or modules know what begins like this.
-const OF_OTHER_BUILDS: &str = "resolve service= slow_start health_check match status_zone sticky least_time queue \
-    check http3 quic ssl\" more_ brotli js_ lua_ geoip perl modsecurity vhost_traffic api\"";
+const OF_OTHER_BUILDS: &str = "resolve service= slow_start health_check match status_zone sticky least_time \
+                               queue check http3 quic ssl\" more_ brotli js_ lua_ geoip perl modsecurity \
+                               vhost_traffic api\"";
 /// What nginx reports if a fragment uses something that the main file defines.
 const OF_MAIN_FILE: [&str; 4] =
     ["unknown log format", "\" variable", "zero size shared", "no \"ssl_certificate\""];
@@ -224,7 +225,8 @@ mod tests {
 
     #[test]
     fn a_fragment_is_wrapped_and_a_misspelt_upstream_becomes_no_host() {
-        let text = "upstream vault { server a:1; } server { listen 443 ssl; location / { proxy_pass http://valut; } }";
+        let text = "upstream vault { server a:1; } server { listen 443 ssl; location / { proxy_pass http://valut; \
+             } }";
         let found = needs(text, None).unwrap();
         assert!(
             found.files[MAIN].starts_with("http {") && found.binds[0].port == 443 && !found.is_incomplete

@@ -52,7 +52,8 @@ pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
     let needed_mib = (u64::from(fill.counts().iter().sum::<u32>()) * Fill::BYTES_EACH * stores) >> 20;
     match free_disk_mib(run.folder.root()) {
         Ok(free_mib) if free_mib < needed_mib => Err(RunError::SetUp(format!(
-            "{} need about {needed_mib} MiB of disk, and {free_mib} MiB are free; fill less, or choose another disk with --out",
+            "{} need about {needed_mib} MiB of disk, and {free_mib} MiB are free; fill less, or choose \
+             another disk with --out",
             fill.words()
         ))),
         _ => Ok(()),
