@@ -6,15 +6,31 @@
 - ids: ["ends: a secret id works after its TTL"]
   servers: [vault@*, openbao@2.6.*, openbao@2.7.0]
   cause: A login does not check whether the secret id has expired.
-- ids: ["spelling: * in capitals escapes a deny", "spelling: * with a slash escapes a deny"]
-  servers: [vault@*]
-  cause: &other_name The server takes this spelling for the same object, but a policy does not.
 - ids:
     - "spelling: auth/jwt/role/{name} in capitals escapes a deny"
-    - "spelling: identity/*/name/{name} in capitals escapes a deny"
-    - "spelling: */issuer/{issuer_ref} in capitals escapes a deny"
+    - "spelling: identity/entity/name/{name} in capitals escapes a deny"
+    - "spelling: identity/group/name/{name} in capitals escapes a deny"
+    - "spelling: pki/issuer/{issuer_ref} in capitals escapes a deny"
     - "spelling: kv-v2/metadata/{path} with a slash escapes a deny"
-    - "spelling: sys/* with a slash escapes a deny"
+    - "spelling: sys/auth/{path} with a slash escapes a deny"
+    - "spelling: sys/mounts/{path} with a slash escapes a deny"
+    - "spelling: sys/policies/acl/{name} with a slash escapes a deny"
+    - "spelling: sys/policy/{name} with a slash escapes a deny"
+  servers: ["*"]
+  cause: &other_name The server takes this spelling for the same object, but a policy does not.
+- ids:
+    - "spelling: auth/approle/role/{role_name} in capitals escapes a deny"
+    - "spelling: auth/cert/certs/{name} in capitals escapes a deny"
+    - "spelling: auth/cert/crls/{name} in capitals escapes a deny"
+    - "spelling: auth/userpass/users/{username} in capitals escapes a deny"
+    - "spelling: sys/policies/acl/{name} in capitals escapes a deny"
+    - "spelling: sys/policy/{name} in capitals escapes a deny"
+  servers: [vault@*]
+  cause: *other_name
+- ids:
+    - "spelling: ssh/issuer/{issuer_ref} in capitals escapes a deny"
+    - "spelling: sys/namespaces/{path} with a slash escapes a deny"
+    - "spelling: sys/workflows/manage/{path} with a slash escapes a deny"
   servers: [openbao@*]
   cause: *other_name
 - ids: ["takes-effect: GET transit/wrapping_key an imported key, then *"]
