@@ -190,7 +190,7 @@ impl Bench {
         }
         // A setup can fail by chance, but one that the server refuses fails again.
         let unstarted = |error: vaultquake_model::error::Error| Unusable {
-            why: in_one_line(&error.to_string()),
+            why: Vec::from_iter(error.to_string().split_whitespace()).join(" "),
             remedy: if attempt == 1 { Remedy::AnotherRun } else { Remedy::None },
         };
         let files = match run.map_err(unstarted)? {
@@ -210,17 +210,6 @@ impl Bench {
         } else {
             Unusable { why, remedy: Remedy::AnotherRun }
         })
-    }
-}
-
-/// Without the folder of the run and the node's log, so that drills with the same error can be named together.
-fn in_one_line(error: &str) -> String {
-    let lines =
-        error.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("files of the run"));
-    let line = Vec::from_iter(lines).join(" ");
-    match line.rsplit_once(" | ").filter(|(start, _)| start.contains("ended with exit code")) {
-        Some((_, last_words)) => format!("a node did not start: {last_words}"),
-        None => line,
     }
 }
 

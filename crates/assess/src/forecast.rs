@@ -32,6 +32,14 @@ pub enum Blocker {
 }
 
 impl Blocker {
+    /// Whether two runs show the same blocker, whatever its details are.
+    fn is_like(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Client(id, _), Self::Client(other, _)) => id == other,
+            _ => std::mem::discriminant(self) == std::mem::discriminant(other),
+        }
+    }
+
     fn in_words(&self) -> String {
         match self {
             Self::Cluster => "no node takes over".to_owned(),
@@ -56,7 +64,7 @@ pub fn blockers(event: Event, readings: &[Reading], deployment: &Deployment) -> 
         (restarts_nodes && unseals_by_hand && !readings.is_empty()).then_some((Blocker::Unseal, 1.0)),
     );
     for (blocker, _) in &seen {
-        let is_alike = |other: &Blocker| other.in_words() == blocker.in_words();
+        let is_alike = |other: &Blocker| other.is_like(blocker);
         let shares =
             Vec::from_iter(seen.iter().filter(|(other, _)| is_alike(other)).map(|(_, share)| *share));
         if 2 * shares.len() > readings.len() && !blockers.iter().any(|(other, _)| is_alike(other)) {

@@ -6,10 +6,9 @@ use crate::plan::{BALANCER, Drill, Plan, SCRAPE_FILE};
 use std::path::PathBuf;
 use vaultquake_driver::laboratory::LaboratoryRun;
 use vaultquake_intake::{Deployment, Event};
+pub use vaultquake_judge::invariants::ClientFailure;
 use vaultquake_judge::verdict::Cause;
-use vaultquake_model::{
-    FaultKind, InvariantId, ObjectiveId, Outage, RunResult, Second, Verdict, ViolationCode, Workload,
-};
+use vaultquake_model::{FaultKind, InvariantId, ObjectiveId, Outage, RunResult, Second, Verdict, Workload};
 
 /// The seconds before the heal, or before the end of the run, in which failures show that the service had not returned.
 const LAST_SECONDS: usize = 4;
@@ -64,12 +63,6 @@ pub struct ClientReading {
     pub failure: Option<ClientFailure>,
     /// What it did again and again while one template failed, as a clause that follows its name.
     pub repeats: Option<String>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ClientFailure {
-    Exited,
-    StoppedDelivering,
 }
 
 /// A run that says nothing about the deployment.
@@ -141,7 +134,7 @@ impl Reading {
             .clients
             .iter()
             .filter(|_| has_route)
-            .map(|id| client_reading(id, result, &meter).ok_or_else(|| unmeasured(id)));
+            .map(|id| client_reading(id, run, &meter).ok_or_else(|| unmeasured(id)));
         let mut clients = clients.collect::<Result<Vec<_>, _>>()?;
         // A client without a listener shows only by its secret that it needs the node that is lost.
         let hold_s = drill.hold.0.as_secs_f64();
@@ -225,27 +218,19 @@ fn breakdown(result: &RunResult) -> Option<String> {
     failed.flat_map(|row| &row.violations).find(|it| it.known.is_none()).map(|it| it.summary.clone())
 }
 
-fn client_reading(id: &str, result: &RunResult, meter: &Meter) -> Option<ClientReading> {
-    let staleness = result.objectives.iter().find(|row| row.id == ObjectiveId::ClientStaleness.name())?;
+fn client_reading(id: &str, run: &LaboratoryRun, meter: &Meter) -> Option<ClientReading> {
+    let staleness = run.result.objectives.iter().find(|row| row.id == ObjectiveId::ClientStaleness.name())?;
     // A row has no parts if there is only one client.
     let part = staleness.breakdown.iter().find(|part| part.part == id);
     let minutes = if staleness.breakdown.is_empty() { staleness.measured } else { part?.measured };
-    let violations = result.invariants.iter().flat_map(|row| &row.violations);
-    let mut own = violations.filter(|it| it.summary.split(' ').next() == Some(id));
-    let repeats = own.clone().find(|violation| violation.code() == Some(ViolationCode::ClientRepeats.name()));
-    let repeats = repeats.map(|violation| violation.summary[id.len()..].trim().to_owned());
-    let failure = own.find_map(|violation| match violation.code()? {
-        code if code == ViolationCode::ClientExited.name() => Some(ClientFailure::Exited),
-        code if code == ViolationCode::ClientNotRecovered.name() => Some(ClientFailure::StoppedDelivering),
-        _ => None,
-    });
+    let found = run.clients.iter().find(|client| client.id == id)?;
     let disruption = meter.route(&format!("service:{id}")).unwrap_or_default();
     Some(ClientReading {
         id: id.to_owned(),
         disruption,
         staleness_s: minutes.map(|it| it * 60.0),
-        failure,
-        repeats,
+        failure: found.failure,
+        repeats: found.repeats.clone(),
     })
 }
 

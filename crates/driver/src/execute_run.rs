@@ -17,6 +17,7 @@ use crate::write_reports::{JudgedRun, judge_and_report};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
+use vaultquake_cluster::backend::{ClusterError, last_quoted_line};
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_cluster::services::find_prometheus;
@@ -36,12 +37,25 @@ pub enum RunOutcome {
         harness_failed: Option<String>,
     },
     /// The harness or the setup failed. The reason is already on the terminal.
-    HarnessError(String),
+    HarnessError(HarnessError),
     /// The keys do not open the snapshot. The reason is already on the terminal.
     WrongKeys(String),
     Unsupported(String),
     /// The setup failed, because a file of the user does not work. The reason is already on the terminal.
     FileFailed(String, Box<FileRecords>),
+}
+
+pub struct HarnessError {
+    /// As the terminal shows it.
+    pub message: String,
+    /// Without the folder and the node, so that it is the same for all runs that fail in this way.
+    pub cause: String,
+}
+
+impl From<String> for HarnessError {
+    fn from(message: String) -> Self {
+        Self { cause: message.clone(), message }
+    }
 }
 
 /// With `snapshot`, the run is on a copy of it.
@@ -64,10 +78,11 @@ pub fn execute_run(
     let lines = Arc::new(
         terminal.part(name).hiding_routine(options.copy.snapshot.is_none() && options.cluster.is_none()),
     );
-    let harness_error = |text: String| {
-        lines.last(|| errln!("vaultquake: {scenario}: {text}"));
-        RunOutcome::HarnessError(text)
+    let report = |error: HarnessError| {
+        lines.last(|| errln!("vaultquake: {scenario}: {}", error.message));
+        RunOutcome::HarnessError(error)
     };
+    let harness_error = |text: String| report(text.into());
     let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
     let folder = match RunFolder::create(&options.out, started_at, scenario, seed) {
         Ok(folder) => folder,
@@ -158,7 +173,7 @@ pub fn execute_run(
         }
         // Nothing was measured. The reports say so, and the terminal shows only the reason.
         let text = format!("{error}\n  files of the run: {}", folder.root().display());
-        let outcome = harness_error(text.clone());
+        let outcome = report(HarnessError { message: text.clone(), cause: cause_of(&error) });
         return if records.failure.is_some() {
             RunOutcome::FileFailed(text, records.into())
         } else {
@@ -173,11 +188,22 @@ pub fn execute_run(
                 Some(StopReason::Trouble(why)) => format!("{why}\n  then {error}"),
                 _ => error.to_string(),
             };
-            let folder = folder.root().display();
-            return harness_error(format!("{cause}\n  files of the run: {folder}"));
+            let message = format!("{cause}\n  files of the run: {}", folder.root().display());
+            return report(HarnessError { message, cause });
         }
     };
     print_verdict(judged, &folder, &lines, stop)
+}
+
+fn cause_of(error: &RunError) -> String {
+    match error {
+        RunError::Bootstrap(BootstrapError::Cluster(ClusterError::Ended { said, .. }))
+            if !said.is_empty() =>
+        {
+            format!("a node did not start: {}", last_quoted_line(said))
+        }
+        other => other.to_string(),
+    }
 }
 
 fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, stop: &Stop) -> RunOutcome {

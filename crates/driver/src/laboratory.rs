@@ -2,7 +2,7 @@
 
 use crate::client_programs::find_programs;
 use crate::error::CommandError;
-use crate::execute_run::{RunOutcome, execute_run};
+use crate::execute_run::{HarnessError, RunOutcome, execute_run};
 use crate::file_records::FileRecords;
 use crate::load_scenarios::load_scenarios;
 use crate::options::{RunOptions, ServerChoice};
@@ -12,6 +12,7 @@ use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::write_reports;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::services::{OpeningAttempt, lose_seal_key};
+use vaultquake_judge::invariants::ClientFindings;
 use vaultquake_judge::objectives::TakeoverTimes;
 use vaultquake_judge::verdict::Reason;
 use vaultquake_model::error::Result;
@@ -36,6 +37,7 @@ pub struct LaboratoryRun {
     pub overload: Option<String>,
     pub files: FileRecords,
     pub takeovers: Vec<TakeoverTimes>,
+    pub clients: Vec<ClientFindings>,
 }
 
 pub enum LaboratoryOutcome {
@@ -88,7 +90,7 @@ impl Laboratory {
         let job = Job { place: 0, planned: &planned, seed };
         match execute_run(&self.options, &job, &self.target, None, &Console::silent(), siblings, stop) {
             RunOutcome::Judged { harness_failed: Some(why), .. }
-            | RunOutcome::HarnessError(why)
+            | RunOutcome::HarnessError(HarnessError { cause: why, .. })
             | RunOutcome::WrongKeys(why)
             | RunOutcome::Unsupported(why) => Err(why.into()),
             RunOutcome::FileFailed(_, records) => Ok(LaboratoryOutcome::FileFailed(records)),
@@ -104,6 +106,7 @@ impl Laboratory {
                     overload,
                     files,
                     takeovers: judge.takeovers(),
+                    clients: judge.clients(),
                 };
                 Ok(LaboratoryOutcome::Judged(run.into()))
             }

@@ -54,7 +54,7 @@ pub use copy_builtin::{Copied, copy_for_blueprint, copy_to_edit};
 pub use deviations::overrides;
 pub use diagnostic::{Diagnostic, FileErrors, ScenarioErrors};
 pub use emit::blueprint::write_blueprint;
-pub use emit::{Notes, as_file};
+pub use emit::{Node, Notes, as_file, step as step_node};
 pub use estimate_duration::estimated_duration;
 pub use file_kind::FileKind;
 pub use find_scenario_files::{find_files, find_scenarios, shipped_scenarios};

@@ -4,6 +4,7 @@ use crate::words::listed;
 use serde_json::json;
 use vaultquake_intake::Rules;
 use vaultquake_model::FileDifference;
+use vaultquake_scenario::{Node, map};
 
 pub const SCRAPE_FILE: &str = "files/scrape.yml";
 const RULE_FILE: &str = "files/rules.yml";
@@ -17,11 +18,11 @@ pub fn files(rules: &Rules) -> impl Iterator<Item = (String, String)> {
 }
 
 /// The key `alerts` of a drill.
-pub fn key(rules: &Rules) -> String {
-    let mut text = format!("alerts: {{ rule_files: [{RULE_FILE}], scale: {:.2}", scale(rules));
-    text.extend((!rules.labels.is_empty()).then(|| format!(", labels: {}", json!(rules.labels))));
-    text.extend(rules.scrape.as_ref().map(|_| format!(", scrape: {SCRAPE_FILE}")));
-    text + " }\n"
+pub fn key(rules: &Rules) -> Node {
+    let (scale, scrape) =
+        ((scale(rules) * 100.0).round() / 100.0, rules.scrape.as_ref().map(|_| SCRAPE_FILE));
+    let key = map! { "rule_files" => [RULE_FILE], "scale" => scale, "scrape" => scrape };
+    key.with("labels", Node::quoted(&json!(Some(&rules.labels).filter(|labels| !labels.is_empty()))))
 }
 
 fn scale(rules: &Rules) -> f64 {

@@ -6,8 +6,10 @@ use vaultquake_configcheck::agent::{replace_agent_secrets, replace_template_secr
 use vaultquake_configcheck::replace_hcl_secrets;
 use vaultquake_input::Hcl;
 use vaultquake_intake::Client;
+use vaultquake_model::{Route, Span};
+use vaultquake_scenario::{Node, map};
 
-pub fn entry(client: &Client, route: &str) -> (String, Vec<GivenFile>) {
+pub fn entry(client: &Client, route: &Route) -> (Node, Vec<GivenFile>) {
     let name = |ending: &str| format!("files/client-{}{ending}", client.id);
     let mut given = vec![GivenFile::new(name(".hcl"), &client.source, replace_agent_secrets)];
     let (mut templates, mut policies) = (json!({}), Vec::new());
@@ -26,12 +28,13 @@ pub fn entry(client: &Client, route: &str) -> (String, Vec<GivenFile>) {
         policies.push(file.name.clone());
         given.push(file);
     }
-    let program = if client.is_proxy { "proxy" } else { "agent, render_interval: 1s" };
-    let mut entry = format!(
-        "{{ id: {}, program: {program}, config: {}, route: \"{route}\"",
-        json!(client.id),
-        given[0].name
-    );
+    let mut entry = map! {
+        "id" => client.id,
+        "program" => if client.is_proxy { "proxy" } else { "agent" },
+        "render_interval" => (!client.is_proxy).then_some(Span::from_secs(1)),
+        "config" => given[0].name,
+        "route" => route,
+    };
     for (key, value) in [
         ("approle", role(client)),
         ("templates", templates),
@@ -41,10 +44,10 @@ pub fn entry(client: &Client, route: &str) -> (String, Vec<GivenFile>) {
         ("restart", json!(client.files.is_restarted)),
     ] {
         if ![json!({}), json!([]), json!(false)].contains(&value) {
-            entry += &format!(",\n      {key}: {value}");
+            entry.set(key, Node::quoted(&value));
         }
     }
-    (entry + " }", given)
+    (entry, given)
 }
 
 fn role(client: &Client) -> Value {

@@ -3,10 +3,13 @@
 //! A fault lasts well beyond the longest time that the files allow for a failover. So requests that still fail when it is
 //! healed show that the service does not return by itself.
 
-use super::choice::{Choice, Fault};
+use super::choice::{Choice, Fault, at, healed_after, node, step};
 use super::{Setting, storage, upkeep};
 use vaultquake_intake::{AuditDevice, Code, Deployment, Event, Route, Unsealer, share_a_folder};
-use vaultquake_model::{ConfigValue, Span, Storage, Workload};
+use vaultquake_model::{
+    Between, ConfigValue, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Storage,
+    Target, Workload,
+};
 
 /// A longer fault would take too much of the time limit.
 const HOLD_MAX_S: u64 = 150;
@@ -130,21 +133,18 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
 /// Whatever its rate is.
 pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Choice {
     use Choice::{Impossible, NotNeeded};
+    use FaultKind::{FillAudit, FillData, Isolate, Kill, Pause, PowerLoss, Restart, Seal};
     let Timing { election_s, balancer_s, client_patience_s, start_limit_s, tight_probe_s } = setting.timing;
     let (is_raft, is_single) = (storage(deployment).is_raft(), deployment.facts.node_count() == 1);
     let seal = deployment.server.config.seal.as_deref();
     let keeps_data = deployment.facts.keeps_data_on_nodes();
     let has_rules = deployment.rules.is_some() && setting.equipment.has_prometheus;
     let least_s = if has_rules { FOR_ALERTS_S } else { 15 };
-    let held = |step: &str, seconds: u64| {
-        let hold = Span::from_secs(seconds.clamp(least_s, HOLD_MAX_S));
-        let steps = vec![format!("{{ at: 0s, {step}, heal_after: {hold} }}")];
-        Fault { steps, hold, disturbs_nodes: !step.ends_with("collector"), load: None }
-    };
+    let held = |step: Step, seconds: u64| Fault::held(step, seconds.clamp(least_s, HOLD_MAX_S));
     let failover_s = election_s + balancer_s + 10;
     // Otherwise every run would meet the balancer's checks at the same moment.
-    let jitter_s = (balancer_s / 4).clamp(1, JITTER_MAX_S);
-    let failover = |step: &str| held(&format!("{step}, jitter: {jitter_s}s"), failover_s);
+    let jitter = Span::from_secs((balancer_s / 4).clamp(1, JITTER_MAX_S));
+    let failover = |step: Step| held(Step { jitter, ..step }, failover_s);
     let lacks_hosts = setting.equipment.lacks_namespaces.as_ref();
     let no_small_disk = lacks_hosts
         .filter(|_| !setting.equipment.is_root)
@@ -159,9 +159,9 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
         Event::Takeover | Event::DeadVoters | Event::DeadVotersRemoved => {
             return NotNeeded("it has a cluster of its own");
         }
-        Event::LeaderLost => failover("kill: leader"),
+        Event::LeaderLost => failover(step(Kill, Target::Leader)),
         Event::LeaderHung => {
-            held(&format!("pause: leader, jitter: {jitter_s}s"), failover_s.max(tight_probe_s))
+            held(Step { jitter, ..step(Pause, Target::Leader) }, failover_s.max(tight_probe_s))
         }
         Event::ZoneLost => match deployment.facts.nodes_in_largest_zone() {
             None => return NotNeeded("the zones are not known"),
@@ -170,7 +170,8 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
                 return NotNeeded("one zone has all nodes, so a restart of all shows it");
             }
             Some(nodes) => {
-                failover(&format!("kill: [leader{}]", ", follower".repeat(usize::from(nodes) - 1)))
+                let followers = std::iter::repeat_n(Target::Follower, usize::from(nodes) - 1);
+                failover(step(Kill, Target::Several([Target::Leader].into_iter().chain(followers).collect())))
             }
         },
         Event::NodesReplaced => return upkeep::nodes_replaced(deployment, election_s + 10),
@@ -178,28 +179,29 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
         Event::LogRotated => return upkeep::log_rotated(deployment),
         Event::CertificateEnds => return upkeep::certificate_ends(deployment),
         Event::SealTokenEnds => return upkeep::seal_token_ends(deployment),
-        Event::Partition if is_raft => failover("isolate: leader"),
-        Event::Partition => failover("isolate: leader, between: storage"),
-        Event::FollowerLost => held("kill: follower", balancer_s + 10),
+        Event::Partition if is_raft => failover(step(Isolate, Target::Leader)),
+        Event::Partition => {
+            let mut cut = step(Isolate, Target::Leader);
+            cut.link.iter_mut().for_each(|link| link.between = Between::Storage);
+            failover(cut)
+        }
+        Event::FollowerLost => held(step(Kill, Target::Follower), balancer_s + 10),
         Event::NodeSealed if seal.is_some() => return NotNeeded("the nodes unseal themselves"),
         Event::NodeSealed if deployment.facts.unseal.value() == Some(&Unsealer::Program) => {
             return NotNeeded("a program unseals the nodes");
         }
-        Event::NodeSealed => {
-            held("seal: follower", (balancer_s + 10).max(if has_rules { FOR_SEALED_ALERTS_S } else { 0 }))
-        }
-        Event::AllRestart => held("kill: all", client_patience_s + 10),
+        Event::NodeSealed => held(
+            step(Seal, Target::Follower),
+            (balancer_s + 10).max(if has_rules { FOR_SEALED_ALERTS_S } else { 0 }),
+        ),
+        Event::AllRestart => held(step(Kill, Target::All), client_patience_s + 10),
         Event::RollingRestart | Event::Rollout => {
-            let step = format!(
-                "{{ at: 0s, restart: {}, heal_after: 1s }}",
-                if is_single { "leader" } else { "each" }
-            );
-            Fault { steps: vec![step], hold: Span::from_secs(1), disturbs_nodes: true, load: None }
+            Fault::held(step(Restart, if is_single { Target::Leader } else { Target::Each }), 1)
         }
         Event::KmsAway if matches!(seal, None | Some("static")) => return NotNeeded("the seal needs no KMS"),
         Event::KmsAway => {
-            let mut fault = held("kill: kms", start_limit_s.max(20));
-            fault.steps.push("{ at: 1s, restart: all }".to_owned());
+            let mut fault = held(step(Kill, Target::Kms), start_limit_s.max(20));
+            fault.steps.push(at(step(Restart, Target::All), 1));
             fault
         }
         Event::StorageAway if keeps_data => return NotNeeded("the nodes keep the data themselves"),
@@ -211,27 +213,25 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
         }
         Event::PowerLoss if is_raft && !keeps_data => return NotNeeded("the nodes keep no data"),
         // A storage that acknowledges too early loses only the writes of its last moment.
-        Event::StorageAway => Fault { load: Some((Workload::Kv2Write, 20.0)), ..held("kill: storage", 20) },
+        Event::StorageAway => {
+            Fault { load: Some((Workload::Kv2Write, 20.0)), ..held(step(Kill, Target::Storage), 20) }
+        }
         Event::PowerLoss => match &setting.equipment.lacks_loop_disks {
             Some(why) if lacks_hosts.is_some() || !is_raft => {
                 return Impossible(format!("{why}; {OR_LEAVE_OUT}"));
             }
-            _ => held(if is_raft { "power-loss: all" } else { "power-loss: storage" }, 0),
+            _ => held(step(PowerLoss, if is_raft { Target::All } else { Target::Storage }), 0),
         },
         Event::DiskFull if !keeps_data => return NotNeeded("the nodes keep no data"),
         Event::DiskFull => match no_small_disk {
             Some(why) => return Impossible(why),
-            None => held("fill-data: leader", failover_s),
+            None => held(step(FillData, Target::Leader), failover_s),
         },
-        Event::SlowLink => {
-            let target = if is_raft { "leader" } else { "storage" };
-            held(&format!("degrade: {target}, delay: {}", if is_raft { "100ms" } else { "10ms" }), 0)
-        }
+        Event::SlowLink => held(slow_link(is_raft), 0),
         // The first leader stalls again and again, so that it responds after up to 2 s.
         Event::LeaderSlow => {
-            let step =
-                format!("{{ at: 0s, pause: n1, heal_after: {SLOW_RESPONSE}, times: 12, every: 2250ms }}");
-            Fault { steps: vec![step], hold: Span::from_secs(27), disturbs_nodes: true, load: None }
+            let stall = healed_after(step(Pause, node(1)), SLOW_RESPONSE.0.as_secs());
+            Fault::new(vec![Step { times: 12, every: Span::from_ms(2_250), ..stall }], 27)
         }
         Event::AuditBlocked => {
             let Some(devices) = deployment.facts.audit.value() else {
@@ -239,22 +239,34 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
             };
             match Vec::from_iter(devices.iter().map(|device| &device.value))[..] {
                 [] => return NotNeeded("there is no audit device"),
-                [AuditDevice::Socket] => held("kill: collector", 20),
+                [AuditDevice::Socket] => held(step(Kill, Target::Collector), 20),
                 ref all if all.iter().all(|device| **device == AuditDevice::Syslog) => {
                     return Impossible(format!("no drill can stop this machine's syslog; {OR_LEAVE_OUT}"));
                 }
                 // Logins fill the collector's buffer.
-                ref several if several.contains(&&AuditDevice::Socket) => {
-                    Fault { load: Some((Workload::ApproleLogin, 15.0)), ..held("pause: collector", 30) }
-                }
+                ref several if several.contains(&&AuditDevice::Socket) => Fault {
+                    load: Some((Workload::ApproleLogin, 15.0)),
+                    ..held(step(Pause, Target::Collector), 30)
+                },
                 _ if share_a_folder(devices) => {
                     if let Some(why) = no_small_disk {
                         return Impossible(why);
                     }
-                    held("fill-audit: leader", failover_s.min(30))
+                    held(step(FillAudit, Target::Leader), failover_s.min(30))
                 }
                 _ => return NotNeeded("a full disk does not stop all audit devices, and none is a socket"),
             }
         }
     })
+}
+
+/// The leader's links to its peers, or those of all nodes to another storage.
+fn slow_link(is_raft: bool) -> Step {
+    if !is_raft {
+        let strain = Some(ResourceFault::SlowAnswers { delay: Span::from_ms(10) });
+        return Step { strain, ..step(FaultKind::Degrade, Target::Storage) };
+    }
+    let impairment = Impairment { delay: Span::from_ms(100), ..Impairment::default() };
+    let link = LinkFault { shape: Shape::Every, between: Between::Peers, impairment, flap: None };
+    Step { link: Some(link), ..step(FaultKind::Degrade, Target::Leader) }
 }

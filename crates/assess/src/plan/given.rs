@@ -1,11 +1,11 @@
 //! The user's files in the folder of the drills. They are line for line the given ones, but without secrets.
 
 use super::placeholders::StandIns;
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_configcheck::{EditedFile, replace_hcl_secrets};
 use vaultquake_intake::{Deployment, Event, ServerHost, Source};
 use vaultquake_model::{ConfigFile, FileDifference, NodeHost};
+use vaultquake_scenario::{Node, map};
 
 #[derive(Clone)]
 pub struct GivenFile {
@@ -81,9 +81,9 @@ pub fn server_key(
     first_host: u8,
     present: &[GivenHost],
     next: &[GivenHost],
-) -> String {
-    let first = Value::from_iter(present[0].files.iter().map(|file| &*file.name));
-    let mut text = format!("server:\n  config: {first}\n  first_host: {first_host}\n  hosts:\n");
+) -> Node {
+    let first = Vec::from_iter(present[0].files.iter().map(|file| &file.name));
+    let mut hosts = Vec::new();
     let named = |files: Option<&Vec<GivenFile>>| {
         files.into_iter().flatten().map(|file| file.edited.given.clone()).collect()
     };
@@ -100,9 +100,9 @@ pub fn server_key(
             supervisor: super::upkeep::supervisor(event, deployment, process.supervisor),
             is_guessed: process.is_guessed,
         };
-        text += &format!("    - {}\n", host.to_entry());
+        hosts.push(Node::quoted(&host.to_entry()));
     }
-    text
+    map! { "config" => first, "first_host" => first_host }.with("hosts", Node::List(hosts))
 }
 
 #[cfg(test)]
@@ -117,8 +117,9 @@ mod tests {
         let given = Vec::from_iter(hosts.iter().flat_map(|host| &host.files));
         let mut differences = process_differences(&hosts);
         differences.extend(given.iter().flat_map(|file| file.edited.differences(&file.edited.text)));
-        let text =
-            given.iter().fold(server_key(&deployment, Event::LeaderLost, 1, &hosts, &[]), |all, file| {
+        let text = given
+            .iter()
+            .fold(server_key(&deployment, Event::LeaderLost, 1, &hosts, &[]).to_string(), |all, file| {
                 all + &file.edited.text
             });
         let decisive = differences.into_iter().filter(|difference| difference.can_change_result);

@@ -8,7 +8,8 @@ use serde_json::json;
 use vaultquake_configcheck::{replace_haproxy_secrets, replace_nginx_secrets};
 use vaultquake_input::client_path::{BalancerAddresses, ConfigError, balancer_config};
 use vaultquake_intake::{Balancer, BalancerProgram, Client, Code, Deployment, HealthCheck, Route};
-use vaultquake_model::{BalancerKind, ConfigFile};
+use vaultquake_model::{self as model, BalancerKind, ConfigFile};
+use vaultquake_scenario::{Node, map};
 
 /// Each client is a process in every drill.
 const CLIENTS_MAX: usize = 3;
@@ -17,12 +18,12 @@ const CLIENTS_MAX: usize = 3;
 pub struct ClientRoute<'d> {
     pub words: String,
     /// The entry of `balancers`.
-    pub balancer: Option<String>,
+    pub balancer: Option<Node>,
     /// Whether the load goes through that balancer. A stand-in that only gives the clients an address carries
     /// none.
     pub has_entrance: bool,
     /// Each with its entry of `clients`.
-    pub clients: Vec<(&'d Client, String)>,
+    pub clients: Vec<(&'d Client, Node)>,
     pub files: Vec<(String, String)>,
     pub given: Vec<GivenFile>,
     pub gaps: Vec<String>,
@@ -161,13 +162,13 @@ impl<'d> ClientRoute<'d> {
     }
 
     fn add_balancer(&mut self, program: &str, file: &str, section: Option<&str>) {
-        let section = section.map(|name| format!(", section: {}", json!(name))).unwrap_or_default();
-        self.balancer =
-            Some(format!("{{ id: {BALANCER}, program: {program}, config: files/{file}{section} }}"));
+        let entry = map! { "id" => BALANCER, "program" => program, "config" => format!("files/{file}") };
+        self.balancer = Some(entry.with("section", Node::quoted(&json!(section))));
     }
 
     fn add_client(&mut self, client: &'d Client, uses_balancer: bool) {
-        let route = if uses_balancer { format!("service:{BALANCER}") } else { "leader".to_owned() };
+        let route =
+            if uses_balancer { model::Route::Service(BALANCER.to_owned()) } else { model::Route::Leader };
         let (entry, given) = super::client::entry(client, &route);
         self.clients.push((client, entry));
         self.given.extend(given);

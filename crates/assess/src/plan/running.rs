@@ -2,9 +2,9 @@
 //!
 //! They have its storage, timers and autopilot, and none of the user's files. So a filled store fits every later assessment.
 
-use super::choice::Fault;
+use super::choice::{Fault, at, healed_after, node, step};
 use super::faults::{election_s, multiplier};
-use super::text::{Writer, entries};
+use super::text::{BLUEPRINT, STEADY, WARM_UP, Writer, head, load, timeline};
 use super::{Drill, file_name, storage};
 use crate::events::describe;
 use crate::sizes::Trial;
@@ -12,12 +12,18 @@ use crate::words::{capitalised, listed};
 use std::collections::BTreeMap;
 use vaultquake_intake::Event;
 use vaultquake_intake::running::Record;
-use vaultquake_model::{FileDifference, Fill, Span};
+use vaultquake_model::{
+    FaultKind, FileDifference, Fill, InvariantId, ObjectiveId, Route, Span, Step, Target, When, Workload,
+};
+use vaultquake_scenario::{Node, Notes, map};
 
 /// That of a blueprint.
 const NODES_MAX: usize = 9;
 const BLUEPRINT_OF_VOTERS: &str = "all-voters.yaml";
 const MULTIPLIER_MAX: u64 = 10;
+
+/// With the keys that only this drill has.
+type Planned = (Event, Fault, Node);
 
 /// Adds their files to `files`.
 pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> {
@@ -31,90 +37,79 @@ pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> 
             planned.push(dead_voters(writer, record, Event::DeadVotersRemoved));
         }
     }
-    let (drills, keys): (Vec<Drill>, Vec<String>) = planned.into_iter().unzip();
-    files.extend(
-        drills
-            .iter()
-            .zip(keys)
-            .map(|(drill, keys)| (file_name(drill.event), scenario(writer, drill.event, &keys, ""))),
-    );
-    drills
+    let add = |(event, fault, own): Planned| {
+        let blueprint = if event == Event::Takeover { BLUEPRINT } else { BLUEPRINT_OF_VOTERS };
+        files.push((file_name(event), scenario(writer, event, &fault, blueprint, own)));
+        Drill { event, hold: fault.hold, first_host: 1 }
+    };
+    planned.into_iter().map(add).collect()
 }
 
 /// For a fault that needs Vaultquake's own ids or certificates.
 pub fn without_files(writer: &Writer, event: Event, fault: &Fault) -> String {
-    let timeline = entries("timeline", fault.steps.clone());
-    let load = fault.load.map(|(workload, rate)| {
-        format!(", {{ workload: {}, route: leader, rate: {rate}/s, connections: fresh }}", workload.name())
-    });
-    let mut keys = format!("blueprint: ./blueprint.yaml\n{timeline}");
-    if event == Event::NodesReplaced {
-        keys +=
-            &format!("objectives: [{{ id: failover.mttr, target: \"< {} s\" }}]\n", fault.hold.0.as_secs());
-        keys += "expect: [no-lost-writes, failover.mttr]\n";
-    } else {
-        keys += "expect: [no-lost-writes]\n";
-    }
-    scenario(writer, event, &keys, &load.unwrap_or_default())
+    let own = if event == Event::NodesReplaced { takes_over_within(fault.hold) } else { expecting(None) };
+    scenario(writer, event, fault, BLUEPRINT, own)
 }
 
-fn scenario(writer: &Writer, event: Event, keys: &str, more_load: &str) -> String {
+fn expecting(objective: Option<ObjectiveId>) -> Node {
+    let ids = [InvariantId::NoLostWrites.name()].into_iter().chain(objective.map(ObjectiveId::name));
+    map! { "expect" => Vec::from_iter(ids) }
+}
+
+fn takes_over_within(limit: Span) -> Node {
+    let id = ObjectiveId::FailoverMttr;
+    let objective = map! { "id" => id.name(), "target" => format!("< {} s", limit.0.as_secs()) };
+    expecting(Some(id)).with("objectives", Node::List(vec![objective]))
+}
+
+/// `own` has the keys in which these drills differ.
+fn scenario(writer: &Writer, event: Event, fault: &Fault, blueprint: &str, own: Node) -> String {
+    let subject = capitalised(describe(event).subject);
+    let summary = format!("{subject} leaves a cluster that serves, and loses no acknowledged write.");
+    let mut file = head(event, &summary, blueprint).with("timeline", timeline(&fault.steps));
+    file.merge(own);
     let storage = storage(writer.deployment);
-    let server = if storage.is_raft() {
-        format!("server: {{ performance_multiplier: {} }}", multiplier(writer.deployment).min(MULTIPLIER_MAX))
+    if storage.is_raft() {
+        let multiplier = multiplier(writer.deployment).min(MULTIPLIER_MAX);
+        file.set("server", map! { "performance_multiplier" => multiplier });
     } else {
-        format!("storage: {}", storage.name())
-    };
-    format!(
-        "name: {}\nsummary: {} leaves a cluster that serves, and loses no acknowledged \
-         write.\n{keys}{server}\n{}load: [{{ workload: kv2.write, route: leader, rate: 5/s \
-         }}{more_load}]\nwarm_up: 2s\nsteady: 5s\nrecovery: {{ within: 2m, hold: 4s }}\n",
-        event.name(),
-        capitalised(describe(event).subject),
-        writer.autopilot(event)
-    )
+        file.merge(map! { "storage" => storage.name() });
+    }
+    file.set("autopilot", writer.autopilot(event));
+    let writes = load(Workload::Kv2Write, &Route::Leader, 5.0, false);
+    let of_fault = fault.load.map(|(workload, rate)| load(workload, &Route::Leader, rate, true));
+    file.set("load", [writes].into_iter().chain(of_fault).collect());
+    file.merge(map! { "warm_up" => WARM_UP, "steady" => STEADY });
+    file.set("recovery", map! { "within" => Span::from_secs(120), "hold" => Span::from_secs(4) });
+    file.to_file(&Notes::default())
 }
 
-fn takeover(writer: &Writer, trial: Trial) -> (Drill, String) {
+/// A kill of the leader, once the cluster has recovered.
+fn leader_lost(at_s: u64, down_s: u64) -> Step {
+    Step { when: When::Whole, ..at(healed_after(step(FaultKind::Kill, Target::Leader), down_s), at_s) }
+}
+
+fn takeover(writer: &Writer, trial: Trial) -> Planned {
     let Fill { leases, entities, mounts, .. } = trial.fill;
     let down_s = election_s(writer.deployment).max(15) + trial.loading_s();
-    let kills = (0..trial.kills).map(|earlier| {
-        format!(
-            "  - {{ at: {}s, kill: leader, heal_after: {down_s}s, when: whole }}\n",
-            earlier * (down_s + 5)
-        )
-    });
-    let keys = format!(
-        "blueprint: ./blueprint.yaml\nnodes: 3\nfill: {{ leases: {leases}, entities: {entities}, mounts: \
-         {mounts} }}\ntimeline:\n{}expect: [no-lost-writes, failover.takeover]\n",
-        String::from_iter(kills)
-    );
-    (
-        Drill {
-            event: Event::Takeover,
-            hold: Span::from_secs(trial.filling_s + trial.kills * (down_s + 5)),
-            first_host: 1,
-        },
-        keys,
-    )
+    let kills = (0..trial.kills).map(|earlier| leader_lost(earlier * (down_s + 5), down_s));
+    let fault = Fault::new(kills.collect(), trial.filling_s + trial.kills * (down_s + 5));
+    let mut own = map! { "nodes" => 3 };
+    own.set("fill", map! { "leases" => leases, "entities" => entities, "mounts" => mounts });
+    own.merge(expecting(Some(ObjectiveId::FailoverTakeover)));
+    (Event::Takeover, fault, own)
 }
 
-fn dead_voters(writer: &Writer, record: &Record, event: Event) -> (Drill, String) {
+fn dead_voters(writer: &Writer, record: &Record, event: Event) -> Planned {
     let hold_s = election_s(writer.deployment) + 10;
     let dead = (record.living_voters() + 1..=record.voters().count()).zip(0..);
-    let deaths =
-        String::from_iter(dead.map(|(number, at)| format!("  - {{ at: {at}s, kill: n{number} }}\n")));
-    let removal = if event == Event::DeadVotersRemoved {
-        "  - { at: 5s, remove-peer: dead, when: whole }\n"
-    } else {
-        ""
-    };
-    let keys = format!(
-        "blueprint: ./{BLUEPRINT_OF_VOTERS}\nobjectives: [{{ id: failover.mttr, target: \"< {hold_s} s\" \
-         }}]\ntimeline:\n{deaths}{removal}  - {{ at: 8s, kill: leader, heal_after: {hold_s}s, when: whole \
-         }}\nexpect: [no-lost-writes, failover.mttr]\n"
-    );
-    (Drill { event, hold: Span::from_secs(hold_s), first_host: 1 }, keys)
+    let mut steps =
+        Vec::from_iter(dead.map(|(number, at_s)| at(step(FaultKind::Kill, node(number as u64)), at_s)));
+    if event == Event::DeadVotersRemoved {
+        steps.push(Step { when: When::Whole, ..at(step(FaultKind::RemovePeer, Target::Dead), 5) });
+    }
+    steps.push(leader_lost(8, hold_s));
+    (event, Fault::new(steps, hold_s), takes_over_within(Span::from_secs(hold_s)))
 }
 
 /// What was not read of the cluster, by its cause.

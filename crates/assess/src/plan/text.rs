@@ -1,4 +1,4 @@
-//! The text of the drills and of their blueprint.
+//! The files of the drills and of their blueprint.
 
 use super::choice::Fault;
 use super::given::{GivenHost, server_key};
@@ -6,14 +6,20 @@ use super::route::ClientRoute;
 use super::{BALANCER, Setting, alerts, storage, upkeep};
 use crate::events::{FAILOVERS, OF_UPKEEP, describe};
 use crate::words::capitalised;
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use vaultquake_intake::{AuditDevice, Deployment, Event, Rules};
-use vaultquake_model::{Storage, Workload};
+use vaultquake_model::{InvariantId, ObjectiveId, Rate, Route, Span, Step, Storage, Workload};
+use vaultquake_scenario::{Node, Notes, map, step_node};
 
 /// The reads a second, and the writes of all routes together. Writes take most of a drill's processor time.
 const PROBE_RATE: f64 = 4.0;
 /// The most requests a second that stand for the user's traffic, so that many drills fit on the machine.
 const TRAFFIC_RATE_MAX: f64 = 4.0;
+
+pub const BLUEPRINT: &str = "blueprint.yaml";
+pub const WARM_UP: Span = Span::from_secs(2);
+pub const STEADY: Span = Span::from_secs(5);
 
 pub struct Writer<'w> {
     pub deployment: &'w Deployment,
@@ -25,142 +31,135 @@ pub struct Writer<'w> {
 
 impl Writer<'_> {
     pub fn shared_files(&self) -> Vec<(String, String)> {
-        let mut files =
-            vec![("blueprint.yaml".to_owned(), self.blueprint(self.deployment.facts.node_count()))];
+        let mut files = vec![(BLUEPRINT.to_owned(), self.blueprint(self.deployment.facts.node_count()))];
         files.extend(self.route.files.iter().cloned());
         files.extend(self.rules.into_iter().flat_map(alerts::files));
         files
     }
 
-    /// The line with its options, if any are known.
-    pub fn autopilot(&self, event: Event) -> String {
+    /// `null` unless some of its options are known.
+    pub fn autopilot(&self, event: Event) -> Node {
         let known = upkeep::autopilot(event, self.deployment).filter(|_| storage(self.deployment).is_raft());
-        let options = known.and_then(|options| options.words());
-        options.map(|options| format!("autopilot: {{ {options} }}\n")).unwrap_or_default()
+        let options = known.map(|known| known.options()).filter(|options| !options.is_empty());
+        options.map_or(Value::Null.into(), Node::from_entries)
     }
 
     pub fn blueprint(&self, nodes: u8) -> String {
         let devices = self.deployment.facts.audit.value().cloned().unwrap_or_default();
         let has = |is_socket| devices.iter().any(|it| (it.value == AuditDevice::Socket) == is_socket);
-        let audit =
-            [(has(false), "{ kind: file, name: audit }"), (has(true), "{ kind: socket, name: collector }")];
-        let audit =
-            Vec::from_iter(audit.into_iter().filter_map(|(has_it, text)| has_it.then_some(text))).join(", ");
+        let audit = [
+            has(false).then(|| map! { "kind" => "file", "name" => "audit" }),
+            has(true).then(|| map! { "kind" => "socket", "name" => "collector" }),
+        ];
         let mut engines =
             self.deployment.clients.iter().filter_map(|client| client.files.mounts.get("secret"));
         let mount = if engines.all(|engine| engine == "kv-v2") { "secret" } else { "drill" };
-        format!(
-            r#"# The cluster of all drills. The server's configuration decides its storage, its seal and its TLS.
-kind: blueprint
-name: assessed
-summary: The deployment as its files describe it.
-source: your files
-nodes: {nodes}
-seal: {{ kind: shamir, shares: 1, threshold: 1 }}
-tls: {{ enabled: true, min_version: tls12 }}
-audit: [{audit}]
-tenants: 1
-mounts:
-  - {{ path: {mount}, engine: kv, version: 2 }}
-policies:
-  - name: tenant-{{tenant_id}}
-    rules: |
-      path "{mount}/+/tenants/{{tenant_id}}/*" {{
-        capabilities = ["create", "read", "update", "list"]
-      }}
-approle:
-  mount: approle
-  role: tenant-{{tenant_id}}
-  policies: ["tenant-{{tenant_id}}"]
-  token_ttl: 1h
-objectives:
-  - {{ id: failover.rpo, target: "= 0" }}
-assumed_failures_per_month: 1
-"#
-        )
+        let tenant = "tenant-{tenant_id}";
+        let rules = format!(
+            r#"path "{mount}/+/tenants/{{tenant_id}}/*" {{ capabilities = ["create", "read", "update", "list"] }}"#
+        );
+        let file = map! {
+            "kind" => "blueprint",
+            "name" => "assessed",
+            "summary" => "The deployment as its files describe it.",
+            "source" => "your files",
+            "nodes" => nodes,
+            "seal" => json!({ "kind": "shamir", "shares": 1, "threshold": 1 }),
+            "tls" => json!({ "enabled": true, "min_version": "tls12" }),
+            "tenants" => 1,
+            "mounts" => json!([{ "path": mount, "engine": "kv", "version": 2 }]),
+            "policies" => json!([{ "name": tenant, "rules": rules }]),
+            "approle" => json!({ "mount": "approle", "role": tenant, "policies": [tenant], "token_ttl": "1h" }),
+            "objectives" => json!([{ "id": ObjectiveId::FailoverRpo.name(), "target": "= 0" }]),
+            "assumed_failures_per_month" => 1,
+        };
+        let head = "The cluster of all drills. The server's configuration decides its storage, its seal and its TLS.";
+        let notes = Notes { head: vec![head.to_owned()], ..Notes::default() };
+        file.with("audit", audit.into_iter().flatten().collect()).to_file(&notes)
     }
 
     /// `next` are the files that a rollout installs.
     pub fn scenario(&self, event: Event, fault: &Fault, first_host: u8, next: &[GivenHost]) -> String {
-        let summary = format!(
-            "{} loses no acknowledged write, and the cluster recovers.",
-            capitalised(describe(event).subject)
-        );
-        let server = server_key(self.deployment, event, first_host, self.hosts, next);
-        let mut text =
-            format!("name: {}\nsummary: {summary}\nblueprint: ./blueprint.yaml\n{server}", event.name());
-        text += &self.autopilot(event);
+        let subject = capitalised(describe(event).subject);
+        let summary = format!("{subject} loses no acknowledged write, and the cluster recovers.");
+        let mut file = head(event, &summary, BLUEPRINT)
+            .with("server", server_key(self.deployment, event, first_host, self.hosts, next))
+            .with("autopilot", self.autopilot(event));
         let synchronous = self.deployment.operations.synchronous_commit.as_ref();
         if storage(self.deployment) == Storage::Postgresql && synchronous.is_some_and(|it| !it.value) {
-            text += "storage: postgresql\npostgresql: { synchronous_commit: off }\n";
+            let options = json!({ "synchronous_commit": "off" });
+            file.merge(map! { "storage" => Storage::Postgresql.name(), "postgresql" => options });
         }
-        let (mut objectives, mut expected) = (Vec::new(), vec!["no-lost-writes"]);
-        expected.extend(fault.disturbs_nodes.then_some("recovery.redundancy"));
-        expected.extend((event == Event::LogRotated && !fault.disturbs_nodes).then_some("audit-complete"));
+        let (mut objectives, mut expected) = (Vec::new(), vec![InvariantId::NoLostWrites.name()]);
+        if fault.disturbs_nodes() {
+            expected.push(ObjectiveId::RecoveryRedundancy.name());
+        } else if event == Event::LogRotated {
+            expected.push(InvariantId::AuditComplete.name());
+        }
         if let Some(limit) = self.deployment.promises.failover.filter(|_| FAILOVERS.contains(&event)) {
-            objectives.push(format!(
-                "{{ id: failover.rto, target: \"<= {} s\", source: your files }}",
-                limit.0.as_secs_f64()
-            ));
-            expected.push("failover.rto");
+            let (id, target) = (ObjectiveId::FailoverRto.name(), format!("<= {} s", limit.0.as_secs_f64()));
+            objectives.push(map! { "id" => id, "target" => target, "source" => "your files" });
+            expected.push(id);
         }
         if !self.route.clients.is_empty() {
-            objectives.push(
-                "{ id: client.staleness, target: \"< 5 min\", source: the Agent's default interval }"
-                    .to_owned(),
-            );
+            let (id, source) = (ObjectiveId::ClientStaleness.name(), "the Agent's default interval");
+            objectives.push(map! { "id" => id, "target" => "< 5 min", "source" => source });
         }
-        text += &entries("objectives", objectives);
-        text += &entries("balancers", self.route.balancer.clone());
-        text += &entries("clients", self.route.clients.iter().map(|(_, entry)| entry.clone()));
-        text += &entries("load", self.load(fault));
-        text += "warm_up: 2s\nsteady: 5s\n";
-        text += &entries("timeline", fault.steps.clone());
+        file.set("objectives", Node::List(objectives));
+        file.set("balancers", self.route.balancer.iter().cloned().collect());
+        file.set("clients", self.route.clients.iter().map(|(_, entry)| entry.clone()).collect());
+        file.set("load", self.load(fault));
+        file.merge(map! { "warm_up" => WARM_UP, "steady" => STEADY });
+        file.set("timeline", timeline(&fault.steps));
         if let Some(rules) = self.rules.filter(|_| {
             !matches!(event, Event::RollingRestart | Event::Rollout | Event::SlowLink | Event::LeaderSlow)
                 && !OF_UPKEEP.contains(&event)
         }) {
-            text += &alerts::key(rules);
+            file.set("alerts", alerts::key(rules));
         }
-        let (within, expected) = (self.setting.timing.recovery(), expected.join(", "));
         // Nothing is healed after a rotation, so this is all the time in which its effect shows.
-        let hold_s = if event == Event::LogRotated { 8 } else { 4 };
-        text + &format!("recovery: {{ within: {within}, hold: {hold_s}s }}\nexpect: [{expected}]\n")
+        let hold = Span::from_secs(if event == Event::LogRotated { 8 } else { 4 });
+        file.set("recovery", map! { "within" => self.setting.timing.recovery(), "hold" => hold });
+        file.with("expect", json!(expected).into()).to_file(&Notes::default())
     }
 
     /// Writes keep their connections, and each read opens a new one, because a balancer treats the two differently.
-    fn load(&self, fault: &Fault) -> Vec<String> {
+    fn load(&self, fault: &Fault) -> Node {
         use Workload::{ApproleLogin, Kv2Read, Kv2Write};
         let [reads, writes, logins] = self.setting.traffic.as_ref().map_or([0.0; 3], |log| {
             let scale = (TRAFFIC_RATE_MAX / (log.reads + log.writes + log.logins)).min(1.0);
             [log.reads, log.writes, log.logins].map(|rate| (rate * scale * 10.0).round() / 10.0)
         });
-        let leader = || "leader".to_owned();
-        let entrance = if self.route.has_entrance { format!("service:{BALANCER}") } else { leader() };
+        let service = |id: &str| Route::Service(id.to_owned());
+        let entrance = if self.route.has_entrance { service(BALANCER) } else { Route::Leader };
         let listening = self.route.clients.iter().filter(|(client, _)| client.has_listener);
         let parts = [
             (Kv2Write, entrance.clone(), PROBE_RATE / 2.0 + writes),
             (Kv2Read, entrance.clone(), PROBE_RATE + reads),
             (ApproleLogin, entrance, logins),
-            (Kv2Write, leader(), PROBE_RATE / 2.0),
+            (Kv2Write, Route::Leader, PROBE_RATE / 2.0),
         ];
-        let parts = (parts.into_iter().chain(fault.load.map(|(workload, rate)| (workload, leader(), rate))))
-            .chain(
-                listening.map(|(client, _)| (Kv2Write, format!("service:{}", client.id), PROBE_RATE / 2.0)),
-            );
-        let mut rates = BTreeMap::new();
-        for (workload, route, rate) in parts.filter(|(.., rate)| *rate > 0.0) {
-            *rates.entry((workload.name(), route)).or_insert(0.0) += rate;
+        let of_fault = fault.load.map(|(workload, rate)| (workload, Route::Leader, rate));
+        let of_clients = listening.map(|(client, _)| (Kv2Write, service(&client.id), PROBE_RATE / 2.0));
+        let mut loads = BTreeMap::new();
+        for (workload, route, rate) in parts.into_iter().chain(of_fault).chain(of_clients) {
+            loads.entry((workload.name(), route.to_string())).or_insert((workload, route, 0.0)).2 += rate;
         }
-        let line = |((workload, route), rate): ((&str, String), f64)| {
-            let connections = if workload == Kv2Read.name() { ", connections: fresh" } else { "" };
-            format!("{{ workload: {workload}, route: \"{route}\", rate: {rate:.1}/s{connections} }}")
-        };
-        rates.into_iter().map(line).collect()
+        let loads = loads.into_values().filter(|(.., rate)| *rate > 0.0);
+        loads.map(|(workload, route, rate)| load(workload, &route, rate, workload == Kv2Read)).collect()
     }
 }
 
-pub fn entries(key: &str, entries: impl IntoIterator<Item = String>) -> String {
-    let lines: String = entries.into_iter().map(|entry| format!("  - {entry}\n")).collect();
-    if lines.is_empty() { lines } else { format!("{key}:\n{lines}") }
+/// The first keys of a drill. `blueprint` is a file beside it.
+pub fn head(event: Event, summary: &str, blueprint: &str) -> Node {
+    map! { "name" => event.name(), "summary" => summary, "blueprint" => format!("./{blueprint}") }
+}
+
+pub fn load(workload: Workload, route: &Route, rate: f64, is_fresh: bool) -> Node {
+    let (rate, connections) = (Rate((rate * 10.0).round() / 10.0), is_fresh.then_some("fresh"));
+    map! { "workload" => workload, "route" => route, "rate" => rate, "connections" => connections }
+}
+
+pub fn timeline(steps: &[Step]) -> Node {
+    steps.iter().map(step_node).collect()
 }

@@ -5,10 +5,12 @@
 
 use super::Drill;
 use super::choice::Choice::{self, Impossible, NotNeeded};
-use super::choice::Fault;
+use super::choice::{Fault, at, healed_after, node, step};
 use crate::events::{WITHOUT_FILES, describe};
 use vaultquake_intake::{AuditDevice, Deployment, Event, RotationEffect};
-use vaultquake_model::{Autopilot, FileDifference, SealToken, Span, Supervisor, Workload};
+use vaultquake_model::{
+    Autopilot, FaultKind, FileDifference, SealToken, Span, Step, Supervisor, Target, When, Workload,
+};
 
 /// The server refuses less.
 const DEAD_AFTER: Span = Span::from_secs(60);
@@ -16,10 +18,6 @@ const DEAD_AFTER: Span = Span::from_secs(60);
 const REMOVED_AFTER_S: u64 = 85;
 /// A group that gives a new machine the usual five minutes does not outrun a cleanup that is this quick.
 const CLEANUP_IN_TIME: Span = Span::from_secs(300);
-
-fn fault(steps: Vec<String>, hold_s: u64) -> Fault {
-    Fault { steps, hold: Span::from_secs(hold_s), disturbs_nodes: true, load: None }
-}
 
 fn has_spare_voter(deployment: &Deployment) -> bool {
     deployment.facts.storage_type() == "raft" && deployment.facts.node_count() >= 3
@@ -33,25 +31,25 @@ pub fn nodes_replaced(deployment: &Deployment, failover_s: u64) -> Choice {
     } else if operations.replacing_group().is_none() || !has_spare_voter(deployment) {
         return NotNeeded("no scaling group replaces one of three or more voters");
     }
-    let mut actions = Vec::new();
+    let mut replacements = Vec::new();
     for old in 3..=nodes {
-        actions.push(format!("kill: n{old}"));
-        actions.extend(operations.may_remove_voters().then(|| format!("remove-peer: n{old}")));
-        actions.push(format!("join: n{}", nodes + old - 2));
+        replacements.push(step(FaultKind::Kill, node(old)));
+        replacements.extend(operations.may_remove_voters().then(|| step(FaultKind::RemovePeer, node(old))));
+        replacements.push(step(FaultKind::Join, node(nodes + old - 2)));
     }
-    let step = |(at_s, action)| format!("{{ at: {at_s}s, {action}, when: whole }}");
     let waits = shortened_wait(Event::NodesReplaced, deployment).is_some();
-    let last_s = if waits { REMOVED_AFTER_S } else { 2 * actions.len() as u64 };
-    let last = (last_s, format!("kill: leader, heal_after: {failover_s}s"));
-    Choice::Run(fault((0..).step_by(2).zip(actions).chain([last]).map(step).collect(), failover_s))
+    let last_s = if waits { REMOVED_AFTER_S } else { 2 * replacements.len() as u64 };
+    let last = at(healed_after(step(FaultKind::Kill, Target::Leader), failover_s), last_s);
+    let steps = replacements.into_iter().zip((0..).step_by(2)).map(|(step, at_s)| at(step, at_s));
+    let steps = steps.chain([last]).map(|step| Step { when: When::Whole, ..step });
+    Choice::Run(Fault::new(steps.collect(), failover_s))
 }
 
 pub fn node_away(deployment: &Deployment) -> Choice {
     if shortened_wait(Event::NodeAway, deployment).is_none() || !has_spare_voter(deployment) {
         return NotNeeded("autopilot removes no node that returns within ten minutes");
     }
-    let step = format!("{{ at: 0s, stop: follower, heal_after: {REMOVED_AFTER_S}s }}");
-    Choice::Run(fault(vec![step], REMOVED_AFTER_S))
+    Choice::Run(Fault::held(step(FaultKind::Stop, Target::Follower), REMOVED_AFTER_S))
 }
 
 pub fn log_rotated(deployment: &Deployment) -> Choice {
@@ -59,14 +57,11 @@ pub fn log_rotated(deployment: &Deployment) -> Choice {
     match deployment.operations.upkeep.rotation.as_ref().map(|rotation| rotation.effect) {
         None => NotNeeded("no rotation of the audit file was read"),
         // The timers of several machines seldom fire at the same moment.
-        Some(RotationEffect::Restarts) => restart("each", Span::from_secs(0), deployment),
+        Some(RotationEffect::Restarts) => restart(Target::Each, Span::from_secs(0), deployment),
         Some(_) if devices.all(|device| device.value == AuditDevice::Socket) => {
             Impossible("no audit file is known; state `audit` in vaultquake.yaml".to_owned())
         }
-        Some(_) => Choice::Run(Fault {
-            disturbs_nodes: false,
-            ..fault(vec!["{ at: 0s, rotate-audit: all }".to_owned()], 1)
-        }),
+        Some(_) => Choice::Run(Fault::new(vec![step(FaultKind::RotateAudit, Target::All)], 1)),
     }
 }
 
@@ -75,20 +70,20 @@ pub fn certificate_ends(deployment: &Deployment) -> Choice {
     if deployment.findings.iter().all(|finding| finding.shown_by != Some(Event::CertificateEnds)) {
         return NotNeeded("no file shows a renewal without a reload");
     }
-    let step = "{ at: 0s, expire-certificate: all, renewed_on_disk: true, heal_after: 10s }";
-    Choice::Run(Fault { load: Some((Workload::Kv2Read, 5.0)), ..fault(vec![step.to_owned()], 10) })
+    let expiry = Step { renewed_on_disk: true, ..step(FaultKind::ExpireCertificate, Target::All) };
+    Choice::Run(Fault { load: Some((Workload::Kv2Read, 5.0)), ..Fault::held(expiry, 10) })
 }
 
 pub fn seal_token_ends(deployment: &Deployment) -> Choice {
     match deployment.operations.upkeep.seal_token {
-        Some(_) => restart("follower", SealToken::TTL, deployment),
+        Some(_) => restart(Target::Follower, SealToken::TTL, deployment),
         None => NotNeeded("no file shows how long the token of a transit seal lasts"),
     }
 }
 
-fn restart(target: &str, at: Span, deployment: &Deployment) -> Choice {
-    let target = if deployment.facts.node_count() == 1 { "leader" } else { target };
-    Choice::Run(fault(vec![format!("{{ at: {at}, restart: {target}, heal_after: 1s }}")], 1))
+fn restart(target: Target, at: Span, deployment: &Deployment) -> Choice {
+    let target = if deployment.facts.node_count() == 1 { Target::Leader } else { target };
+    Choice::Run(Fault::held(Step { at, ..step(FaultKind::Restart, target) }, 1))
 }
 
 /// Autopilot's wait in production, if this drill outlasts it.

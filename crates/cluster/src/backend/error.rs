@@ -27,9 +27,21 @@ impl ClusterError {
 const CANNOT_LOCK: &str = "This machine does not let the server lock memory: add a last --config file with \
                            `disable_mlock = true`, or run the process backend as root";
 
-/// Only the first lines, because they say what a dump is about.
+/// Only the first lines are quoted, because they say what a dump is about.
+const QUOTED_LINES: usize = 4;
+
 fn beginning(log: &[String]) -> String {
-    let lines = log[..log.len().min(4)].join(" | ");
+    quote(&log[..log.len().min(QUOTED_LINES)])
+}
+
+/// The last of the lines that [`ClusterError::Ended`] quotes. Unlike those before it, it seldom differs between nodes.
+pub fn last_quoted_line(log: &[String]) -> String {
+    let end = log.len().min(QUOTED_LINES);
+    quote(&log[end.saturating_sub(1)..end])
+}
+
+fn quote(lines: &[String]) -> String {
+    let lines = lines.join(" | ");
     if lines.contains("Failed to lock memory") { format!("{lines}. {CANNOT_LOCK}") } else { lines }
 }
 

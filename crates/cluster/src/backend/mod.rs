@@ -44,7 +44,7 @@ mod wipe_storage;
 pub use active_node::active_node;
 pub use capabilities::Capability;
 pub use credentials::{Credentials, TenantAccess};
-pub use error::ClusterError;
+pub use error::{ClusterError, last_quoted_line};
 pub use fault_evidence::FaultEvidence;
 pub use health_source::HealthSource;
 pub use hosts_trait::{HostFault, Hosts};

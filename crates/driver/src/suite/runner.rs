@@ -5,7 +5,7 @@ use super::rounded;
 use super::shards::{ShardFile, Split};
 use crate::client_programs::{SearchPath, find_programs};
 use crate::error::CommandError;
-use crate::execute_run::{RunOutcome, execute_run};
+use crate::execute_run::{HarnessError, RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{outln, wants_colour};
 use crate::interrupts::Interrupts;
@@ -181,7 +181,7 @@ impl<'a> SuiteRunner<'a> {
             }
             Ready::Not(why) => {
                 terminal.line(&format!("{}: {}", entry.item, why.words));
-                RunOutcome::HarnessError(why.words)
+                RunOutcome::HarnessError(why.words.into())
             }
             Ready::Go(target) => {
                 let job = Job { place: number, planned: &entry.planned, seed: entry.seed };
@@ -204,7 +204,7 @@ impl<'a> SuiteRunner<'a> {
         }
         match done {
             RunOutcome::Unsupported(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why),
-            RunOutcome::HarnessError(why) | RunOutcome::FileFailed(why, _) => {
+            RunOutcome::HarnessError(HarnessError { message: why, .. }) | RunOutcome::FileFailed(why, _) => {
                 self.ended(entry, Exit::Trouble, None, why, None, took_ms)
             }
             RunOutcome::WrongKeys(why) => self.ended(entry, Exit::Usage, None, why, None, took_ms),

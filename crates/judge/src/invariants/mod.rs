@@ -58,6 +58,7 @@ mod unserved_requests;
 
 pub use known_findings::{KnownFindings, judged};
 pub(crate) use of_secrets::check_together;
+pub use running_clients::{ClientFailure, ClientFindings, client_findings};
 
 use crate::facts::Facts;
 use crate::history::First;

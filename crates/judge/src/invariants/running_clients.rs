@@ -5,6 +5,31 @@ use super::{Checked, line, sentences, violation};
 use crate::facts::{Deliveries, Facts, PodEnd, deliveries};
 use vaultquake_model::{Verdict, Violation, ViolationCode as Code, counted};
 
+/// What the check found of one client.
+pub struct ClientFindings {
+    pub id: String,
+    pub failure: Option<ClientFailure>,
+    /// What it did again and again, as the predicate of a sentence.
+    pub repeats: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClientFailure {
+    Exited,
+    /// It still runs, or was restarted.
+    StoppedDelivering,
+}
+
+pub fn client_findings(facts: &Facts) -> Vec<ClientFindings> {
+    let within_ms = facts.run.info.scenario.recovery.within.as_ms();
+    let findings = |seen: Deliveries| ClientFindings {
+        id: seen.client.to_owned(),
+        failure: failure(&seen, within_ms).map(|(failure, _)| failure),
+        repeats: repetition(&seen),
+    };
+    deliveries(facts.run).into_iter().map(findings).collect()
+}
+
 pub(super) fn check(facts: &Facts) -> Checked {
     let within_ms = facts.run.info.scenario.recovery.within.as_ms();
     let (mut checked, mut coverage, mut notes, mut violations) = (0, Verdict::Pass, Vec::new(), Vec::new());
@@ -14,8 +39,7 @@ pub(super) fn check(facts: &Facts) -> Checked {
         violations.extend(pod_without_secret(&seen, within_ms));
         let is_waiting = seen.pods.iter().any(|pod| matches!(pod.end, PodEnd::WithoutSecret { .. }));
         violations.extend(repeats(&seen));
-        let stays_down = gave_up(&seen, within_ms).filter(|_| seen.exit.is_none() || seen.is_restarted);
-        if let Some(found) = stays_down.or_else(|| exited(&seen)) {
+        if let Some((_, found)) = failure(&seen, within_ms) {
             violations.push(found);
         } else if let Some(why) = seen.unwatched {
             coverage = Verdict::Inconclusive;
@@ -41,14 +65,24 @@ pub(super) fn check(facts: &Facts) -> Checked {
     Checked { checked, coverage, note: sentences(notes), violations }
 }
 
+fn failure(seen: &Deliveries, within_ms: f64) -> Option<(ClientFailure, Violation)> {
+    match gave_up(seen, within_ms).filter(|_| seen.exit.is_none() || seen.is_restarted) {
+        Some(found) => Some((ClientFailure::StoppedDelivering, found)),
+        None => Some((ClientFailure::Exited, exited(seen)?)),
+    }
+}
+
+fn repetition(seen: &Deliveries) -> Option<String> {
+    let (_, refused, repetition) = seen.repeats?;
+    Some(format!(
+        "{repetition}, while one of its templates failed: no file shows its policies, so a trial refused \
+         {refused}"
+    ))
+}
+
 fn repeats(seen: &Deliveries) -> Option<Violation> {
-    let (entry, refused, repetition) = seen.repeats?;
-    let summary = format!(
-        "{} {repetition}, while one of its templates failed: no file shows its policies, so a trial refused \
-         {refused}",
-        seen.client
-    );
-    Some(violation(Code::ClientRepeats, summary, vec![line(entry)]))
+    let (entry, ..) = seen.repeats?;
+    Some(violation(Code::ClientRepeats, format!("{} {}", seen.client, repetition(seen)?), vec![line(entry)]))
 }
 
 fn exited(seen: &Deliveries) -> Option<Violation> {

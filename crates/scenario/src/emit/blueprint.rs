@@ -359,7 +359,8 @@ mod tests {
         inventory.things.push(role(
             "database/roles/shop-read",
             json!({ "db_name": "orders", "default_ttl": 1800, "creation_statements": [
-                "CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}'; GRANT SELECT ON ALL TABLES IN SCHEMA public TO \"{{name}}\";"
+                "CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}'; \
+                 GRANT SELECT ON ALL TABLES IN SCHEMA public TO \"{{name}}\";"
             ]}),
         ));
         inventory

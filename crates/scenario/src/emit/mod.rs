@@ -7,11 +7,10 @@ mod left_out;
 pub(crate) mod node;
 mod step;
 
-pub use node::Notes;
-pub(crate) use step::step;
+pub use node::{Node, Notes};
+pub use step::step;
 
-use crate::find_blueprint;
-use node::{Node, map};
+use crate::{find_blueprint, map};
 use serde_json::json;
 use vaultquake_model::error::Result;
 use vaultquake_model::{

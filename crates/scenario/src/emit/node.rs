@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 #[derive(Clone)]
-pub(crate) enum Node {
+pub enum Node {
     /// Valid YAML in one line.
     Verbatim(String),
     List(Vec<Node>),
@@ -24,12 +24,12 @@ pub struct Notes {
 }
 
 /// A [`Node::Map`] of values that can be serialised, without those that [`Node::set`] leaves out.
+#[macro_export]
 macro_rules! map {
     ($($key:expr => $value:expr),* $(,)?) => {
-        Node::from_entries(vec![$(($key, serde_json::json!($value))),*])
+        $crate::Node::from_entries(vec![$(($key, serde_json::json!($value))),*])
     };
 }
-pub(crate) use map;
 
 impl Node {
     /// The text must have passed the reader of scenarios, which limits nesting and aliases.
@@ -42,6 +42,17 @@ impl Node {
         let mut map = Node::Map(Vec::new());
         entries.into_iter().for_each(|(key, value)| map.set(key, value.into()));
         map
+    }
+
+    /// For values with users' text. It stays JSON, in which every string has quotes.
+    pub fn quoted(value: &Value) -> Node {
+        Node::Verbatim(value.to_string())
+    }
+
+    /// As [`Self::set`].
+    pub fn with(mut self, key: &str, value: Node) -> Node {
+        self.set(key, value);
+        self
     }
 
     pub fn get(&self, key: &str) -> Option<&Node> {
@@ -142,6 +153,12 @@ impl From<Value> for Node {
             // JSON is YAML.
             other => Node::Verbatim(other.to_string()),
         }
+    }
+}
+
+impl FromIterator<Node> for Node {
+    fn from_iter<I: IntoIterator<Item = Node>>(items: I) -> Self {
+        Node::List(Vec::from_iter(items))
     }
 }
 

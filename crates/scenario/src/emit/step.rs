@@ -1,11 +1,12 @@
 //! Writes a step of a timeline from its serialised form. An option needs no code here if its field has the name of its key.
 
-use super::node::{Node, map};
+use super::node::Node;
+use crate::map;
 use crate::raw::step::RawStep;
 use serde_json::{Map, Value, json};
 use vaultquake_model::{ByteRate, FaultKind, Shape, Share, Step, Target};
 
-pub(crate) fn step(step: &Step) -> Node {
+pub fn step(step: &Step) -> Node {
     let target = match (step.link.as_ref().map(|link| &link.shape), &step.target) {
         (Some(Shape::Grudge(deaf)), _) => json!(deaf),
         (_, Target::Several(targets)) => json!(targets),

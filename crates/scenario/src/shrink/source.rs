@@ -2,8 +2,8 @@
 //! unless the command line can change it.
 
 use super::recorded_schedule::has_schedule;
-use crate::emit::node::{Node, map};
 use crate::source_file::Source;
+use crate::{Node, map};
 use crate::{Notes, RuleSet, emit, shipped_name};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
