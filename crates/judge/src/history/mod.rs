@@ -54,7 +54,7 @@ pub struct Sizes {
 
 impl Default for Sizes {
     fn default() -> Self {
-        Self { block: 1 << 10, chunk: 1 << 17, memory_bytes: 32 << 20 }
+        Self { block: 1 << 10, chunk: 1 << 17, memory_bytes: 1 << 20 }
     }
 }
 

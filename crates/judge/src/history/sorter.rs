@@ -16,6 +16,8 @@ use vaultquake_model::{CutOff, Outcome, Workload};
 
 /// Each pile has about one block in memory while the history is read.
 const PILES_MAX: u64 = 1_021;
+/// A thread holds a whole pile in memory. With this many, that is little for a run of up to an hour.
+const PILES_MIN: u64 = 31;
 /// Neighbouring ciphertexts are looked at together, because each has only a few operations.
 const CIPHERTEXTS_IN_GROUP: u32 = 1 << 10;
 
@@ -176,7 +178,7 @@ impl Sorter {
     pub fn new(context: &Context, scratch: Scratch, operations: u64) -> Self {
         let sizes = context.sizes;
         // A pile should fit into one chunk, even if the number of operations was guessed too low.
-        let piles = (2 * operations / sizes.chunk as u64).clamp(1, PILES_MAX) as usize | 1;
+        let piles = (2 * operations / sizes.chunk as u64).clamp(PILES_MIN, PILES_MAX) as usize | 1;
         let block = sizes.block.div_ceil(4);
         Self {
             sizes,
