@@ -14,6 +14,7 @@ pub struct FailoverProbe {
     task: JoinHandle<()>,
     /// Set when the fault has taken hold. From then on an acknowledged write ends the probe.
     took_hold: Arc<AtomicBool>,
+    acknowledged: Arc<AtomicBool>,
 }
 
 const EVERY: Duration = Duration::from_millis(10);
@@ -30,12 +31,21 @@ impl FailoverProbe {
     /// `survivors` are the indices of the nodes that may acknowledge a write.
     pub fn start(engine: Arc<LoadEngine>, survivors: Vec<usize>) -> Self {
         let took_hold = Arc::new(AtomicBool::new(false));
-        Self { task: tokio::spawn(probe(engine, survivors, took_hold.clone())), took_hold }
+        let acknowledged = Arc::new(AtomicBool::new(false));
+        let task = tokio::spawn(probe(engine, survivors, took_hold.clone(), acknowledged.clone()));
+        Self { task, took_hold, acknowledged }
     }
 
     /// Says that the fault has taken hold.
     pub fn arm(&self) {
         self.took_hold.store(true, Ordering::Relaxed);
+    }
+
+    /// Resolves once a write has been acknowledged. The probe goes on if this is dropped before.
+    pub async fn first_write(&self) {
+        while !self.acknowledged.load(Ordering::Relaxed) {
+            tokio::time::sleep(EVERY).await;
+        }
     }
 
     /// Waits for an acknowledged write, for at most `within`, and then ends the probe.
@@ -50,8 +60,12 @@ impl Drop for FailoverProbe {
     }
 }
 
-async fn probe(engine: Arc<LoadEngine>, survivors: Vec<usize>, took_hold: Arc<AtomicBool>) {
-    let acknowledged = Arc::new(AtomicBool::new(false));
+async fn probe(
+    engine: Arc<LoadEngine>,
+    survivors: Vec<usize>,
+    took_hold: Arc<AtomicBool>,
+    acknowledged: Arc<AtomicBool>,
+) {
     let held_up = Arc::new(AtomicBool::new(false));
     let in_flight = Arc::new(AtomicUsize::new(0));
     let mut ticks = interval(EVERY);

@@ -225,6 +225,10 @@ fn describe_step(step: &Step) -> String {
             text.push_str(", never repaired")
         }
         (_, None, _) => {}
+        (_, Some(after), _) if step.heal_on_failover => {
+            let _ =
+                write!(text, ", healed once another node acknowledges a write, at the latest after {after}");
+        }
         (FaultKind::Restart, Some(after), Target::Each) => {
             let _ = write!(text, ", followers first, the leader last; each stays down for {after}");
         }

@@ -222,6 +222,10 @@ fn check(
         own_expectations: own_expectations?,
         tags: tags?,
     };
+    if scenario.alerts.is_some() {
+        // Rules wait before they fire, so a fault that ends early would show less of them.
+        scenario.timeline.iter_mut().for_each(|step| step.heal_on_failover = false);
+    }
     seal::changes_fit(checker, raw_steps(raw), &raw.expect.value.named, &scenario);
     crate::validate::token_ttl::of_database_load(&mut scenario);
     scenario.blueprint.approle =

@@ -44,7 +44,7 @@ pub enum Command {
     Scenarios(ScenariosArgs),
     /// Print the mix of requests in audit logs as a scenario to edit
     Traffic(traffic::MixArgs),
-    /// Test whether a server behaves as five teams' deployment documents expect
+    /// Test whether a server behaves as five teams' deployment documents expect, or search it for bugs
     Conform(ConformOptions),
     /// Judge a saved run again, without a cluster (writes recheck.json)
     Recheck {

@@ -20,7 +20,7 @@ pub static KILL: Descriptor = Descriptor {
     targets: &allowed_targets::KILLED,
     effect: Effect::Restarts,
     end: End::HealedOrNever,
-    options: &[],
+    options: &["heal_on_failover"],
 };
 
 pub static STOP: Descriptor = Descriptor {

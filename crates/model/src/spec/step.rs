@@ -56,6 +56,10 @@ pub struct Step {
     /// For `force-restore`: the cluster of the snapshot goes on running, and the nodes can reach it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub source_runs: bool,
+    /// For `kill` of the leader: it is healed as soon as another node has acknowledged a write, and after `heal_after` at the
+    /// latest.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub heal_on_failover: bool,
 }
 
 impl Step {
@@ -95,6 +99,7 @@ impl Step {
             renewed_on_disk: false,
             restart_sealed: None,
             source_runs: false,
+            heal_on_failover: false,
             corruption: (fault == FaultKind::Corrupt).then(Corruption::default),
         }
     }

@@ -274,7 +274,16 @@ impl Timeline {
         let mut whole = true;
         if let Some(heal_after) = step.heal_after {
             // Counted from the request, as the scenario says. A stop of the run heals at once.
-            self.stop.wait(heal_after.0.saturating_sub(requested.elapsed())).await;
+            let failover = async {
+                match probe.as_ref().filter(|_| step.heal_on_failover) {
+                    Some(probe) => probe.first_write().await,
+                    None => std::future::pending().await,
+                }
+            };
+            tokio::select! {
+                _ = self.stop.wait(heal_after.0.saturating_sub(requested.elapsed())) => {}
+                () = failover => {}
+            }
             whole = self.heal(fault.as_ref(), id, &hit).await || self.heal_by_restart(step, id, &hit).await;
         }
         if let Some(probe) = probe.filter(|_| !self.faults.needs_person()) {
@@ -298,7 +307,8 @@ impl Timeline {
             injected = fault.inject(&self.faults, id, nodes) => injected,
             // A fault that needs a heal is always injected completely first.
             () = self.stop.asked(), if may_break_off => {
-                Injected { hit: Vec::new(), applied: Err("the run was stopped before the fault took effect".to_owned()) }
+                let why = "the run was stopped before the fault took effect";
+                Injected { hit: Vec::new(), applied: Err(why.to_owned()) }
             }
         };
         let Injected { hit, applied } = injected;

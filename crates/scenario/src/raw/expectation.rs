@@ -72,7 +72,8 @@ impl JsonSchema for RawExpectation {
                         "description": "Nodes that are asked. Defaults to `each`." },
                 "status": { "type": "integer", "minimum": 100, "maximum": 599,
                             "description": "Expected status. By default any success will do." },
-                "within": generator.subschema_for::<DurationText>(),
+                "within": { "allOf": [generator.subschema_for::<DurationText>()],
+                            "description": "Time from the end of the recovery in which the response may still differ." },
                 "as": { "enum": ["tenant", "operator"], "description": "Whose token is used. Defaults to `tenant`." }
             },
             "patternProperties": {

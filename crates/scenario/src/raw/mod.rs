@@ -122,7 +122,7 @@ pub(super) struct RawScenario {
     /// objectives and invariants for information.
     #[schemars(with = "Vec<RawExpected>", length(min = 1))]
     pub expect: Spanned<RawExpect>,
-    /// Tags by which `run --tag` and the test runner select scenarios. Scenarios with the tag `ci` run on every change.
+    /// Tags by which `run --tag` and the test runner select scenarios.
     #[serde(default)]
     #[schemars(with = "Option<Vec<NameText>>")]
     pub tags: Option<Vec<Text>>,
@@ -217,7 +217,8 @@ pub(super) struct RawLoad {
     #[schemars(with = "WorkloadText")]
     pub workload: Text,
     /// Node that receives the requests: `leader` follows the leader, `any` takes all nodes in turn, including those that are
-    /// down, `standby` takes the standbys, `healthy` takes the nodes that would pass a readiness probe; or a node id.
+    /// down, `standby` takes the standbys, `healthy` takes the nodes that would pass a readiness probe; or a node id;
+    /// or `service:ID` of a balancer or a client.
     #[schemars(with = "RouteText")]
     pub route: Text,
     /// A fixed request rate, or a ramp.

@@ -166,6 +166,9 @@ pub(crate) struct RawOptions {
     pub restart_sealed: Option<Spanned<bool>>,
     /// For `force-restore`: `true` leaves the cluster of the snapshot running, within reach of the nodes. Defaults to `false`.
     pub source_runs: Option<Spanned<bool>>,
+    /// For `kill: leader`: `true` heals as soon as another node has acknowledged a write, and after `heal_after` at the latest.
+    /// It has no effect while alerts are watched.
+    pub heal_on_failover: Option<Spanned<bool>>,
 }
 
 impl<'de> Deserialize<'de> for RawStep {

@@ -70,6 +70,7 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     let (link, strain, rest) = (link?, strain?, rest?);
     let (hand_over, when, count) = (hand_over?, when?, count?);
     link::flap_fits(checker, raw, link.as_ref(), heal_after)?;
+    let heal_on_failover = heal_on_failover(checker, raw, fault, &target, heal_after)?;
     let plain = Step::plain(at, fault, target, heal_after);
     let mut step = Step {
         jitter,
@@ -86,6 +87,7 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
         renewed_on_disk,
         restart_sealed,
         source_runs,
+        heal_on_failover,
         ..plain
     };
     (step.times, step.every) = repetition(checker, raw, &step)?;
@@ -260,6 +262,28 @@ fn switch(
         return None;
     }
     Some(Some(flag.value))
+}
+
+fn heal_on_failover(
+    checker: &mut ErrorCollector,
+    raw: &RawOptions,
+    fault: FaultKind,
+    target: &Target,
+    heal_after: Option<Span>,
+) -> Option<bool> {
+    let given = raw.heal_on_failover.as_ref();
+    switch(checker, fault, "heal_on_failover", given)?;
+    let Some(flag) = given.filter(|flag| flag.value) else { return Some(false) };
+    if *target != Target::Leader {
+        let message = format!("`heal_on_failover` does not fit the target `{target}`");
+        checker.error(flag, message, "use `kill: leader`, or remove `heal_on_failover`");
+    } else if heal_after.is_none() {
+        let help = "add the longest wait for a failover, such as `heal_after: 15s`";
+        checker.error(flag, "`heal_on_failover` needs `heal_after`", help);
+    } else {
+        return Some(true);
+    }
+    None
 }
 
 /// Outer `None`: an error was found.
