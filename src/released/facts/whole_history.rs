@@ -18,7 +18,7 @@ pub(super) struct Lists<'a> {
 }
 
 /// Nobody waits for `make`, because a thread that works in parallel may take up a task that needs the same cell.
-fn once<T>(cell: &OnceLock<T>, make: impl FnOnce() -> T) -> &T {
+pub(super) fn once<T>(cell: &OnceLock<T>, make: impl FnOnce() -> T) -> &T {
     cell.get().unwrap_or_else(|| {
         let made = make();
         cell.get_or_init(|| made)
@@ -148,7 +148,7 @@ impl<'a> Facts<'a> {
     }
 
     fn by_key(&self) -> &ByKey {
-        once(&self.lists.secrets, || self.inner().all_by_key())
+        once(&self.lists.secrets, || self.converted.unedited().all_by_key())
     }
 
     /// All that have operations, sorted by key.
@@ -167,7 +167,7 @@ impl<'a> Facts<'a> {
 
     /// Sorted by key and version.
     pub fn duplicates(&self) -> &[Duplicate<'a>] {
-        let reused = self.inner().all_reused_versions().iter();
+        let reused = self.converted.unedited().all_reused_versions().iter();
         self.lists.duplicates.get_or_init(|| {
             let whole = |writes: &[KeyOp]| writes.iter().map(|op| self.whole(op)).collect();
             reused

@@ -188,6 +188,12 @@ impl<'a> Facts<'a> {
         facts
     }
 
+    /// Replaces the measured redundancy, with and without dead voters.
+    pub fn set_redundancy(&mut self, redundancy: Redundancy) {
+        self.settled = redundancy.clone();
+        self.redundancy = redundancy;
+    }
+
     pub(crate) fn history(&self) -> &History {
         &self.index.history
     }

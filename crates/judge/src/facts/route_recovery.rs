@@ -17,7 +17,7 @@ const RELAPSE_MS: f64 = 1_000.0;
 const UNSEEN_MS: f64 = 1_000.0;
 
 /// Its times count from the fault.
-#[derive(Clone)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct RouteRecovery {
     pub fault: String,
     pub route: Route,
