@@ -14,7 +14,10 @@ use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::machine::MountedDisk;
 use vaultquake_cluster::sandbox::{CopySeal, KmsOpen};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{AttachSource, Cause, CopyFacts, CopyStage, Disk, HookName, Inventory, KmsOpening, NodeId, ResourceFault, UpgradeSide};
+use vaultquake_model::{
+    AttachSource, Cause, CopyFacts, CopyStage, Disk, HookName, Inventory, KmsOpening, NodeId, ResourceFault,
+    UpgradeSide,
+};
 use vaultquake_rehearsal::copy::{self, CopyPlan, ReadSoFar};
 
 type Done<T = FaultEvidence> = Result<T, ClusterError>;
@@ -60,10 +63,16 @@ macro_rules! clusters {
 clusters!(process::ProcessCluster, docker::DockerCluster, attach::AttachCluster);
 
 impl ProcessCluster {
-    pub fn prepare(options: ProcessOptions) -> io::Result<Self> { process::ProcessCluster::prepare(options.inner()).map(Self) }
-    pub fn guarded_by(self, guard: process::StartGuard) -> Self { Self(self.0.guarded_by(guard)) }
+    pub fn prepare(options: ProcessOptions) -> io::Result<Self> {
+        process::ProcessCluster::prepare(options.inner()).map(Self)
+    }
+    pub fn guarded_by(self, guard: process::StartGuard) -> Self {
+        Self(self.0.guarded_by(guard))
+    }
     #[doc(hidden)]
-    pub fn stored_in(self, storage: Option<impl SharedStorage + 'static>) -> Self { Self(self.0.stored_in(storage)) }
+    pub fn stored_in(self, storage: Option<impl SharedStorage + 'static>) -> Self {
+        Self(self.0.stored_in(storage))
+    }
     forward! { configure(stanza: &str) -> io::Result<()>; pid(id: &NodeId) -> Option<u32>; }
 }
 
@@ -71,17 +80,28 @@ impl DockerCluster {
     pub async fn prepare(options: DockerOptions<'_>) -> Result<Self, docker::DockerClusterError> {
         docker::DockerCluster::prepare(options.inner()).await.map(Self)
     }
-    pub fn with_links(self, options: docker::LinkOptions) -> Self { Self(self.0.with_links(options)) }
+    pub fn with_links(self, options: docker::LinkOptions) -> Self {
+        Self(self.0.with_links(options))
+    }
     forward! { gateway() -> std::net::Ipv4Addr; }
     forward! { async: container(id: &NodeId) -> Done<docker::NodeContainer>; tear_down() -> Result<(), String>; }
 }
 
 impl AttachCluster {
-    pub async fn attach(file: &AttachFile, private: &Path, hooks_in: &Path, recorded: Option<String>) -> Done<Self> {
+    pub async fn attach(
+        file: &AttachFile,
+        private: &Path,
+        hooks_in: &Path,
+        recorded: Option<String>,
+    ) -> Done<Self> {
         attach::AttachCluster::attach(&file.inner(), private, hooks_in, recorded).await.map(Self)
     }
-    pub fn upgrading_to(self, version: Option<String>) -> Self { Self(self.0.upgrading_to(version)) }
-    pub fn watched_by(self, watched: Box<dyn Fn() -> Result<(), String> + Send + Sync>) -> Self { Self(self.0.watched_by(watched)) }
+    pub fn upgrading_to(self, version: Option<String>) -> Self {
+        Self(self.0.upgrading_to(version))
+    }
+    pub fn watched_by(self, watched: Box<dyn Fn() -> Result<(), String> + Send + Sync>) -> Self {
+        Self(self.0.watched_by(watched))
+    }
     forward! {
         source() -> AttachSource; standing() -> &attach::Consent; cluster_id() -> Option<&str>; product() -> &'static str;
         version() -> &str; access() -> Done<Credentials>; unseal_keys() -> Done<Credentials>; found_voters(voters: usize) -> ();
@@ -103,18 +123,33 @@ forward_trait!(Hosts for AttachCluster {} async {
 pub struct CopiedCluster(Arc<copy::CopiedCluster>);
 
 impl CopiedCluster {
-    pub(super) fn inner(&self) -> &Arc<copy::CopiedCluster> { &self.0 }
+    pub(super) fn inner(&self) -> &Arc<copy::CopiedCluster> {
+        &self.0
+    }
 
-    pub fn new(plan: CopyPlan) -> Arc<Self> { Self::with_seal(plan, None) }
-    pub fn with_seal(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> { Self(copy::CopiedCluster::with_seal(plan, seal)).into() }
-    pub fn for_scenario(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> { Self(copy::CopiedCluster::for_scenario(plan, seal)).into() }
+    pub fn new(plan: CopyPlan) -> Arc<Self> {
+        Self::with_seal(plan, None)
+    }
+    pub fn with_seal(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> {
+        Self(copy::CopiedCluster::with_seal(plan, seal)).into()
+    }
+    pub fn for_scenario(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> {
+        Self(copy::CopiedCluster::for_scenario(plan, seal)).into()
+    }
     pub fn tuned(&self, tuning: ServerTuning) -> ServerTuning {
         let tuned = released(self.0.tuned(tuning.inner()));
         ServerTuning { deployment: tuning.deployment, ..tuned }
     }
-    pub fn guard(self: &Arc<Self>) -> process::StartGuard { self.0.guard() }
-    pub fn with_facts<T>(&self, f: impl FnOnce(&mut CopyFacts) -> T) -> T { self.0.with_facts(f) }
-    pub async fn with_kms<T>(&self, work: impl Future<Output = Result<T, BootstrapError>>) -> Result<T, BootstrapError> {
+    pub fn guard(self: &Arc<Self>) -> process::StartGuard {
+        self.0.guard()
+    }
+    pub fn with_facts<T>(&self, f: impl FnOnce(&mut CopyFacts) -> T) -> T {
+        self.0.with_facts(f)
+    }
+    pub async fn with_kms<T>(
+        &self,
+        work: impl Future<Output = Result<T, BootstrapError>>,
+    ) -> Result<T, BootstrapError> {
         self.0.with_kms(work).await
     }
     forward! {

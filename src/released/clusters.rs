@@ -35,7 +35,10 @@ options! {
 }
 
 pub fn render(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) -> String {
-    node_config::render(ServerSettings { blueprint, tuning: &tuning.inner(), deployment: &tuning.deployment }, node)
+    node_config::render(
+        ServerSettings { blueprint, tuning: &tuning.inner(), deployment: &tuning.deployment },
+        node,
+    )
 }
 
 twin! {
@@ -45,8 +48,12 @@ twin! {
 }
 
 impl NewerFields for UpRequest {
-    fn pack(&mut self, inner: &up::UpRequest) { *self.tuning.deployment = inner.deployment.clone() }
-    fn unpack(&self, inner: &mut up::UpRequest) { inner.deployment.clone_from(&self.tuning.deployment) }
+    fn pack(&mut self, inner: &up::UpRequest) {
+        *self.tuning.deployment = inner.deployment.clone()
+    }
+    fn unpack(&self, inner: &mut up::UpRequest) {
+        inner.deployment.clone_from(&self.tuning.deployment)
+    }
 }
 
 /// The methods are described at [`up::UpFolder`].
@@ -54,7 +61,9 @@ impl NewerFields for UpRequest {
 pub struct UpFolder(up::UpFolder);
 
 impl UpFolder {
-    fn inner(&self) -> &up::UpFolder { &self.0 }
+    fn inner(&self) -> &up::UpFolder {
+        &self.0
+    }
 
     forward! {
         name() -> &str; root() -> &Path; nodes() -> PathBuf; logs() -> PathBuf; owner_log() -> PathBuf; token_file() -> PathBuf;
@@ -63,20 +72,34 @@ impl UpFolder {
         set_state(state: &UpState) -> Result<(), UpError>; write(path: &Path, content: &[u8]) -> Result<(), UpError>;
     }
 
-    pub fn at(state_root: &Path, name: &str) -> Result<Self, UpError> { up::UpFolder::at(state_root, name).map(Self) }
-    pub fn names(state_root: &Path) -> Vec<String> { up::UpFolder::names(state_root) }
-    pub fn request(&self) -> Option<UpRequest> { self.0.request().map(released) }
-    pub fn set_request(&self, request: &UpRequest) -> Result<(), UpError> { self.0.set_request(&request.inner()) }
+    pub fn at(state_root: &Path, name: &str) -> Result<Self, UpError> {
+        up::UpFolder::at(state_root, name).map(Self)
+    }
+    pub fn names(state_root: &Path) -> Vec<String> {
+        up::UpFolder::names(state_root)
+    }
+    pub fn request(&self) -> Option<UpRequest> {
+        self.0.request().map(released)
+    }
+    pub fn set_request(&self, request: &UpRequest) -> Result<(), UpError> {
+        self.0.set_request(&request.inner())
+    }
 }
 
 /// Starts a cluster that outlives the caller. `exe` is the program `vaultquake`.
 pub fn detach(exe: &Path, folder: &UpFolder, request: &UpRequest, stop: &Stop) -> Result<UpCluster, UpError> {
     up::detach(exe, &folder.0, &request.inner(), stop)
 }
-pub async fn own(folder: &UpFolder, progress: &dyn Progress) -> Result<(), UpError> { up::own(&folder.0, progress).await }
+pub async fn own(folder: &UpFolder, progress: &dyn Progress) -> Result<(), UpError> {
+    up::own(&folder.0, progress).await
+}
 /// Starts a cluster, calls `ready`, and keeps the cluster until `stop`.
 pub async fn run(
-    request: &UpRequest, folder: &UpFolder, progress: &dyn Progress, ready: &(dyn Fn(&UpCluster) + Sync), stop: &Stop,
+    request: &UpRequest,
+    folder: &UpFolder,
+    progress: &dyn Progress,
+    ready: &(dyn Fn(&UpCluster) + Sync),
+    stop: &Stop,
 ) -> Result<(), UpError> {
     up::run(&request.inner(), &folder.0, progress, ready, stop).await
 }

@@ -60,13 +60,19 @@ serde_as_inner!(Violation, KnownFinding, InvariantRow, RunResult, RunInfo);
 /// The reason of an accepted finding is a comment after its command.
 const ACCEPTED_FOR: &str = " # accepted for: ";
 
-fn tag(code: &str) -> String { format!(r#"{{"code":"{code}"}}"#) }
+fn tag(code: &str) -> String {
+    format!(r#"{{"code":"{code}"}}"#)
+}
 
 /// The code with which a text begins, and the rest.
-fn split_tag(text: &str) -> Option<(&str, &str)> { text.strip_prefix(r#"{"code":""#)?.split_once(r#""}"#) }
+fn split_tag(text: &str) -> Option<(&str, &str)> {
+    text.strip_prefix(r#"{"code":""#)?.split_once(r#""}"#)
+}
 
 impl NewerFields for Violation {
-    fn pack(&mut self, inner: &model::Violation) { self.evidence.extend(inner.code().map(tag)) }
+    fn pack(&mut self, inner: &model::Violation) {
+        self.evidence.extend(inner.code().map(tag))
+    }
     fn unpack(&self, inner: &mut model::Violation) {
         (inner.code, inner.evidence) = (self.code().map(Into::into), self.evidence_lines().into());
         let count = self.summary.strip_suffix(" more violations").filter(|_| self.evidence.is_empty());
@@ -75,11 +81,17 @@ impl NewerFields for Violation {
 }
 
 impl Violation {
-    pub fn new(code: ViolationCode, summary: String, evidence: Vec<String>) -> Self { released(model::Violation::new(code, summary, evidence)) }
+    pub fn new(code: ViolationCode, summary: String, evidence: Vec<String>) -> Self {
+        released(model::Violation::new(code, summary, evidence))
+    }
     /// Results of older versions have none.
-    pub fn code(&self) -> Option<&str> { split_tag(self.evidence.last()?).and_then(|(code, rest)| rest.is_empty().then_some(code)) }
+    pub fn code(&self) -> Option<&str> {
+        split_tag(self.evidence.last()?).and_then(|(code, rest)| rest.is_empty().then_some(code))
+    }
     /// The evidence without the code.
-    pub fn evidence_lines(&self) -> &[String] { &self.evidence[..self.evidence.len() - usize::from(self.code().is_some())] }
+    pub fn evidence_lines(&self) -> &[String] {
+        &self.evidence[..self.evidence.len() - usize::from(self.code().is_some())]
+    }
 }
 
 impl NewerFields for KnownFinding {
@@ -102,13 +114,21 @@ impl NewerFields for KnownFinding {
 }
 
 impl KnownFinding {
-    pub fn concerns(&self, server: &Server) -> bool { self.inner().concerns(server) }
-    pub fn describes(&self, violation: &Violation) -> bool { self.inner().describes(&violation.inner()) }
-    pub fn pattern(code: Option<ViolationCode>, text: &str) -> String { code.map(|it| tag(it.name())).unwrap_or_default() + text }
+    pub fn concerns(&self, server: &Server) -> bool {
+        self.inner().concerns(server)
+    }
+    pub fn describes(&self, violation: &Violation) -> bool {
+        self.inner().describes(&violation.inner())
+    }
+    pub fn pattern(code: Option<ViolationCode>, text: &str) -> String {
+        code.map(|it| tag(it.name())).unwrap_or_default() + text
+    }
 }
 
 impl RunResult {
-    pub fn growth(&self) -> Option<&Growth> { self.invariants.iter().find_map(|row| row.metrics.as_ref()?.growth.as_deref()) }
+    pub fn growth(&self) -> Option<&Growth> {
+        self.invariants.iter().find_map(|row| row.metrics.as_ref()?.growth.as_deref())
+    }
 }
 
 impl RunInfo {
@@ -116,63 +136,121 @@ impl RunInfo {
 }
 
 impl SavedRun {
-    pub fn ended(&self) -> bool { self.journal.iter().any(|entry| matches!(entry.event, Event::Ended)) }
+    pub fn ended(&self) -> bool {
+        self.journal.iter().any(|entry| matches!(entry.event, Event::Ended))
+    }
 }
 
 /// Reads all of a run into memory. That takes about 300 bytes for each request, and twice as much while it is judged.
-pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> { record::read_run(folder).map(released) }
+pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> {
+    record::read_run(folder).map(released)
+}
 pub fn find_past_runs(path: &Path) -> (Vec<PastRun>, Vec<String>) {
     let (runs, unreadable) = record::find_past_runs(path);
     (released(runs), unreadable)
 }
-pub fn load_known_findings(path: &Path) -> Result<Vec<KnownFinding>, FileErrors> { files::load_known_findings(path).map(released) }
+pub fn load_known_findings(path: &Path) -> Result<Vec<KnownFinding>, FileErrors> {
+    files::load_known_findings(path).map(released)
+}
 pub fn known_findings_from_text(path: &Path, text: &str) -> Result<Vec<KnownFinding>, FileErrors> {
     files::known_findings_from_text(path, text).map(released)
 }
 
 /// The verdict of a run, with a row for each objective and invariant. The same run always gives the same result.
-pub fn judge(run: &SavedRun) -> RunResult { released(verdict::judge(&run.inner())) }
+pub fn judge(run: &SavedRun) -> RunResult {
+    released(verdict::judge(&run.inner()))
+}
 /// The data of the charts in the HTML report.
-pub fn picture(run: &SavedRun) -> ChartData { verdict::picture(&run.inner()) }
+pub fn picture(run: &SavedRun) -> ChartData {
+    verdict::picture(&run.inner())
+}
 pub fn judge_and_picture(run: &SavedRun) -> (RunResult, ChartData) {
     let (result, charts) = verdict::judge_and_picture(&run.inner());
     (released(result), charts)
 }
-pub fn harness_failed(run: &SavedRun) -> Option<String> { verdict::harness_failed(&run.inner()) }
+pub fn harness_failed(run: &SavedRun) -> Option<String> {
+    verdict::harness_failed(&run.inner())
+}
 /// Which figures differ between two sets of runs by more than their spread.
-pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison { compare::compare(&all_inner(a), &all_inner(b)) }
-pub fn spreads(results: &[RunResult]) -> Vec<ScenarioSpread> { compare::spreads(&all_inner(results)) }
-pub fn trends(runs: &[PastRun]) -> Vec<ScenarioTrend> { compare::trends(&all_inner(runs)) }
+pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison {
+    compare::compare(&all_inner(a), &all_inner(b))
+}
+pub fn spreads(results: &[RunResult]) -> Vec<ScenarioSpread> {
+    compare::spreads(&all_inner(results))
+}
+pub fn trends(runs: &[PastRun]) -> Vec<ScenarioTrend> {
+    compare::trends(&all_inner(runs))
+}
 
 /// The report as one page that needs no other file.
-pub fn html(result: &RunResult, picture: &ChartData) -> String { report::html(&result.inner(), picture) }
-pub fn junit(result: &RunResult) -> String { report::junit(&result.inner()) }
-pub fn markdown(result: &RunResult) -> String { report::markdown(&result.inner()) }
-pub fn said(result: &RunResult) -> String { report::said(&result.inner()) }
-pub fn terminal(result: &RunResult, colour: bool) -> String { report::terminal(&result.inner(), colour) }
-pub fn terminal_many(results: &[RunResult], colour: bool) -> String { report::terminal_many(&all_inner(results), colour) }
-pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String { report::index(&all_inner(runs), trends, suite) }
+pub fn html(result: &RunResult, picture: &ChartData) -> String {
+    report::html(&result.inner(), picture)
+}
+pub fn junit(result: &RunResult) -> String {
+    report::junit(&result.inner())
+}
+pub fn markdown(result: &RunResult) -> String {
+    report::markdown(&result.inner())
+}
+pub fn said(result: &RunResult) -> String {
+    report::said(&result.inner())
+}
+pub fn terminal(result: &RunResult, colour: bool) -> String {
+    report::terminal(&result.inner(), colour)
+}
+pub fn terminal_many(results: &[RunResult], colour: bool) -> String {
+    report::terminal_many(&all_inner(results), colour)
+}
+pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String {
+    report::index(&all_inner(runs), trends, suite)
+}
 
-pub struct Schedule { pub scenario: Scenario, pub notes: Notes }
-pub struct Shrunk { pub smallest: Option<Smallest>, pub runs: u32, pub finished: bool }
+pub struct Schedule {
+    pub scenario: Scenario,
+    pub notes: Notes,
+}
+pub struct Shrunk {
+    pub smallest: Option<Smallest>,
+    pub runs: u32,
+    pub finished: bool,
+}
 
-pub fn failed_rows(result: &RunResult) -> BTreeSet<String> { shrink::failed_rows(&result.inner()) }
-pub fn outcome(result: &RunResult, rows: &BTreeSet<String>) -> shrink::Outcome { shrink::outcome(&result.inner(), rows) }
+pub fn failed_rows(result: &RunResult) -> BTreeSet<String> {
+    shrink::failed_rows(&result.inner())
+}
+pub fn outcome(result: &RunResult, rows: &BTreeSet<String>) -> shrink::Outcome {
+    shrink::outcome(&result.inner(), rows)
+}
 pub fn happened(run: &SavedRun) -> Option<Schedule> {
     shrink::happened(&run.inner()).map(|it| Schedule { scenario: released(it.scenario), notes: it.notes })
 }
-pub fn save_schedule(folder: &RunFolder, run: &SavedRun) -> Result<Option<PathBuf>, RecordError> { shrink::save_schedule(folder, &run.inner()) }
+pub fn save_schedule(folder: &RunFolder, run: &SavedRun) -> Result<Option<PathBuf>, RecordError> {
+    shrink::save_schedule(folder, &run.inner())
+}
 pub fn save_smallest(
-    folder: &RunFolder, schedule: &Scenario, smallest: &Smallest, rows: &BTreeSet<String>, shrunk: Option<&Shrunk>,
+    folder: &RunFolder,
+    schedule: &Scenario,
+    smallest: &Smallest,
+    rows: &BTreeSet<String>,
+    shrunk: Option<&Shrunk>,
 ) -> Result<PathBuf, RecordError> {
-    let shrunk = shrunk.map(|it| shrink::Shrunk { smallest: it.smallest.as_ref().map(Twin::inner), runs: it.runs, finished: it.finished });
+    let shrunk = shrunk.map(|it| shrink::Shrunk {
+        smallest: it.smallest.as_ref().map(Twin::inner),
+        runs: it.runs,
+        finished: it.finished,
+    });
     shrink::save_smallest(folder, &schedule.inner(), &smallest.inner(), rows, shrunk.as_ref())
 }
 #[allow(clippy::type_complexity)]
 pub fn shrink(
-    steps: &[Step], tries: u32, run: &mut dyn FnMut(&[Step]) -> Option<shrink::Outcome>, found: &mut dyn FnMut(&Smallest, &str),
+    steps: &[Step],
+    tries: u32,
+    run: &mut dyn FnMut(&[Step]) -> Option<shrink::Outcome>,
+    found: &mut dyn FnMut(&Smallest, &str),
 ) -> Shrunk {
     let mut run = |steps: &[model::Step]| run(&released::<Vec<_>>(steps.to_vec()));
-    let shrunk = shrink::shrink(&all_inner(steps), tries, &mut run, &mut |smallest, how| found(&Twin::from_inner(smallest), how));
+    let shrunk = shrink::shrink(&all_inner(steps), tries, &mut run, &mut |smallest, how| {
+        found(&Twin::from_inner(smallest), how)
+    });
     Shrunk { smallest: shrunk.smallest.map(released), runs: shrunk.runs, finished: shrunk.finished }
 }

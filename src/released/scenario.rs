@@ -47,16 +47,21 @@ pub struct Extras {
 
 impl Deref for Extras {
     type Target = Deployment;
-    fn deref(&self) -> &Deployment { &self.deployment }
+    fn deref(&self) -> &Deployment {
+        &self.deployment
+    }
 }
 
 impl DerefMut for Extras {
-    fn deref_mut(&mut self) -> &mut Deployment { &mut self.deployment }
+    fn deref_mut(&mut self) -> &mut Deployment {
+        &mut self.deployment
+    }
 }
 
 impl NewerFields for Scenario {
     fn pack(&mut self, inner: &model::Scenario) {
-        let steps = inner.timeline.iter().filter(|step| Step::from_inner(step).inner() != **step).cloned().collect();
+        let steps =
+            inner.timeline.iter().filter(|step| Step::from_inner(step).inner() != **step).cloned().collect();
         self.server.deployment = Extras { deployment: inner.deployment.clone(), steps };
     }
 
@@ -87,7 +92,8 @@ impl Serialize for ServerTuning {
 
 impl<'de> Deserialize<'de> for ServerTuning {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        TuningKeys::deserialize(deserializer).map(|keys| Self { deployment: keys.deployment, ..released(keys.tuning) })
+        TuningKeys::deserialize(deserializer)
+            .map(|keys| Self { deployment: keys.deployment, ..released(keys.tuning) })
     }
 }
 
@@ -116,14 +122,29 @@ impl Scenario {
         result
     }
 
-    pub fn use_storage(&mut self, storage: Storage) -> bool { self.edit(|inner| inner.use_storage(storage)) }
-    pub fn keep_documented_nodes(&mut self) { self.edit(model::Scenario::keep_documented_nodes) }
-    pub fn deployment(&self) -> &Deployment { &self.server.deployment }
-    pub fn deployment_mut(&mut self) -> &mut Deployment { &mut self.server.deployment }
-    pub fn load_options(&self, load: usize) -> Option<&LoadOptions> { self.deployment().load.iter().find(|it| it.load == load) }
-    pub fn possible_steps(&self) -> impl Iterator<Item = Step> { Vec::from_iter(self.inner().possible_steps().map(released)).into_iter() }
+    pub fn use_storage(&mut self, storage: Storage) -> bool {
+        self.edit(|inner| inner.use_storage(storage))
+    }
+    pub fn keep_documented_nodes(&mut self) {
+        self.edit(model::Scenario::keep_documented_nodes)
+    }
+    pub fn deployment(&self) -> &Deployment {
+        &self.server.deployment
+    }
+    pub fn deployment_mut(&mut self) -> &mut Deployment {
+        &mut self.server.deployment
+    }
+    pub fn load_options(&self, load: usize) -> Option<&LoadOptions> {
+        self.deployment().load.iter().find(|it| it.load == load)
+    }
+    pub fn possible_steps(&self) -> impl Iterator<Item = Step> {
+        Vec::from_iter(self.inner().possible_steps().map(released)).into_iter()
+    }
     pub fn requests(&self) -> impl Iterator<Item = (&Load, &RequestSpec)> {
-        self.deployment().load.iter().filter_map(|options| self.load.get(options.load).zip(options.request.as_ref()))
+        self.deployment()
+            .load
+            .iter()
+            .filter_map(|options| self.load.get(options.load).zip(options.request.as_ref()))
     }
     pub fn programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
         programs_in(&mut self.load, &mut self.actions, &mut self.server.deployment)
@@ -131,17 +152,35 @@ impl Scenario {
 }
 
 /// Reads and validates a scenario file, and fills in every default.
-pub fn load_scenario(path: &Path) -> Result<Scenario, ScenarioErrors> { files::load_scenario(path).map(released) }
+pub fn load_scenario(path: &Path) -> Result<Scenario, ScenarioErrors> {
+    files::load_scenario(path).map(released)
+}
 /// The same for the text of a file. Other files are found beside `path`.
-pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioErrors> { files::scenario_from_text(path, text).map(released) }
+pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioErrors> {
+    files::scenario_from_text(path, text).map(released)
+}
 /// What a run of the scenario will do, in words.
-pub fn describe(scenario: &Scenario) -> String { files::plan::describe(&scenario.inner()) }
-pub fn overrides(scenario: &Scenario) -> Vec<String> { files::overrides(&scenario.inner()) }
-pub fn with_faults_drawn(scenario: &Scenario, seed: u64) -> Scenario { released(files::with_faults_drawn(&scenario.inner(), seed)) }
-pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span { files::estimated_duration(&scenario.inner(), backend) }
+pub fn describe(scenario: &Scenario) -> String {
+    files::plan::describe(&scenario.inner())
+}
+pub fn overrides(scenario: &Scenario) -> Vec<String> {
+    files::overrides(&scenario.inner())
+}
+pub fn with_faults_drawn(scenario: &Scenario, seed: u64) -> Scenario {
+    released(files::with_faults_drawn(&scenario.inner(), seed))
+}
+pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
+    files::estimated_duration(&scenario.inner(), backend)
+}
 pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Result<String, String> {
     files::as_file(&scenario.inner(), blueprint_beside, notes)
 }
-pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> { fault::disk_needs(&all_inner(timeline)) }
-pub fn link_needs(timeline: &[Step]) -> LinkNeeds { fault::link_needs(&all_inner(timeline)) }
-pub fn of_step(step: &Step) -> Box<dyn Fault> { fault::of_step(&step.inner()) }
+pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> {
+    fault::disk_needs(&all_inner(timeline))
+}
+pub fn link_needs(timeline: &[Step]) -> LinkNeeds {
+    fault::link_needs(&all_inner(timeline))
+}
+pub fn of_step(step: &Step) -> Box<dyn Fault> {
+    fault::of_step(&step.inner())
+}

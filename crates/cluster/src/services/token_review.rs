@@ -193,13 +193,12 @@ impl Cluster {
             if for_whom.is_empty() {
                 return Err("[invalid bearer token, meant for somebody else]".into());
             }
-            Ok(json!({
-                "authenticated": true, "audiences": for_whom,
-                "user": {
-                    "username": claims.subject(), "uid": claims.uid(),
-                    "groups": ["system:serviceaccounts", format!("system:serviceaccounts:{}", claims.namespace())],
-                },
-            }))
+            let groups = [
+                "system:serviceaccounts".to_owned(),
+                format!("system:serviceaccounts:{}", claims.namespace()),
+            ];
+            let user = json!({ "username": claims.subject(), "uid": claims.uid(), "groups": groups });
+            Ok(json!({ "authenticated": true, "audiences": for_whom, "user": user }))
         });
         let status =
             reviewed.unwrap_or_else(|why| json!({ "authenticated": false, "error": why.to_string() }));

@@ -81,11 +81,11 @@ fn fit(window: &[Point], material: f64) -> Shape {
     let upper = late.slope + 2.0 * late.error;
     let has_ended = !rises(&late, 3.0) && (!rises(&whole, 4.0) || upper < early.slope / 4.0);
     let is_level = upper < material_slope || has_ended;
+    // The whole must rise too, because two teeth of a saw have the same slope.
     let is_steady = rises(&late, 3.0)
         && rises(&early, 3.0)
         && late.slope >= STEADY * early.slope
         && late.slope - SLOWING * early.slope >= 1.5 * late.error.hypot(SLOWING * early.error)
-        // Two teeth of a saw have the same slope too.
         && whole.slope >= SLOWING * early.slope;
     // A rise that is too small to be called a leak still counts here. Both lines bound a rise that lasts, unless
     // the second half is clearly steeper.

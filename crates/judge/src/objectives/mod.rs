@@ -167,11 +167,16 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::ClientStartup => pod_startup::judge(facts, bound),
         ObjectiveId::Quorum => quorum::judge(facts, bound),
         ObjectiveId::BackupEncrypted => audit::backups(facts, bound),
-        // `service_level` judges these.
-        ObjectiveId::ReadP50 | ObjectiveId::ReadP99 | ObjectiveId::WriteP99
-        // No run can measure these.
-        | ObjectiveId::TokenRenewal | ObjectiveId::AuditRetention | ObjectiveId::BackupInterval | ObjectiveId::UnsealKeys
-        | ObjectiveId::Resources | ObjectiveId::Metrics => Measurement::unknown(id.criterion().tested_by()).into(),
+        // `service_level` judges the first three, and no run can measure the others.
+        ObjectiveId::ReadP50
+        | ObjectiveId::ReadP99
+        | ObjectiveId::WriteP99
+        | ObjectiveId::TokenRenewal
+        | ObjectiveId::AuditRetention
+        | ObjectiveId::BackupInterval
+        | ObjectiveId::UnsealKeys
+        | ObjectiveId::Resources
+        | ObjectiveId::Metrics => Measurement::unknown(id.criterion().tested_by()).into(),
     }
 }
 

@@ -255,31 +255,35 @@ mod tests {
         let story = story.clone();
         Scripted::start(move |what, body: &Value| {
             let mut story = story.lock().unwrap();
-            Some((200, match what {
-                "GET sys/storage/raft/configuration" => {
-                    let server = |id: &&str| json!({ "node_id": id, "voter": true });
-                    json!({ "data": { "config": { "servers": story.peers.iter().map(server).collect::<Vec<_>>() } } })
-                }
-                "POST sys/storage/raft/remove-peer" => {
-                    let id = body["server_id"].as_str().unwrap_or_default().to_owned();
-                    story.peers.retain(|peer| *peer != id);
-                    story.removed.push(id);
-                    json!({})
-                }
-                "POST sys/storage/raft/join" => {
-                    story.peers.push(id);
-                    json!({})
-                }
-                "PUT sys/unseal" => {
-                    if let Some(file) = story.takes.take_if(|_| id == "n1") {
-                        std::fs::remove_file(file).unwrap();
-                        story.peers = vec!["n1"];
+            Some((
+                200,
+                match what {
+                    "GET sys/storage/raft/configuration" => {
+                        let server = |id: &&str| json!({ "node_id": id, "voter": true });
+                        let servers = Vec::from_iter(story.peers.iter().map(server));
+                        json!({ "data": { "config": { "servers": servers } } })
                     }
-                    json!({ "sealed": false })
-                }
-                "GET sys/seal-status" => json!({ "sealed": false, "initialized": story.initialised }),
-                _ => json!({ "raft_committed_index": 7, "raft_applied_index": 7 }),
-            }))
+                    "POST sys/storage/raft/remove-peer" => {
+                        let id = body["server_id"].as_str().unwrap_or_default().to_owned();
+                        story.peers.retain(|peer| *peer != id);
+                        story.removed.push(id);
+                        json!({})
+                    }
+                    "POST sys/storage/raft/join" => {
+                        story.peers.push(id);
+                        json!({})
+                    }
+                    "PUT sys/unseal" => {
+                        if let Some(file) = story.takes.take_if(|_| id == "n1") {
+                            std::fs::remove_file(file).unwrap();
+                            story.peers = vec!["n1"];
+                        }
+                        json!({ "sealed": false })
+                    }
+                    "GET sys/seal-status" => json!({ "sealed": false, "initialized": story.initialised }),
+                    _ => json!({ "raft_committed_index": 7, "raft_applied_index": 7 }),
+                },
+            ))
         })
         .await
     }

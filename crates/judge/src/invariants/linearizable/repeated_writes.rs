@@ -88,9 +88,9 @@ fn seen_attempts<'s>(suspects: &'s [KeyOp], steps: &mut [Step]) -> Vec<(u64, &'s
     }
     let mut attempts = BTreeMap::new();
     for step in steps {
+        // The last attempt of a write without a response has a step already.
         if let Kind::Read { version, value } = &mut step.kind
             && let Some(&op) = senders.get(value).filter(|op| may_have_made(op, *version))
-            // The last attempt of a write without a response has a step already.
             && (op.outcome != Outcome::Unknown || *version < newest[&*value])
         {
             *value = alias(op, *version);

@@ -17,6 +17,8 @@ use std::path::PathBuf;
 
 /// They change no file that they name.
 const ONLY_READ: [&str; 10] = ["[", "test", "grep", "ls", "chmod", "chown", "cat", "echo", "printf", "touch"];
+/// The chart of Vault puts in the name of a zone here, on which no rule depends.
+const ZONE_OPTION: &str = "autopilot_redundancy_zone";
 /// Far more scripts than call each other at any start.
 const SCRIPTS_MAX: usize = 8;
 
@@ -184,8 +186,7 @@ impl<'r> Process<'r> {
             }
         } else if !ONLY_READ.contains(&program)
             && !matches!(program, "exit" | "set" | "sleep")
-            // The chart of Vault puts in the name of a zone, on which no rule depends.
-            && !words.iter().any(|word| word.contains("autopilot_redundancy_zone"))
+            && !words.iter().any(|word| word.contains(ZONE_OPTION))
         {
             self.does_more = true;
             let known = paths

@@ -427,9 +427,12 @@ impl<'r> Reader<'r> {
         for id in &changed {
             // The API returns everything else.
             let stored = [&old, &new].map(|side| {
-                let items = side.get(*id).into_iter().filter(|_| !has_groups).flat_map(|item| protobuf(item, 2));
-                let secrets = items.flat_map(|any| protobuf(any, 2)).flat_map(|entity| protobuf(entity, MFA_SECRETS));
-                json!({ "mfa_secrets": secrets.map(|secret| BASE64_STANDARD.encode(secret)).collect::<BTreeSet<_>>() })
+                let items =
+                    side.get(*id).into_iter().filter(|_| !has_groups).flat_map(|item| protobuf(item, 2));
+                let secrets =
+                    items.flat_map(|any| protobuf(any, 2)).flat_map(|entity| protobuf(entity, MFA_SECRETS));
+                let secrets: BTreeSet<_> = secrets.map(|secret| BASE64_STANDARD.encode(secret)).collect();
+                json!({ "mfa_secrets": secrets })
             });
             let id = id.trim_end_matches(".tmp").to_owned();
             let name = |survey: &Survey| match has_groups {
