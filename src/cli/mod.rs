@@ -24,7 +24,7 @@ const FIRST: &str = "\
 Vaultquake tests whether a HashiCorp Vault or OpenBao cluster survives failures. To begin:
   vaultquake assess PATH      finds the risks in the files of your deployment, and tries fixes
   vaultquake doctor           shows what this machine can run, and how to install the rest
-  vaultquake run leader-kill  kills the leader of a real cluster under load; takes half a minute
+  vaultquake run leader-kill  kills the leader of a real cluster under load; takes under a minute
   vaultquake scenarios        lists all included scenarios and their requirements
   vaultquake --help           every command";
 

@@ -25,6 +25,14 @@ impl Fault {
         Self::new(vec![healed_after(step, hold_s)], hold_s)
     }
 
+    pub fn needs_an_election(&self) -> bool {
+        self.steps.iter().any(|step| match &step.target {
+            Target::Leader => step.fault != FaultKind::Degrade,
+            Target::Several(targets) => targets.contains(&Target::Leader),
+            _ => false,
+        })
+    }
+
     pub fn disturbs_nodes(&self) -> bool {
         let spares_them =
             |step: &Step| step.target == Target::Collector || step.fault == FaultKind::RotateAudit;

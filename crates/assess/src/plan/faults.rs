@@ -21,6 +21,9 @@ const FOR_ALERTS_S: u64 = 25;
 /// Beyond the 30 s for which sample configurations keep metrics, after which a sealed node's alert can end.
 const FOR_SEALED_ALERTS_S: u64 = 45;
 
+/// At least this long lies between the start of the last node and the steady phase.
+const SETUP_AND_WARM_UP_S: u64 = 3;
+
 /// A slow leader responds after up to this time.
 const SLOW_RESPONSE: Span = Span::from_secs(2);
 
@@ -64,6 +67,12 @@ impl Timing {
                     .fold(longest.client_patience_s, u64::max),
             }
         })
+    }
+
+    /// The load before a fault that costs a Raft cluster its leader. A node that has just started waits three times as long for an
+    /// election, during its first three to six timeouts. After five of them, that no longer prolongs a failover.
+    pub(super) fn before_election(self) -> Span {
+        Span::from_secs(self.election_s.saturating_sub(SETUP_AND_WARM_UP_S))
     }
 
     /// The time for the recovery after a fault.

@@ -4,7 +4,7 @@
 
 use super::choice::{Fault, at, healed_after, node, step};
 use super::faults::{election_s, multiplier};
-use super::text::{BLUEPRINT, STEADY, WARM_UP, Writer, head, load, timeline};
+use super::text::{BLUEPRINT, Writer, head, load, timeline};
 use super::{Drill, file_name, storage};
 use crate::events::describe;
 use crate::sizes::Trial;
@@ -79,7 +79,7 @@ fn scenario(writer: &Writer, event: Event, fault: &Fault, blueprint: &str, own: 
     let writes = load(Workload::Kv2Write, &Route::Leader, 5.0, false);
     let of_fault = fault.load.map(|(workload, rate)| load(workload, &Route::Leader, rate, true));
     file.set("load", [writes].into_iter().chain(of_fault).collect());
-    file.merge(map! { "warm_up" => WARM_UP, "steady" => STEADY });
+    file.merge(writer.before(fault));
     file.set("recovery", map! { "within" => Span::from_secs(120), "hold" => Span::from_secs(4) });
     file.to_file(&Notes::default())
 }

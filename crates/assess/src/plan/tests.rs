@@ -90,6 +90,21 @@ fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
 }
 
 #[test]
+fn the_leader_is_lost_only_when_its_followers_have_their_usual_timeouts() {
+    let steady_s = |files: &[(&str, &str)], event| {
+        let (plan, folder) = (variant(files).plan, tempfile::tempdir().unwrap());
+        plan.write(folder.path()).unwrap();
+        let drill = load_scenarios(&[folder.path().join(super::file_name(event))], None).unwrap();
+        drill[0].scenario.steady.0.as_secs()
+    };
+    let quick = RAFT.1.replace("storage \"raft\" {", "storage \"raft\" {\n  performance_multiplier = 1\n");
+    assert_eq!(steady_s(&[RAFT], Event::LeaderLost), 22);
+    assert_eq!(steady_s(&[RAFT], Event::FollowerLost), 5);
+    assert_eq!(steady_s(&[(RAFT.0, &quick)], Event::LeaderLost), 5);
+    assert_eq!(steady_s(&[POSTGRES], Event::LeaderLost), 5);
+}
+
+#[test]
 fn a_login_that_works_only_once_decides_nothing() {
     use crate::testing::{AGENT, RAFT, variant};
     let doubts =

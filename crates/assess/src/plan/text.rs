@@ -18,8 +18,8 @@ const PROBE_RATE: f64 = 4.0;
 const TRAFFIC_RATE_MAX: f64 = 4.0;
 
 pub const BLUEPRINT: &str = "blueprint.yaml";
-pub const WARM_UP: Span = Span::from_secs(2);
-pub const STEADY: Span = Span::from_secs(5);
+const WARM_UP: Span = Span::from_secs(2);
+const STEADY: Span = Span::from_secs(5);
 
 pub struct Writer<'w> {
     pub deployment: &'w Deployment,
@@ -42,6 +42,14 @@ impl Writer<'_> {
         let known = upkeep::autopilot(event, self.deployment).filter(|_| storage(self.deployment).is_raft());
         let options = known.map(|known| known.options()).filter(|options| !options.is_empty());
         options.map_or(Value::Null.into(), Node::from_entries)
+    }
+
+    /// The keys of the phases before the fault.
+    pub fn before(&self, fault: &Fault) -> Node {
+        let has_elections = storage(self.deployment).is_raft() && self.deployment.facts.node_count() > 1;
+        let waits = has_elections && fault.needs_an_election();
+        let steady = if waits { self.setting.timing.before_election().max(STEADY) } else { STEADY };
+        map! { "warm_up" => WARM_UP, "steady" => steady }
     }
 
     pub fn blueprint(&self, nodes: u8) -> String {
@@ -109,7 +117,7 @@ impl Writer<'_> {
         file.set("balancers", self.route.balancer.iter().cloned().collect());
         file.set("clients", self.route.clients.iter().map(|(_, entry)| entry.clone()).collect());
         file.set("load", self.load(fault));
-        file.merge(map! { "warm_up" => WARM_UP, "steady" => STEADY });
+        file.merge(self.before(fault));
         file.set("timeline", timeline(&fault.steps));
         if let Some(rules) = self.rules.filter(|_| {
             !matches!(event, Event::RollingRestart | Event::Rollout | Event::SlowLink | Event::LeaderSlow)
