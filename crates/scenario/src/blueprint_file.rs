@@ -10,7 +10,9 @@ use crate::source_file::Source;
 use crate::suggest::{list, nearest};
 use crate::validate::blueprint;
 use crate::yaml::{self, Text, shorten};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 use vaultquake_input::at_home;
 use vaultquake_model::{Blueprint, RuleExtras};
 
@@ -30,7 +32,7 @@ pub fn find_blueprint(name: &str) -> Result<Blueprint, FileErrors> {
         return resolve(&Source::read(&path)?);
     }
     match built_in(name) {
-        Some(source) => resolve(&source),
+        Some(found) => found.map(|(blueprint, _)| blueprint),
         None => {
             Err(Diagnostic::of_file(name, "there is no built-in blueprint of this name", built_in_help(name))
                 .into())
@@ -46,7 +48,7 @@ pub(super) fn find_blueprint_at(
     let name = text.value.as_str();
     if !name.contains('/') {
         return match built_in(name) {
-            Some(source) => name_in_errors(&source, parse_and_check),
+            Some(found) => found,
             None => {
                 let message = format!("unknown blueprint `{}`", shorten(name));
                 Err(checker.source.at(text.referenced, message, built_in_help(name)).into())
@@ -83,9 +85,17 @@ fn built_in_help(name: &str) -> String {
     near.unwrap_or_default() + &words
 }
 
-fn built_in(name: &str) -> Option<Source> {
+/// Each is parsed once, because a suite names it for each of its scenarios.
+fn built_in(name: &str) -> Option<Result<(Blueprint, RuleExtras), FileErrors>> {
+    static PARSED: Mutex<BTreeMap<String, (Blueprint, RuleExtras)>> = Mutex::new(BTreeMap::new());
+    let mut parsed = PARSED.lock().unwrap();
+    if let Some(found) = parsed.get(name) {
+        return Some(Ok(found.clone()));
+    }
     let path = built_in_path(name);
-    shipped_text(&path).map(|text| Source::new(path, text))
+    let source = shipped_text(&path).map(|text| Source::new(path, text))?;
+    let found = name_in_errors(&source, parse_and_check);
+    Some(found.inspect(|found| drop(parsed.insert(name.to_owned(), found.clone()))))
 }
 
 /// The path that a built-in blueprint of this name has.
