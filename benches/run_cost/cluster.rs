@@ -17,10 +17,18 @@ const TENANT: &str = "00000000-0000-0000-0000-000000000001";
 /// The path and the login are like those of a run. With simpler ones the server would need less time for a peer.
 pub const SECRET: &str = "secret/tenants/00000000-0000-0000-0000-000000000001/exchanges/vq-0";
 
+/// The path that follows this option on the command line.
+pub fn named_by(option: &str) -> Option<String> {
+    std::env::args().skip_while(|argument| argument != option).nth(1)
+}
+
 /// The program under test: the one after `--program`, or that of this build.
+pub fn tested() -> String {
+    named_by("--program").unwrap_or_else(|| env!("CARGO_BIN_EXE_vaultquake").to_owned())
+}
+
 fn program() -> Command {
-    let named = std::env::args().skip_while(|argument| argument != "--program").nth(1);
-    Command::new(named.as_deref().unwrap_or(env!("CARGO_BIN_EXE_vaultquake")))
+    Command::new(tested())
 }
 
 /// A cluster that `vaultquake up` keeps. It ends with this program, even after a panic.
@@ -93,7 +101,7 @@ impl Up {
     }
 
     /// Reads through the leader at this rate. `read` is the workload with its keys, and `rest` ends the scenario.
-    fn run(&self, read: &str, rate: &str, rest: &str) -> Option<(SavedRun, RunResult)> {
+    fn run(&self, program: &str, read: &str, rate: &str, rest: &str) -> Option<(SavedRun, RunResult)> {
         let folder = tempfile::tempdir().unwrap();
         let scenario = folder.path().join("cost.yaml");
         let text = format!(
@@ -104,7 +112,7 @@ impl Up {
         std::fs::write(&scenario, text).unwrap();
         let out = folder.path().join("runs");
         // Whether the latency was kept does not matter here.
-        let mut run = program();
+        let mut run = Command::new(program);
         run.arg("run").arg(&scenario).args(["--backend", "attach", "--cluster"]);
         run.arg(&self.cluster.attach_file).arg("--out").arg(&out).stdout(Stdio::null()).status().ok()?;
         let folder = find_run_folders(&out).pop()?;
@@ -116,7 +124,7 @@ impl Up {
     /// The highest rate that a ramp sustained. Prints what the run says about it.
     pub fn knee(&self) -> Option<f64> {
         let ramp = "{ from: 600/s, to: 25000/s, step: x1.5, every: 15s }";
-        let (_, result) = self.run(READ, ramp, "expect: [throughput.knee]")?;
+        let (_, result) = self.run(&tested(), READ, ramp, "expect: [throughput.knee]")?;
         let row = result.objectives.iter().find(|row| row.id == "throughput.knee")?;
         println!("{}", row.note);
         row.measured
@@ -124,8 +132,16 @@ impl Up {
 
     /// The steady phase of a run.
     pub fn steady(&self, read: &str, rate: u32) -> Option<Row> {
-        let (saved, result) =
-            self.run(read, &format!("{rate}/s"), &format!("steady: {LASTS_S}s\nexpect: [read.p99]"))?;
+        self.steady_of(&tested(), read, rate, LASTS_S)
+    }
+
+    pub fn steady_of(&self, program: &str, read: &str, rate: u32, lasts_s: u32) -> Option<Row> {
+        let (saved, result) = self.run(
+            program,
+            read,
+            &format!("{rate}/s"),
+            &format!("steady: {lasts_s}s\nexpect: [read.p99]"),
+        )?;
         let steady = result.phases.iter().find(|row| row.phase == Phase::Steady.name())?;
         let (mut cpu_s, mut seconds) = (0.0, 0.0);
         for entry in saved.journal.iter().filter(|entry| entry.t_ms <= steady.end_ms) {

@@ -3,6 +3,8 @@
 //!
 //! * `cargo bench --bench run_cost -- 1000` prints the CPU time at this rate, the latency as each of them saw it, and the
 //!   server's own figure. It also prints the CPU time of a run that sends almost nothing.
+//! * `cargo bench --bench run_cost -- rounds 1000` takes turns with `h2load`, and with the build after `--peer`. It prints the
+//!   median of their ratios.
 //! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets the peers find the knee too.
 //! * `cargo bench --bench run_cost -- request 500` compares the CPU time of `workload: request` with that of `kv2.read`.
 //! * `--program PATH` measures another build of Vaultquake, such as a release.
@@ -12,8 +14,8 @@ mod cluster;
 mod ended;
 mod peers;
 
-use cluster::{Leader, READ, Up};
-use peers::{KNEE_PEERS, PEERS, Peer};
+use cluster::{Leader, READ, Up, named_by, tested};
+use peers::{KNEE_PEERS, PEERS, Peer, h2load_for};
 
 /// `wrk2` calibrates itself for the first ten.
 const LASTS_S: u32 = 30;
@@ -26,9 +28,38 @@ fn main() {
     let rate = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_000);
     match Up::start(folder.path()) {
         None => println!("skipped: `vaultquake up` could not start a cluster"),
+        Some(cluster) if is_asked("rounds") => rounds(&cluster, rate),
         Some(cluster) if is_asked("knee") => knee(&cluster),
         Some(cluster) if is_asked("request") => request(cluster, rate),
         Some(cluster) => cost(&cluster, rate),
+    }
+}
+
+/// The speed of a machine changes, so each round has all clients, and another of them begins.
+fn rounds(cluster: &Up, rate: u32) {
+    const ROUNDS: usize = 7;
+    const ROUND_S: u32 = 12;
+    let leader = cluster.leader();
+    let programs = Vec::from_iter([tested()].into_iter().chain(named_by("--peer")));
+    let mut ratios = vec![Vec::new(); programs.len()];
+    println!("CPU s / 100k at {rate} /s of {} and h2load", programs.join(", "));
+    for round in 0..ROUNDS {
+        let mut costs = vec![0.0; programs.len() + 1];
+        for turn in (0..=programs.len()).cycle().skip(round).take(costs.len()) {
+            let row = match programs.get(turn) {
+                Some(program) => cluster.steady_of(program, READ, rate, ROUND_S),
+                None => h2load_for(&leader, rate, ROUND_S),
+            };
+            let Some(row) = row else { return println!("skipped: a run failed, or h2load is not installed") };
+            costs[turn] = row.per_100k();
+        }
+        println!("{costs:.1?}");
+        ratios.iter_mut().zip(&costs).for_each(|(own, cost)| own.push(cost / costs[programs.len()]));
+    }
+    for (program, mut ratios) in programs.iter().zip(ratios) {
+        ratios.sort_by(f64::total_cmp);
+        let [least, median, most] = [0, ROUNDS / 2, ROUNDS - 1].map(|place| ratios[place]);
+        println!("{program}: {median:.2} times h2load, from {least:.2} to {most:.2}");
     }
 }
 

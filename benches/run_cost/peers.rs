@@ -67,11 +67,15 @@ fn oha(leader: &Leader, rate: u32) -> Option<Row> {
 /// From Debian's package `nghttp2-client`. Its clients all send at the same moment, which saves wake-ups, and it counts
 /// latency from when it really sent.
 fn h2load(leader: &Leader, rate: u32) -> Option<Row> {
+    h2load_for(leader, rate, LASTS_S)
+}
+
+pub fn h2load_for(leader: &Leader, rate: u32, lasts_s: u32) -> Option<Row> {
     let folder = tempfile::tempdir().ok()?;
     let log = folder.path().join("log");
     let mut attack = Command::new("h2load");
     attack.args(["--h1", "-c", &CLIENTS.to_string(), "--rps", &rate.div_ceil(CLIENTS).to_string()]);
-    attack.args(["-D", &LASTS_S.to_string(), "-H", &format!("X-Vault-Token: {}", leader.token)]);
+    attack.args(["-D", &lasts_s.to_string(), "-H", &format!("X-Vault-Token: {}", leader.token)]);
     attack.arg(format!("--log-file={}", log.display())).arg(format!("{}/v1/{SECRET}", leader.url));
     let (_, cpu_s) = run_to_end(&mut attack)?;
     // Start, status and duration of each request; the times are microseconds.
@@ -83,7 +87,7 @@ fn h2load(leader: &Leader, rate: u32) -> Option<Row> {
     let ms = |share: f64| took_us.get((took_us.len() as f64 * share) as usize).map(|us| f64::from(*us) / 1e3);
     Some(Row {
         requests: took_us.len() as u64,
-        seconds: LASTS_S.into(),
+        seconds: lasts_s.into(),
         cpu_s,
         p50_ms: ms(0.5)?,
         p99_ms: ms(0.99)?,
