@@ -10,13 +10,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const SECRET: &str = "hvs.TOKENOFTHEKMSTOKENOFTHEKMS";
-const WITH_FIX: &str = "a_fix_that_helped_is_in_the_patch_and_undoing_it_is_worse";
+const WITH_FIX: &str = "a_patched_deployment_is_on_track_and_undoing_the_patch_is_worse";
 const TUTORIAL: &str = "the_commands_of_the_tutorial_work";
 
 pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
     let trials = vec![
-        group.trial("an_agent_that_exits_ranks_first_and_no_secret_is_written", installed, |()| ranks()),
+        group.trial("an_agent_that_exits_ranks_first_and_gets_a_patch_without_a_secret", installed, |()| {
+            ranks()
+        }),
         group.trial("a_sheet_alone_is_on_track_only_behind_a_health_check", installed, |()| sheet_alone()),
         group.trial(WITH_FIX, installed, |()| fixes()),
         group.trial(TUTORIAL, installed, |()| crate::tutorial::its_commands_work()),
@@ -63,9 +65,10 @@ fn assess(place: &Path, out: &str, arguments: &[&str], code: i32) -> Result<(Pat
 }
 
 fn ranks() -> Result<(), Failed> {
-    let place = place("ranks");
+    let place = new_repository("ranks")?;
     write_deployment(&place.join("infra"))?;
-    let (folder, result) = assess(&place, "reports", &["infra", "--no-fixes"], 1)?;
+    let (folder, result) = assess(&place, "reports", &["infra"], 1)?;
+    apply_patch(&place, &folder, &result)?;
     let worst = &result["risks"][0];
     assert_eq!(
         (&worst["id"], &worst["events"][0]),
@@ -101,15 +104,33 @@ fn sheet_alone() -> Result<(), Failed> {
     Ok(())
 }
 
+fn git(place: &Path, arguments: &[&str]) -> Result<(), Failed> {
+    assert!(Command::new("git").current_dir(place).args(arguments).status()?.success(), "{arguments:?}");
+    Ok(())
+}
+
+/// The paths of a patch begin at the root of the repository, which would otherwise be that of this project.
+fn new_repository(name: &str) -> Result<PathBuf, Failed> {
+    let place = place(name);
+    git(&place, &["init", "--quiet"])?;
+    Ok(place)
+}
+
+fn apply_patch(place: &Path, folder: &Path, result: &Value) -> Result<(), Failed> {
+    assert_eq!(result["fixes"][0]["is_in_patch"], true, "{result:#}");
+    let agent = place.join("infra/shop/agent.hcl");
+    let before = fs::read_to_string(&agent)?;
+    git(place, &["apply", &folder.join("fixes.patch").to_string_lossy()])?;
+    assert_ne!(fs::read_to_string(agent)?, before);
+    Ok(())
+}
+
 fn fixes() -> Result<(), Failed> {
-    let place = place("fixes");
-    let git = |arguments: &[&str]| Command::new("git").current_dir(&place).args(arguments).status();
-    assert!(git(&["init", "--quiet"])?.success());
+    let place = new_repository("fixes")?;
     write_deployment(&place.join("infra"))?;
     write_deployment(&place.join("before"))?;
     let (folder, result) = assess(&place, "first", &["infra"], 1)?;
-    assert_eq!(result["fixes"][0]["is_in_patch"], true, "{result:#}");
-    assert!(git(&["apply", &folder.join("fixes.patch").to_string_lossy()])?.success());
+    apply_patch(&place, &folder, &result)?;
 
     let (_, undone) = assess(&place, "undone", &["before", "--against", "infra"], 1)?;
     assert_eq!(undone["change"]["new_risks"][0], "client-shop", "{undone:#}");

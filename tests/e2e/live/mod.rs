@@ -19,6 +19,7 @@ mod own_data;
 mod power;
 mod restore_drill;
 mod reused;
+mod rolling_upgrade;
 #[path = "../../../examples/run-scenario.rs"]
 mod run_scenario;
 mod runs;
@@ -78,6 +79,7 @@ const SHARING: &[&str] = &[
     "restore_drill::passes_a_whole_backup",
     "storage_migration::tries_the_second_start",
     "storage_migration::passes_without_a_namespace",
+    "rolling_upgrade::passes_between_two_patch_releases",
     "members::a_dead_voter",
 ];
 
@@ -140,6 +142,7 @@ pub fn run_all(group: &mut Group) {
         clock::TESTS,
         damage::TESTS,
         restore_drill::TESTS,
+        rolling_upgrade::TESTS,
         storage_migration::TESTS,
     ]
     .concat();

@@ -1,0 +1,43 @@
+//! The scenario `upgrade/rolling`, on an upgrade that works and on one that cannot.
+
+use crate::harness::{Finished, Running, finish, place, result, vaultquake};
+use std::path::Path;
+use vaultquake_model::{ObjectiveId, Verdict};
+
+pub const TESTS: &[(&str, fn())] = &[
+    ("rolling_upgrade::passes_between_two_patch_releases", passes),
+    ("rolling_upgrade::fails_if_the_new_version_cannot_lead", fails),
+];
+
+fn roll(place: &Path, scenario: &str, from: &str, to: &str) -> Finished {
+    let mut command = vaultquake();
+    command.current_dir(place).args(["run", scenario, "--from", from, "--to", to, "--out", "out"]);
+    finish(Running::start(place, &mut command))
+}
+
+fn passes() {
+    let run = roll(&place("rolling-passes"), "upgrade/rolling", "openbao@2.7.1", "openbao@2.7.2");
+    run.ended.expect_code(0);
+    assert_eq!(result(&run.folder).faults.iter().filter(|fault| fault.healed_ms.is_some()).count(), 3);
+}
+
+/// Once 2.7 has led, 2.6 unseals but never becomes active. The pauses and limits are short, because the run waits for them all.
+fn fails() {
+    let mut text = include_str!("../../../scenarios/upgrade/rolling.yaml").to_owned();
+    for (shipped, shorter) in [
+        ("steady: 10s", "server: { performance_multiplier: 1 }\nwarm_up: 1s\nsteady: 2s"),
+        ("rest: 10s", "rest: 1s"),
+        ("within: 60s", "within: 10s"),
+        ("outage: 90s }", "outage: 10s }\nobjectives: [{ id: failover.mttr, target: \"< 8 s\" }]"),
+    ] {
+        assert!(text.contains(shipped), "{shipped}");
+        text = text.replace(shipped, shorter);
+    }
+    let place = place("rolling-fails");
+    std::fs::write(place.join("rolling.yaml"), text).unwrap();
+    let run = roll(&place, "./rolling.yaml", "openbao@2.7.2", "openbao@2.6.2");
+    run.ended.expect_code(1);
+    let result = result(&run.folder);
+    let row = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverMttr.name()).unwrap();
+    assert!(row.verdict == Verdict::Fail && row.note.contains("f1.3"), "{}", run.ended.all());
+}
