@@ -18,7 +18,7 @@ load:
   - { workload: kv2.write, route: leader, rate: 20/s }
 warm_up: 1s
 steady: 3s
-timeline: [{ at: 0s, kill: leader, heal_after: 8s }]
+timeline: [{ at: 0s, kill: leader, heal_after: 60s, heal_on_failover: true }]
 recovery: { within: 60s, hold: 2s }
 expect: [no-lost-writes, single-leader]
 ";
@@ -38,5 +38,7 @@ fn is_survived_without_a_lost_write() {
     let result: RunResult = serde_json::from_slice(&fs::read(folder.result_json()).unwrap()).unwrap();
     assert_eq!(result.verdict, Verdict::Pass);
     assert!(result.failovers[0].phases_ms.first_write.is_some(), "no write succeeded after the kill");
+    let fault = &result.faults[0];
+    assert!(fault.healed_ms.unwrap() - fault.requested_ms < 60e3, "the heal did not follow the failover");
     assert!(folder.root().join("report.html").is_file());
 }

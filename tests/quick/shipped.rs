@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
+use vaultquake_driver::load_scenarios::load_scenarios_with;
 
 struct Ended {
     code: i32,
@@ -143,4 +144,17 @@ fn unwritable_folders_are_reported_with_a_way_out() {
         let (state, way_out) = (lines.next().unwrap_or_default(), lines.next().unwrap_or_default());
         assert!(state.contains("missing") && way_out.contains(way), "{seen}");
     }
+}
+
+#[test]
+fn the_leader_stays_down_for_the_whole_time_if_alerts_are_watched() {
+    let folder = tempfile::tempdir().unwrap();
+    let rules = "groups: [{ name: a, rules: [{ alert: Down, expr: up == 0, for: 10s }] }]";
+    let file = folder.path().join("rules.yml");
+    fs::write(&file, rules).unwrap();
+    let heals_early = |rules: &[_]| {
+        let loaded = load_scenarios_with(&["scenarios/failover/leader-kill.yaml".into()], None, rules);
+        loaded.unwrap()[0].scenario.timeline[0].heal_on_failover
+    };
+    assert!(heals_early(&[]) && !heals_early(&[file]));
 }
