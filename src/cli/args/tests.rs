@@ -83,11 +83,9 @@ fn written_back(line: &str) -> String {
 #[test]
 fn options_are_written_as_they_were_typed() {
     for line in [
-        "run a b --seed 10 --backend docker --config a --config=-b --server vault --storage consul --for \
-         22s --reuse",
+        "run a b --seed 10 --backend docker --config a --config=-b --server vault --storage consul --for 22s --reuse",
         "run a --snapshot s --keys k --audit-log log --speed 20 --from a --to b --repeat 2 --rules r",
-        "run a --backend kubernetes --context c --drain n1 --drain n2 --chaos-mesh --runners 2 --load-from \
-         here",
+        "run a --backend kubernetes --context c --drain n1 --drain n2 --chaos-mesh --runners 2 --load-from here",
         "rehearse --snapshot s --keys k --from a --to b --audit-log 1 --audit-log 2 --hide-paths --seed 0",
         "conform kv2 --backend docker --server openbao@2.7.2 --server vault",
     ] {
