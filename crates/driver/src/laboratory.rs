@@ -12,7 +12,7 @@ use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::write_reports;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::services::{OpeningAttempt, lose_seal_key};
-use vaultquake_judge::invariants::ClientFindings;
+use vaultquake_judge::invariants::{ClientFindings, client_findings};
 use vaultquake_judge::objectives::TakeoverTimes;
 use vaultquake_judge::verdict::Reason;
 use vaultquake_model::error::Result;
@@ -106,7 +106,7 @@ impl Laboratory {
                     overload,
                     files,
                     takeovers: judge.takeovers(),
-                    clients: judge.clients(),
+                    clients: client_findings(judge.run()),
                 };
                 Ok(LaboratoryOutcome::Judged(run.into()))
             }

@@ -3,6 +3,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Deliveries, Facts, PodEnd, deliveries};
+use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Verdict, Violation, ViolationCode as Code, counted};
 
 /// What the check found of one client.
@@ -20,14 +21,14 @@ pub enum ClientFailure {
     StoppedDelivering,
 }
 
-pub fn client_findings(facts: &Facts) -> Vec<ClientFindings> {
-    let within_ms = facts.run.info.scenario.recovery.within.as_ms();
+pub fn client_findings(run: &SavedRun) -> Vec<ClientFindings> {
+    let within_ms = run.info.scenario.recovery.within.as_ms();
     let findings = |seen: Deliveries| ClientFindings {
         id: seen.client.to_owned(),
         failure: failure(&seen, within_ms).map(|(failure, _)| failure),
         repeats: repetition(&seen),
     };
-    deliveries(facts.run).into_iter().map(findings).collect()
+    deliveries(run).into_iter().map(findings).collect()
 }
 
 pub(super) fn check(facts: &Facts) -> Checked {

@@ -117,10 +117,6 @@ impl FolderJudge {
         self.threads.install(|| crate::objectives::takeover_times(&self.indexed.facts()))
     }
 
-    pub fn clients(&self) -> Vec<crate::invariants::ClientFindings> {
-        self.threads.install(|| crate::invariants::client_findings(&self.indexed.facts()))
-    }
-
     /// For a run that may have no end yet.
     pub fn result_and_picture_so_far(&self, unfinished: Option<Unfinished>) -> (RunResult, ChartData) {
         self.threads.install(|| {
