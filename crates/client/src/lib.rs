@@ -50,7 +50,7 @@ pub use endpoint::Endpoint;
 pub use endpoint_config_error::EndpointError;
 pub use file_transfer::ProgressCallback;
 pub use http_proxy::{Proxy, is_proxy_failure};
-pub use load_client::{Failure, LoadClient, RawResponse, request};
+pub use load_client::{Failure, LoadClient, RawResponse, arrival, request};
 pub use prepared_request::PreparedRequest;
 pub use proxy_settings::ProxySettings;
 pub use quota::is_quota_refusal;

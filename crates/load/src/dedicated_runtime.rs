@@ -20,6 +20,8 @@ impl DedicatedRuntime {
         let (end, ended) = oneshot::channel::<()>();
         std::thread::Builder::new().name(name.to_owned()).spawn(move || {
             priority::raise_thread_priority();
+            // By default the kernel ends a sleep 50 µs late, which would count as latency.
+            let _ = rustix::thread::set_current_timer_slack(Some(std::num::NonZeroU64::MIN));
             let _ = runtime.block_on(ended);
         })?;
         Ok(Self { handle, _end: end })

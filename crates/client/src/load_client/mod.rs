@@ -4,12 +4,14 @@
 //! It reports how far a request got. That decides between *failed* (never sent, so certainly without effect)
 //! and *unknown* (sent, but without a response). It never sends a request twice that may have had an effect.
 
+pub mod arrival;
 mod connection;
 mod request_encoder;
 mod response_parser;
 
 use crate::tls_handshake::taking_ended;
 use crate::{ClientCertificate, Endpoint, Proxy, TlsVersions, is_exhaustion, is_proxy_failure};
+use arrival::{Dialogue, TimedStream};
 use bytes::Bytes;
 use connection::Connection;
 use futures_util::future::BoxFuture;
@@ -342,8 +344,10 @@ impl LoadClient {
     }
 
     async fn connect(&self) -> io::Result<Box<Connection>> {
+        let _dialogue = Dialogue::begin();
         let stream = self.endpoint.connect().await?;
         stream.set_nodelay(true)?;
+        let stream = TimedStream::new(stream);
         match &self.tls {
             None => Ok(Connection::over(stream)),
             Some(connector) => {

@@ -1,5 +1,6 @@
 //! Runs the loads of a scenario, on threads that do nothing else.
 
+mod pause;
 mod remote;
 mod remote_worker;
 mod ticker;
@@ -31,6 +32,7 @@ use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::time::{Duration, Instant};
 use ticker::Ticker;
 use tokio::sync::{oneshot, watch};
+use vaultquake_client::arrival::{Dialogue, with_arrival};
 use vaultquake_client::{LoadClient, PreparedRequest};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_model::record::Journal;
@@ -365,15 +367,18 @@ impl LoadEngine {
             Some((service, client)) => (Some(service), Some(client)),
             None => (picked.map(|index| self.view.id(index)), picked.map(|index| &clients[index])),
         };
-        let mut done = match client {
-            Some(client) => lane.send(picked.unwrap_or(0), client, draw, due_at).await,
-            None => Some(OperationResult::new(Outcome::Failed, Some(ErrorKind::NoNode))),
+        let dialogue = (!lane.work.is_one_request()).then(Dialogue::begin);
+        let (mut done, arrived) = match client {
+            Some(client) => with_arrival(lane.send(picked.unwrap_or(0), client, draw, due_at)).await,
+            None => (Some(OperationResult::new(Outcome::Failed, Some(ErrorKind::NoNode))), None),
         };
         let issued = done.as_mut().and_then(|done| done.token.take());
         if let Some(done) = done {
             // The upper half of the draw does not influence the choice of the key.
             let number = ((draw >> 32) % CLIENTS) as u16;
+            let arrived = arrived.filter(|_| dialogue.is_none() && done.status.is_some());
             let operation = Operation {
+                done_us: self.us(arrived.map_or_else(Instant::now, |arrived| arrived.max(sent))),
                 load: Some(lane.index),
                 client: Some(number),
                 route: lane.route.clone(),

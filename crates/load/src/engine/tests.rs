@@ -154,6 +154,22 @@ async fn only_a_load_with_fresh_connections_opens_one_for_each_request() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fast_load_records_every_response_between_its_request_and_its_reading() {
+    let server = Scripted::start(|_, _| Some((404, json!({ "errors": [] })))).await;
+    let (engine, history, _folder) = engine(&server, KeyspacePlan { shared: 1, cas: 0 });
+    let mut running = engine.start(&plan_of(vec![reads(Rate(1_000.0), Connections::Kept)]));
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    running.stop();
+    drained(&engine).await;
+    let (operations, end_us) = (Vec::from_iter(history.try_iter()), engine.us(Instant::now()));
+    assert!(operations.len() > 10, "only {}", operations.len());
+    for op in operations {
+        let is_in_order = op.due_us <= op.sent_us && op.sent_us < op.done_us && op.done_us <= end_us;
+        assert!(is_in_order && op.error == Some(ErrorKind::NotFound), "{op:?}");
+    }
+}
+
 #[tokio::test]
 async fn a_failed_thread_ends_the_ramp_and_is_reported() {
     let server = Scripted::start(|_, _| None).await;

@@ -1,10 +1,10 @@
 //! Decides when requests are due, and when the stages of a ramp begin.
 
+use super::pause::Pause;
 use super::remote::Shares;
 use super::{Lane, LoadEngine, threads_at};
 use crate::ramp::Next;
 use crate::schedule::{Due, Schedule};
-use crate::timer::Timer;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -34,7 +34,7 @@ pub(super) struct Ticker {
 
 impl Ticker {
     pub async fn run(mut self, mut lanes: Vec<(Arc<Lane>, Schedule)>) {
-        let timer = Timer::new().expect("a timer can be created");
+        let mut pause = Pause::new().expect("a timer can be created");
         let mut turn = 0;
         let began = Instant::now();
         let mut heads: Vec<Option<Due>> = lanes.iter_mut().map(|(_, schedule)| schedule.next()).collect();
@@ -53,7 +53,7 @@ impl Ticker {
             tokio::select! {
                 biased;
                 _ = &mut self.stopped => return,
-                waited = timer.wait(due_at.saturating_duration_since(Instant::now())) => {
+                waited = pause.until(due_at) => {
                     waited.expect("a timer can be set");
                 }
             }

@@ -30,6 +30,10 @@ pub fn read_value(keys: &Keyspace, response: &RawResponse) -> Option<String> {
 
 #[async_trait]
 impl WorkloadDriver for Kv1Read {
+    fn is_one_request(&self) -> bool {
+        true
+    }
+
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;

@@ -32,6 +32,10 @@ pub async fn write(keys: &Keyspace, client: &LoadClient, key: u32, deadline: Dur
 
 #[async_trait]
 impl WorkloadDriver for Kv1Write {
+    fn is_one_request(&self) -> bool {
+        true
+    }
+
     async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
         // The keys are used in turn, so that few values are replaced before they can be read back.
         let key = self.next.fetch_add(1, Ordering::Relaxed) % self.keys.shared().end;

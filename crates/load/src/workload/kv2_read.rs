@@ -62,6 +62,10 @@ fn missing(response: &RawResponse, done: OperationResult) -> OperationResult {
 
 #[async_trait]
 impl WorkloadDriver for Kv2Read {
+    fn is_one_request(&self) -> bool {
+        true
+    }
+
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;

@@ -67,6 +67,10 @@ fn says_cas(body: &[u8]) -> bool {
 
 #[async_trait]
 impl WorkloadDriver for Kv2Write {
+    fn is_one_request(&self) -> bool {
+        true
+    }
+
     async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
         // The keys are used in turn, not at random, so that no key gets more versions than the mount keeps.
         let key = self.next.fetch_add(1, Ordering::Relaxed) % self.keys.shared().end;

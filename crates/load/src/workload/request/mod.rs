@@ -131,6 +131,10 @@ impl RequestWork {
 
 #[async_trait]
 impl WorkloadDriver for RequestWork {
+    fn is_one_request(&self) -> bool {
+        true
+    }
+
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let shown = self.certificate.as_ref().map(|certificate| certificate.instead_of(client));
         Some(self.conclude(self.send(shown.as_deref().unwrap_or(client), draw, deadline).await))

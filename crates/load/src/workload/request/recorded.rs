@@ -21,6 +21,10 @@ impl RecordedWork {
 
 #[async_trait]
 impl WorkloadDriver for RecordedWork {
+    fn is_one_request(&self) -> bool {
+        true
+    }
+
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let (request, certificate) = &self.0[draw as u32 as usize];
         let shown = certificate.as_ref().map(|certificate| certificate.instead_of(client));
