@@ -97,7 +97,7 @@ pub(super) struct Found<'a> {
     /// Versions that no write was acknowledged for, and for which the server returned another one. In KV version 1:
     /// values that the load cannot have stored.
     misread: Vec<Violation>,
-    /// Writes that every node returned as acknowledged.
+    /// Writes that every node returned as acknowledged. Empty unless all losses are listed.
     pub kept: Vec<KeyOp>,
     pub checked: u64,
     pub coverage: Verdict,
@@ -126,6 +126,7 @@ struct Tally {
 pub(super) struct Compared<'a> {
     tally: Tally,
     lost: Losses<'a>,
+    lists_kept: bool,
     kept: Vec<KeyOp>,
     /// The versions for which the server returned another one, if that is reported as a loss already.
     answered_instead: BTreeSet<(u32, u64)>,
@@ -139,6 +140,7 @@ pub(super) fn find<'a>(facts: &Facts<'a>, lists_all: bool) -> Found<'a> {
     let compared = facts.survey_with(|compared: &mut Compared, secret, reused| {
         if lists_all {
             compared.lost.keep_all();
+            compared.lists_kept = true;
         }
         compared.add(facts, secret, &reads, reused);
     });
@@ -228,7 +230,7 @@ impl<'a> Compared<'a> {
                 self.answered_instead.extend(asked.map(|version| (key, version)));
             }
         }
-        self.kept.extend(everywhere.then_some(*op));
+        self.kept.extend((everywhere && self.lists_kept).then_some(*op));
         match (compared, op.version()) {
             (true, _) => {
                 self.tally.checked += 1;
