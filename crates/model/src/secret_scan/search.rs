@@ -92,13 +92,17 @@ impl Search {
         let mut block = vec![0; BLOCK_BYTES + self.longest];
         // Matches within the overlap were found in the previous block.
         let mut kept = 0;
+        // Most of a new Raft database is empty. Comparing is many times faster than searching.
+        let zeros = vec![0; block.len()];
+        let skips_zeros = !self.automaton.is_match(&zeros[..self.longest]);
         loop {
             let read = read_full(&mut input, &mut block[kept..])?;
             if read == 0 || is_cancelled() {
                 return Ok(found);
             }
             let (begin, filled) = (found.bytes - kept as u64, kept + read);
-            for hit in self.automaton.find_overlapping_iter(&block[..filled]) {
+            let searched = if skips_zeros && block[..filled] == zeros[..filled] { 0 } else { filled };
+            for hit in self.automaton.find_overlapping_iter(&block[..searched]) {
                 if hit.end() <= kept {
                     continue;
                 }
@@ -184,6 +188,15 @@ mod tests {
             assert_eq!(hits.len(), 1, "{text}: {hits:?}");
         }
         assert_eq!(search().text(b"vqc-0a/1b+2c~3 hmac-sha256:8f2c"), []);
+    }
+
+    #[test]
+    fn empty_blocks_hide_no_secret() {
+        let mut text = vec![0; 4 * BLOCK_BYTES];
+        text.extend(SECRET);
+        assert_eq!(search().text(&text)[0].offset, 4 * BLOCK_BYTES as u64);
+        let of_zeros = Search::new(&[Secret { name: "key".into(), bytes: vec![0; 16] }], &[]).unwrap();
+        assert_eq!(of_zeros.text(&[0; 20])[0].times, 5);
     }
 
     #[test]
