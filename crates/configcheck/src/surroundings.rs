@@ -1,18 +1,28 @@
 //! What is known of a server beside the text of its files.
 
+use crate::checked::Place;
 use std::collections::BTreeSet;
+use std::rc::Rc;
+
+type NamePlace = Rc<dyn Fn(Place) -> String>;
 
 /// By default the files are all that the server reads, and its environment is unknown.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct Surroundings {
     /// The environment variables that are set, without `VAULT_` or `BAO_`.
     pub variables: BTreeSet<String>,
     pub has_no_other_variables: bool,
     /// Whether the server also reads files that cannot be seen, so that nothing is missing for certain.
     pub has_other_files: bool,
+    /// Names a place in a message, if the texts are cut out of other files.
+    pub name_place: Option<NamePlace>,
 }
 
 impl Surroundings {
+    pub(crate) fn name(&self, place: Place) -> String {
+        self.name_place.as_ref().map_or_else(|| place.to_string(), |name| name(place))
+    }
+
     /// Whether a variable such as `API_ADDR` is set. `None` if that is unknown.
     pub(crate) fn has(&self, variable: &str) -> Option<bool> {
         let is_set = self.variables.contains(variable);

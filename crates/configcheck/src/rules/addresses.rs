@@ -77,8 +77,8 @@ pub fn listeners(config: &Config, checked: &mut Checked) {
                 "write HOST:PORT, with a port up to 65535 and without a scheme or a space",
             );
         } else if let Some((first, _)) = bound.iter().find(|(_, other)| overlaps(other)) {
-            let what =
-                format!("the listener in {} has this address too, so the server does not start", first.at);
+            let first = config.surroundings.name(first.at);
+            let what = format!("the listener in {first} has this address too, so the server does not start");
             checked.error(Code::Conflict, at, what, "remove one, or give it another port");
         }
         bound.push((listener, address));

@@ -3,7 +3,7 @@
 use super::addresses::Address;
 use crate::checked::{Checked, Code, Severity};
 use crate::options::Section;
-use crate::stanza::{Config, Setting};
+use crate::stanza::{Config, Setting, Stanza};
 
 const DEFAULT_MULTIPLIER: i64 = 5;
 
@@ -16,7 +16,12 @@ pub fn raft(config: &Config, checked: &mut Checked) {
         let severity = if is_alone { Severity::Note } else { Severity::Warning };
         let what = "there is no `retry_join`, so a node with an empty disk stays out until somebody joins \
                     it by hand";
-        let mend = "add `retry_join { leader_api_addr = \"https://HOST:8200\" }` to this block for each node";
+        let has_tls = |listener: &Stanza| listener.is_on("tls_disable") != Some(true);
+        let mut listeners = config.all("listener").filter(|listener| listener.is("tcp")).peekable();
+        let scheme = if listeners.peek().is_none() || listeners.any(has_tls) { "https" } else { "http" };
+        let mend = format!(
+            "add `retry_join {{ leader_api_addr = \"{scheme}://HOST:8200\" }}` to this block for each node"
+        );
         checked.add(severity, Code::NoRetryJoin, raft.at, what, mend);
     }
     let setting = raft.get("performance_multiplier");

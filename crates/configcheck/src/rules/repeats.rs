@@ -54,7 +54,7 @@ pub fn stanzas(config: &Config, checked: &mut Checked) {
                     format!("`{name}` is already in line {}, so the server does not start", first.at.line);
                 checked.error(Code::SetTwice, second.at, what, "keep one block");
             } else {
-                overridden(name, first.at, second.at, checked);
+                overridden(name, &config.surroundings.name(first.at), second.at, checked);
             }
         }
     }
@@ -67,12 +67,12 @@ pub fn across_files(config: &Config, checked: &mut Checked) {
             && first.at.path != setting.at.path
             && first.text() != setting.text()
         {
-            overridden(setting.key, first.at, setting.at, checked);
+            overridden(setting.key, &config.surroundings.name(first.at), setting.at, checked);
         }
     }
 }
 
-fn overridden(name: &str, first: Place, second: Place, checked: &mut Checked) {
+fn overridden(name: &str, first: &str, second: Place, checked: &mut Checked) {
     let what = format!(
         "{} is also set in {first}, and only one counts. A server reads the files of a folder in no fixed \
          order",

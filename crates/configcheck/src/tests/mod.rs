@@ -43,6 +43,16 @@ fn each_case_has_its_findings_and_no_others() {
 }
 
 #[test]
+fn the_advised_retry_join_has_the_scheme_of_the_listener() {
+    for (tls, address) in [("tls_disable = true", "http://HOST"), ("tls_cert_file = \"a\"", "https://HOST")] {
+        let text = format!("storage \"raft\" {{ path = \"/a\" }}\nlistener \"tcp\" {{ {tls} }}");
+        let findings = try_check("vault@2.0.1", &[&text]).unwrap().findings;
+        let finding = findings.into_iter().find(|finding| finding.code == Code::NoRetryJoin).unwrap();
+        assert!(finding.mend.advice.unwrap().contains(address), "{tls}");
+    }
+}
+
+#[test]
 fn codes_never_change() {
     let names: Vec<_> = Code::CONFIGURATION.iter().map(|code| code.name()).collect();
     let released = "syntax byte-order-mark set-twice overridden misplaced unknown-option unsupported-option \

@@ -4,6 +4,7 @@ use super::node::Node;
 use crate::{Configuration, Event, Facts, Harm, Place};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::rc::Rc;
 use vaultquake_configcheck::options::all_types;
 use vaultquake_configcheck::{Code, Finding, Release, Severity, Surroundings, check_texts_in};
 use vaultquake_input::ConfigText;
@@ -39,21 +40,26 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
     let is_ours = facts.configuration.value() == Some(&Configuration::Defaults);
     let assumed = release.unwrap_or(Release::newest(product));
     let named = release.map_or("the server".to_owned(), |release| release.to_string());
-    // A file may hold several texts, so each is named by its number. `in_words` turns that into a place.
-    let texts = (0..).zip(&node.texts).map(|(index, it): (usize, _)| ConfigText {
-        path: PathBuf::from(format!("\0{index}")),
+    // A file may hold several texts, so each is named by its number.
+    let name = |number: usize| PathBuf::from(number.to_string());
+    let by_name: BTreeMap<_, _> = (0..).map(name).zip(&node.texts).collect();
+    let texts = (0..).map(name).zip(&node.texts).map(|(path, it)| ConfigText {
+        path,
         text: it.source.text.clone(),
         has_byte_order_mark: it.has_byte_order_mark,
     });
+    let sources: BTreeMap<_, _> =
+        by_name.iter().map(|(name, it)| (name.clone(), it.source.clone())).collect();
     let surroundings = Surroundings {
         variables: variables.clone(),
         has_no_other_variables: false,
         has_other_files: node.is_uncertain(),
+        name_place: Some(Rc::new(move |at| sources[at.path].place(at.line).to_string())),
     };
     let checked = check_texts_in(&Vec::from_iter(texts), &assumed, surroundings);
     let in_own_words = |finding: Finding| {
         let (path, line) = finding.place.as_ref()?;
-        let text = node.texts.get(path.to_str()?.strip_prefix('\0')?.parse::<usize>().ok()?)?;
+        let text = by_name.get(path)?;
         let is_certain = match finding.code {
             Code::SlowFailover if facts.reported_options.is_some() => true,
             code if is_ours && !matches!(code, Code::NoHighAvailability | Code::UnsupportedType) => false,
@@ -68,8 +74,8 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
             _ => true,
         };
         let counts = finding.severity != Severity::Note || finding.code == Code::NoHighAvailability;
-        let advice = sentence(&in_words(node, finding.mend.advice.as_deref().unwrap_or("correct it")));
-        let what = sentence(&in_words(node, &finding.what).replace(&assumed.to_string(), &named));
+        let advice = sentence(finding.mend.advice.as_deref().unwrap_or("correct it"));
+        let what = sentence(&finding.what.replace(&assumed.to_string(), &named));
         let shown_by = match finding.code {
             Code::SlowFailover => Some(Event::LeaderLost),
             Code::SingleAuditDevice => Some(Event::AuditBlocked),
@@ -94,24 +100,6 @@ fn harm(finding: &Finding, node: &Node, facts: &Facts) -> Harm {
         Code::BadAddress => Harm::Outage,
         _ => Harm::LessReserve,
     }
-}
-
-/// Replaces the numbers of texts in a message, each with its line, by their places.
-fn in_words(node: &Node, message: &str) -> String {
-    let mut pieces = message.split('\0');
-    let mut words = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        let (index, rest) = leading_number(piece);
-        let (line, rest) = rest.strip_prefix(':').map_or((1, rest), leading_number);
-        words.extend(node.texts.get(index).map(|text| text.source.place(line).to_string()));
-        words += rest;
-    }
-    words
-}
-
-fn leading_number(text: &str) -> (usize, &str) {
-    let rest = text.trim_start_matches(|c: char| c.is_ascii_digit());
-    (text[..text.len() - rest.len()].parse().unwrap_or(1), rest)
 }
 
 fn sentence(text: &str) -> String {

@@ -45,6 +45,7 @@ impl Parsed {
             variables: process.environment.all().filter_map(own).collect(),
             has_no_other_variables: process.environment.unseen.is_empty() && !process.does_more,
             has_other_files: files.is_empty() || !process.unseen.is_empty() || !process.missing.is_empty(),
+            name_place: None,
         };
         let tagged = release_of(installation);
         let release = tagged.unwrap_or(Release::newest(installation.product));
