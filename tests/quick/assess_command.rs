@@ -109,7 +109,8 @@ fn the_way_out_of_a_refusal_leads_to_a_sheet_without_questions() {
         answer(&["restarts: true", "route: {", "audit: none", "backup_every: 6h", "monitoring: {"]),
         1
     );
-    assert_eq!(answer(&["reviewed", "  - "]), 0);
+    assert_eq!(answer(&["reviewed", "  - ", "safeguards", "  key_protected"]), 0);
+    assert_eq!(fs::read_to_string(&sheet).unwrap().matches("\n  key_protected: true").count(), 1);
     assert_exit(
         &assess(folder.path(), &[".", "--plan", "--write", "safe.nix"]),
         64,

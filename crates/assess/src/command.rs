@@ -151,8 +151,8 @@ fn show_plan(
 fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<Exit, CommandError> {
     questions::write_sheet(path, deployment).map_err(usage)?;
     outln!(
-        "\nWrote {}.\nAnswer each OPEN question by removing the `#` of one line, and assess this file with \
-         the others.",
+        "\nWrote {}.\nAnswer each OPEN question by removing the `#` of the lines that are true, and assess \
+         this file with the others.",
         path.display()
     );
     Ok(Exit::Pass)

@@ -3,7 +3,7 @@
 use crate::words::{capitalised, listed};
 use std::path::Path;
 use vaultquake_input::read_text;
-use vaultquake_intake::{Basis, Deployment, Facts, MentioningFile, SheetRow, open_questions};
+use vaultquake_intake::{Basis, Deployment, Facts, MentioningFile, Safeguard, SheetRow, open_questions};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{bail, counted};
 
@@ -77,7 +77,9 @@ pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
     if !vaultquake_intake::is_promises_file(path, &text) {
         bail!("--write: {} exists and is another kind of file; name a new file", path.display());
     }
-    let sheet = deployment.map_or_else(|| Facts::default().sheet(), |deployment| deployment.facts.sheet());
+    let no_facts = Facts::default();
+    let facts = deployment.map_or(&no_facts, |deployment| &deployment.facts);
+    let sheet = facts.sheet();
     let mut known = Vec::from_iter(sheet.iter().filter(|row| is_new && row.basis == Basis::Read));
     let open = open_questions(&sheet);
     known.retain(|row| open.iter().all(|other| other.fact.describe().key != row.fact.describe().key));
@@ -92,9 +94,27 @@ pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
         Paragraph { remarks: [question].into_iter().chain(guess).collect(), lines: answers(row) }
     });
     let files = deployment.and_then(|deployment| files_to_review(path, &text, deployment));
-    let new = open.filter(|paragraph| !text.contains(&paragraph.remarks[0])).chain(files).chain(known);
+    let safeguards = unknown_safeguards(facts).filter(|_| !text.contains("safeguards:"));
+    let new = open
+        .filter(|paragraph| !text.contains(&paragraph.remarks[0]))
+        .chain(files)
+        .chain(safeguards)
+        .chain(known);
     text += &String::from_iter(new.map(|paragraph| paragraph.as_comments()));
     std::fs::write(path, text).context(&format!("--write: cannot write {}", path.display()))
+}
+
+fn unknown_safeguards(facts: &Facts) -> Option<Paragraph> {
+    let unknown = Safeguard::ALL.into_iter().filter(|own| !facts.safeguards.get(*own).is_known());
+    let lines = Vec::from_iter(
+        unknown.map(Safeguard::describe).map(|own| format!("  {}: true   # {}", own.key, own.holds)),
+    );
+    (!lines.is_empty()).then(|| Paragraph {
+        remarks: vec![
+            "What keeps a rare event from becoming a total loss. Each is true or false.".to_owned(),
+        ],
+        lines: ["safeguards:".to_owned()].into_iter().chain(lines).collect(),
+    })
 }
 
 /// Those that the `text` of the sheet does not list yet.

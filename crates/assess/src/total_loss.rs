@@ -193,7 +193,11 @@ impl Evidence<'_> {
     fn seal_key(&self) -> Loss {
         let loss =
             Loss::new(Lost::SealKey, Standing::OnTrack, "Nothing would be left, and there is no way back.");
-        let loss = self.needing(&[KeyProtected], loss);
+        let mut loss = self.needing(&[KeyProtected], loss);
+        if loss.standing == Standing::OnTrack {
+            "The key is protected from deletion. Without it, nothing would be left."
+                .clone_into(&mut loss.text);
+        }
         match &self.without_key {
             Some(Ok(attempts)) if attempts.iter().all(|attempt| attempt.error.is_some()) => {
                 let shown = " In a drill, the recovery keys opened neither the store nor its snapshot.";

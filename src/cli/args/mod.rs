@@ -64,7 +64,7 @@ pub enum Command {
         #[arg(value_parser = path_parser(), default_value = "reports")]
         folder: PathBuf,
     },
-    /// Compare two sets of runs with a statistical test; exit 1 when a metric got worse
+    /// Compare two sets of runs with a statistical test; exit 1 if a metric got worse, 2 if undecided
     Compare(CompareArgs),
     /// Find the smallest schedule with which a failed random run still fails
     Shrink(ShrinkOptions),

@@ -128,7 +128,10 @@ fn route(facts: &Facts, part: &Part, promised: &Bound) -> Measurement {
         return Measurement::unknown("no request was sent after the last fault");
     };
     if ops.sent_within(last_ms - BACK_FOR_MS, f64::INFINITY).any(|op| !op.is_served) {
-        return Measurement::unknown("requests still failed when the run ended");
+        return Measurement::unknown(format!(
+            "a request failed in the last {} s of the run",
+            BACK_FOR_MS / 1e3
+        ));
     }
     let first_ms = faults_ms().fold(f64::INFINITY, f64::min);
     // The fault itself can hit a request that was under way.

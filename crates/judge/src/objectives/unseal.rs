@@ -28,7 +28,7 @@ pub fn auto(facts: &Facts, bound: Bound) -> Judged {
     let returns: Vec<NodeRestart> =
         facts.events().filter_map(|(at_ms, event)| restart(at_ms, event)).collect();
     let parts = returns.iter().map(|back| (back.node.to_string(), figure(back, &bound))).collect();
-    let mut judged = Judged::worst(&bound, parts, "no node was restarted");
+    let mut judged = Judged::worst(&bound, parts, "no node with an automatic seal was restarted");
     judged.figure.samples = returns.len() as u64;
     let expected: usize = facts.faults.iter().filter(|fault| takes_down(fault)).map(|f| f.nodes.len()).sum();
     if returns.len() < expected && judged.figure.verdict == Verdict::Pass {
@@ -135,7 +135,10 @@ mod tests {
     #[test]
     fn inconclusive_when_no_node_was_seen_to_return() {
         let unseen = judged(SealKind::Transit, None);
-        assert_eq!((unseen.verdict, unseen.note.as_str()), (Verdict::Inconclusive, "no node was restarted"));
+        assert_eq!(
+            (unseen.verdict, unseen.note.as_str()),
+            (Verdict::Inconclusive, "no node with an automatic seal was restarted")
+        );
         let by_hand = judged(SealKind::Shamir, Some(came_back("n1", true, None)));
         assert_eq!(by_hand.verdict, Verdict::Inconclusive);
     }

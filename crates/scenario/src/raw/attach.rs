@@ -54,8 +54,8 @@ pub(crate) struct RawAttach {
     pub headers: Option<BTreeMap<String, Text>>,
     /// A file with a token: the token alone, `VAULT_TOKEN=…`, or the JSON output of a login or of `operator init`.
     pub token_file: Text,
-    /// A file with one unseal key per line, or with the output of `operator init`. Without it no node is restarted or
-    /// sealed.
+    /// A file with one unseal key per line, or with the output of `operator init`. Without it no node is sealed, and
+    /// only nodes that unseal themselves are restarted.
     pub unseal_keys_file: Option<Text>,
     /// A PostgreSQL database in which the server may create roles.
     pub postgres: Option<RawPostgres>,

@@ -20,7 +20,7 @@ fn every_route_must_be_back() {
     assert_eq!(objection(failing(12e3, 30e3), &[], true), None);
     let row = row(&failing(12e3, 50e3).promise("availability", ">= 99.99 %").build(), ERROR_BUDGET_ROW);
     assert_eq!(row.verdict, Inconclusive);
-    assert_eq!(row.note, "kv2.write via service:lb: requests still failed when the run ended");
+    assert_eq!(row.note, "kv2.write via service:lb: a request failed in the last 2 s of the run");
 }
 
 #[test]
