@@ -10,20 +10,20 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const SECRET: &str = "hvs.TOKENOFTHEKMSTOKENOFTHEKMS";
+const RANKS: &str = "an_agent_that_exits_ranks_first_and_gets_a_patch_without_a_secret";
+const SHEET_ALONE: &str = "a_sheet_alone_is_on_track_only_behind_a_health_check";
 const WITH_FIX: &str = "a_patched_deployment_is_on_track_and_undoing_the_patch_is_worse";
 const TUTORIAL: &str = "the_commands_of_the_tutorial_work";
 
 pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
     let trials = vec![
-        group.trial("an_agent_that_exits_ranks_first_and_gets_a_patch_without_a_secret", installed, |()| {
-            ranks()
-        }),
-        group.trial("a_sheet_alone_is_on_track_only_behind_a_health_check", installed, |()| sheet_alone()),
+        group.trial(RANKS, installed, |()| ranks()),
+        group.trial(SHEET_ALONE, installed, |()| sheet_alone()),
         group.trial(WITH_FIX, installed, |()| fixes()),
         group.trial(TUTORIAL, installed, |()| crate::tutorial::its_commands_work()),
     ];
-    group.run(group.only_weekly(trials, &[WITH_FIX, TUTORIAL]));
+    group.run_or_share(group.only_weekly(trials, &[WITH_FIX, TUTORIAL]), &[RANKS, SHEET_ALONE]);
 }
 
 /// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all nodes.

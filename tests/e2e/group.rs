@@ -104,12 +104,12 @@ impl Group {
     }
 
     /// Runs what the groups have put aside. No test can have the machine to itself afterwards.
-    pub fn run_side_by_side(&mut self, trials: Vec<Trial>) {
+    pub fn run_side_by_side(&mut self, trials: Vec<Trial>, at_once: usize) {
         let runs = |trial| !self.arguments.is_filtered_out(trial) && !self.arguments.is_ignored(trial);
         if !self.arguments.list && trials.iter().any(runs) {
             sharing::begin();
         }
-        self.prefer_threads(sharing::AT_ONCE);
+        self.prefer_threads(at_once);
         self.run(trials);
     }
 

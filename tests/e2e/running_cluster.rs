@@ -29,7 +29,7 @@ pub fn run_all(group: &mut Group) {
     let installed = || Ok((crate::config_check::vault()?, crate::prometheus::installed()?));
     let name = "a_dead_voter_is_a_risk_until_it_is_removed_and_the_cluster_is_only_read";
     let trial = group.trial(name, installed, |(vault, prometheus)| assesses(&vault, &prometheus));
-    group.run(vec![trial]);
+    group.share_machine(vec![trial]);
 }
 
 struct Process(Child);

@@ -29,6 +29,13 @@ fn wait_for_machine() -> MachineLock {
     lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap()
 }
 
+/// `.ci/run` builds the other tests beside the first groups, and holds a lock on this file meanwhile.
+pub fn wait_for_build() {
+    if let Some(path) = std::env::var_os("VAULTQUAKE_BUILD_LOCK") {
+        std::fs::File::open(path).and_then(|file| file.lock_shared()).expect("the lock of the build");
+    }
+}
+
 /// All tests from here to the end of this program share the machine.
 pub fn begin() {
     SHARED_MACHINE.get_or_init(wait_for_machine);

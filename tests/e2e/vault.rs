@@ -42,6 +42,11 @@ pub fn run_all(group: &mut Group) {
     group.run_or_share(group.only_weekly(trials, &weekly), &sharing);
 }
 
+pub fn run_on_a_calm_machine(group: &mut Group) {
+    let name = "a_seal_migration_fails_a_promise_of_no_outage";
+    group.run(vec![group.trial(name, Vault::find, |vault| seal_migration_of_one_node(&vault))]);
+}
+
 /// Runs a command, and returns its output with the addresses that it called.
 fn watched(command: impl FnOnce(&mut Command)) -> Result<(Output, String), Failed> {
     let folder = tempfile::tempdir()?;
@@ -121,13 +126,13 @@ fn leader_kill(vault: &Vault) -> Result<(), Failed> {
 }
 
 fn lost_by_postgresql(vault: &Vault) -> Result<(), Failed> {
-    let output = vault.vaultquake(&["run", "examples/asynchronous-commit.yaml"])?;
+    fails_with(vault, "examples/asynchronous-commit.yaml", "no-lost-writes fail")
+}
+
+fn fails_with(vault: &Vault, scenario: &str, words: &str) -> Result<(), Failed> {
+    let output = vault.vaultquake(&["run", scenario])?;
     let out = text(&output);
-    if output.status.code() == Some(1) && out.contains("no-lost-writes fail") {
-        Ok(())
-    } else {
-        Err(Failed::from(out))
-    }
+    if output.status.code() == Some(1) && out.contains(words) { Ok(()) } else { Err(Failed::from(out)) }
 }
 
 /// A run passes only with evidence for each fault and its heal.
@@ -151,6 +156,14 @@ fn conform(vault: &Vault) -> Result<(), Failed> {
 
 fn seal_migration(vault: &Vault) -> Result<(), Failed> {
     vault.succeeds(&["run", "migrate-to-transit-and-back"]).map(drop)
+}
+
+/// No other node takes over while it restarts with its new seal.
+fn seal_migration_of_one_node(vault: &Vault) -> Result<(), Failed> {
+    let scenario = crate::harness::place("seal-migration").join("one-node.yaml");
+    let text = crate::harness::fast("{ at: 0s, migrate-seal: each, to: transit }");
+    std::fs::write(&scenario, text.replace("expect: [", "nodes: 1\nexpect: [failover.rto, "))?;
+    fails_with(vault, &scenario.to_string_lossy(), "failover.rto fail")
 }
 
 fn every_setting(vault: &Vault) -> Result<(), Failed> {

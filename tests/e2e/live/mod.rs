@@ -110,6 +110,7 @@ pub fn run_all(group: &mut Group) {
             "own_data::a_filled_store_is_used_again",
             own_data::a_filled_store_is_counted_used_again_and_removed,
         ),
+        ("rolling_upgrade::passes_between_two_patch_releases", rolling_upgrade::passes),
         ("reused::from_the_second_run_on", reused::from_the_second_run_on),
         ("secrets::stay_private_in_a_run_that_passes", secrets::stay_private_in_a_run_that_passes),
         ("secrets::stay_private_in_a_run_that_does_not", secrets::stay_private_in_a_run_that_does_not),
@@ -142,7 +143,6 @@ pub fn run_all(group: &mut Group) {
         clock::TESTS,
         damage::TESTS,
         restore_drill::TESTS,
-        rolling_upgrade::TESTS,
         storage_migration::TESTS,
     ]
     .concat();
@@ -163,6 +163,11 @@ pub fn run_all(group: &mut Group) {
     let weekly = [&WEEKLY, clock::WEEKLY, damage::WEEKLY, power::WEEKLY].concat();
     group.share_machine(upgrade_gate::trials(group));
     group.run_or_share(group.only_weekly(trials, &weekly), SHARING);
+}
+
+pub fn run_on_a_calm_machine(group: &mut Group) {
+    let name = "rolling_upgrade::fails_if_the_new_version_cannot_lead";
+    group.run(vec![on_a_server(group, name, rolling_upgrade::fails)]);
 }
 
 fn on_a_server(group: &Group, name: &str, test: fn()) -> Trial {

@@ -4,25 +4,20 @@ use crate::harness::{Finished, Running, finish, place, result, vaultquake};
 use std::path::Path;
 use vaultquake_model::{ObjectiveId, Verdict};
 
-pub const TESTS: &[(&str, fn())] = &[
-    ("rolling_upgrade::passes_between_two_patch_releases", passes),
-    ("rolling_upgrade::fails_if_the_new_version_cannot_lead", fails),
-];
-
 fn roll(place: &Path, scenario: &str, from: &str, to: &str) -> Finished {
     let mut command = vaultquake();
     command.current_dir(place).args(["run", scenario, "--from", from, "--to", to, "--out", "out"]);
     finish(Running::start(place, &mut command))
 }
 
-fn passes() {
+pub fn passes() {
     let run = roll(&place("rolling-passes"), "upgrade/rolling", "openbao@2.7.1", "openbao@2.7.2");
     run.ended.expect_code(0);
     assert_eq!(result(&run.folder).faults.iter().filter(|fault| fault.healed_ms.is_some()).count(), 3);
 }
 
 /// Once 2.7 has led, 2.6 unseals but never becomes active. The pauses and limits are short, because the run waits for them all.
-fn fails() {
+pub fn fails() {
     let mut text = include_str!("../../../scenarios/upgrade/rolling.yaml").to_owned();
     for (shipped, shorter) in [
         ("steady: 10s", "server: { performance_multiplier: 1 }\nwarm_up: 1s\nsteady: 2s"),

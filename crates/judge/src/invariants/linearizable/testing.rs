@@ -7,7 +7,7 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 
 /// How many random histories a test compares with the exhaustive search: `all` of them if `VQ_LONG_SEARCH` is set, as
-/// in CI, which optimises the judge. Otherwise a tenth.
+/// in `.ci/weekly`. Otherwise a tenth.
 pub fn history_count(all: u64) -> u64 {
     if option_env!("VQ_LONG_SEARCH").is_some() { all } else { all / 10 }
 }
