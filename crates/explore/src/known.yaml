@@ -74,6 +74,13 @@
 - ids: ["refusal-changes-nothing: POST sys/*/tune"]
   servers: [vault@*]
   cause: A refused tune keeps the fields that came before the wrong one.
+- ids: ["refusal-changes-nothing: POST identity/entity-alias*", "refusal-changes-nothing: POST identity/alias*"]
+  servers: [openbao@*]
+  cause: &refused_alias A refused update of an alias still changes it in the leader's memory.
+# Other bugs would get this id too, so it is known only where it was traced to this cause.
+- ids: ["nodes-agree: identity/entity"]
+  servers: [openbao@2.7.2]
+  cause: *refused_alias
 - ids: ["survives: GET sys/storage/raft/autopilot/configuration after *"]
   servers: ["*"]
   cause: A duration of 0s seems to change nothing, but brings the default back with the next leader.
@@ -141,7 +148,10 @@
 - ids: ["reads-back: POST sys/quotas/rate-limit/{name} role"]
   servers: ["*"]
   cause: The role of an existing quota cannot be changed.
-- ids: ["reads-back: * pki/issuer/{issuer_ref} delta_crl_distribution_points", "reads-back: POST ssh/config/ca issuer_name"]
+- ids: ["reads-back: * pki/issuer/{issuer_ref} *delta_crl_distribution_points"]
+  servers: [openbao@*]
+  cause: The field is stored only with an issuer's other URLs.
+- ids: ["reads-back: POST ssh/config/ca issuer_name"]
   servers: [openbao@*]
   cause: The field is accepted and ignored.
 - ids: ["reads-back: * pki/issuer/{issuer_ref} *enable_aia_url_templating"]
