@@ -87,6 +87,16 @@ findings:
     node: hit
     command: vaultquake run scenarios/expiry/every-end-under-partition.yaml
     always: false
+  # A node that starts again serves reads before it has caught up, and so accepts a token that was revoked meanwhile.
+  - id: revoked-token-accepted-after-restart
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: token-expiry
+    code: accepted-after-missed-revocation
+    during: [kill]
+    node: hit
+    command: vaultquake run scenarios/expiry/every-end-under-leader-kill.yaml
+    always: false
   # If a leader is cut off while it rotates the key, the rotation fails (500), but the leader keeps the new version in
   # memory and encrypts with it until it steps down. The other nodes never get that version, and the next rotation gives
   # its number to another key. No node can decrypt the data that was encrypted with it.
