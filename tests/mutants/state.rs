@@ -231,11 +231,12 @@ impl State {
         }
     }
 
-    /// The newest answer to a read of this secret that is at least `age` old.
-    pub fn read_before(&self, path: &str, age: Duration) -> Answer {
+    /// The newest response to a read of this secret that is at least `age` old. It gets the request id of the `current` one, as
+    /// on a server with stale data. A repeated id would be a second bug.
+    pub fn read_before(&self, path: &str, age: Duration, current: &RawResponse) -> Answer {
         let seen = self.seen.lock().unwrap();
-        let reads = seen.reads.get(path)?;
-        reads.iter().rev().find(|(at, _)| at.elapsed() >= age).map(|(_, response)| response.clone())
+        let (_, old) = seen.reads.get(path)?.iter().rev().find(|(at, _)| at.elapsed() >= age)?;
+        Some(changed(old, |old| old["request_id"] = body(current)["request_id"].take()))
     }
 
     pub fn newest(&self, path: &str) -> u64 {

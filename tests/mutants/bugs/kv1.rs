@@ -21,7 +21,7 @@ pub async fn undone(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     let is_read_back = asked.kind == Kind::Operator && asked.method == Method::GET;
     match is_read_back && asked.is_of_key(2) {
-        true => ctx.read_before(&asked.path, AGE).or(Some(response)),
+        true => ctx.read_before(&asked.path, AGE, &response).or(Some(response)),
         false => Some(response),
     }
 }

@@ -98,7 +98,7 @@ pub async fn standby_redirects(asked: Asked, ctx: Arc<State>) -> Answer {
 pub async fn standby_behind(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if asked.kind == Kind::Read && asked.node != ctx.leader() {
-        return ctx.read_before(&asked.path, Duration::from_millis(300)).or(Some(response));
+        return ctx.read_before(&asked.path, Duration::from_millis(300), &response).or(Some(response));
     }
     Some(response)
 }

@@ -29,7 +29,7 @@ pub fn corrupted(response: &RawResponse) -> RawResponse {
 pub async fn from_the_past(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_leaders(&asked, &ctx) && ctx.one_in(5) {
-        return ctx.read_before(&asked.path, AGE).or(Some(response));
+        return ctx.read_before(&asked.path, AGE, &response).or(Some(response));
     }
     Some(response)
 }
@@ -38,7 +38,7 @@ pub async fn from_the_past(asked: Asked, ctx: Arc<State>) -> Answer {
 pub async fn long_ago(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if asked.kind == Kind::Read && asked.node == ctx.culprit() {
-        return ctx.read_before(&asked.path, LONG_AGO).or(Some(response));
+        return ctx.read_before(&asked.path, LONG_AGO, &response).or(Some(response));
     }
     Some(response)
 }
@@ -106,7 +106,7 @@ pub async fn refused_value(asked: Asked, ctx: Arc<State>) -> Answer {
 pub async fn two_caches(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_leaders(&asked, &ctx) && ctx.one_in(2) {
-        let old = ctx.read_before(&asked.path, Duration::from_millis(200));
+        let old = ctx.read_before(&asked.path, Duration::from_millis(200), &response);
         let version = |response: &RawResponse| body(response)["data"]["metadata"]["version"].as_u64();
         return old.filter(|old| version(old) < version(&response)).or(Some(response));
     }

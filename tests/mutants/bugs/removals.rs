@@ -26,7 +26,7 @@ pub async fn destroy_lost(asked: Asked, ctx: Arc<State>) -> Answer {
 pub async fn revived(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if asked.kind == Kind::Read && response.status == 404 {
-        return ctx.read_before(&asked.path, Duration::ZERO).or(Some(response));
+        return ctx.read_before(&asked.path, Duration::ZERO, &response).or(Some(response));
     }
     Some(response)
 }
