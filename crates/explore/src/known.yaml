@@ -77,8 +77,8 @@
 - ids: ["refusal-changes-nothing: POST identity/entity-alias*", "refusal-changes-nothing: POST identity/alias*"]
   servers: [openbao@*]
   cause: &refused_alias A refused update of an alias still changes it in the leader's memory.
-# Other bugs would get this id too, so it is known only where it was traced to this cause.
-- ids: ["nodes-agree: identity/entity"]
+# Other bugs would get these ids too, so they are known only on the release where they had this cause.
+- ids: ["nodes-agree: identity/entity", "survives: GET identity/*alias/id/{id} after *"]
   servers: [openbao@2.7.2]
   cause: *refused_alias
 - ids: ["survives: GET sys/storage/raft/autopilot/configuration after *"]
