@@ -60,6 +60,7 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool> {
         .iter()
         .any(|id| scenario.expects(id))
         || scenario.replaces_versions()
+        || scenario.server.performance_multiplier.is_some()
         || changes_settings;
     Ok(is_alone || needs.into_iter().any(is_beyond))
 }
