@@ -16,7 +16,7 @@ use vaultquake_cluster::server::ServerBinary;
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::{RunFolder, SavedRun, read_run};
-use vaultquake_model::{ActionKind, AttachFile, KnownFinding, Scenario, Server};
+use vaultquake_model::{ActionKind, AttachFile, KnownFinding, Scenario, Server, ServerTuning};
 use vaultquake_run::fault::of_step;
 use vaultquake_run::runner::{self, BackendChoice, ParallelRuns, RunRequest, Stop};
 use vaultquake_scenario::{load_known_findings, load_scenario};
@@ -55,12 +55,12 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool> {
     let needs = scenario.timeline.iter().flat_map(|step| of_step(step).needs());
     let changes_settings =
         scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)));
-    // The shared cluster must not be upgraded.
+    // The shared cluster must not be upgraded, and has the default settings.
     let is_alone = ["snapshot-equal", "storm-over", "server-sound", "no-leak", "static-password"]
         .iter()
         .any(|id| scenario.expects(id))
         || scenario.replaces_versions()
-        || scenario.server.performance_multiplier.is_some()
+        || scenario.server != ServerTuning::default()
         || changes_settings;
     Ok(is_alone || needs.into_iter().any(is_beyond))
 }
