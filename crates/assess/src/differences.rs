@@ -3,6 +3,7 @@
 //! A file is compared twice: with its copy among the drills, and in each run with what its program got.
 
 use crate::assessment::{Difference, FileLines};
+use crate::plan::Owner;
 use crate::variant::Variant;
 use crate::words::listed;
 use std::collections::BTreeSet;
@@ -36,8 +37,8 @@ fn placed(found: FileDifference, variant: &Variant) -> Option<Difference> {
     let given = variant.plan.given_file(&path);
     let has_defaults = variant.deployment.facts.configuration.value() == Some(&Configuration::Defaults);
     match given {
-        Some(file) if file.is_next() => None,
-        Some(file) if has_defaults && file.name.starts_with("files/server-") => {
+        Some(file) if file.owner == Owner::NextServer => None,
+        Some(file) if has_defaults && file.owner == Owner::Server => {
             found.lines.is_empty().then(|| Difference { can_change_result: false, ..Difference::new(found) })
         }
         Some(file) => {

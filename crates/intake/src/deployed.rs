@@ -1,7 +1,7 @@
 //! What a reader has found by following the references of whatever deploys a cluster.
 
 use crate::server::ServerText;
-use crate::{Facts, Finding, Operations, Place, ServerHost, Source, TakenFile, UnreadFile};
+use crate::{Facts, FileRole, Finding, Operations, Place, ServerHost, Source, TakenFile, UnreadFile};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -71,7 +71,7 @@ impl Deployed {
         texts.map(|source| &source.file).chain(listed).chain(&self.understood)
     }
 
-    pub fn take(&mut self, path: &Path, taken_for: &'static str) {
+    pub fn take(&mut self, path: &Path, taken_for: FileRole) {
         let file = TakenFile { path: path.to_owned(), taken_for };
         if !self.files.contains(&file) {
             self.files.push(file);

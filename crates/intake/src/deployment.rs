@@ -1,6 +1,8 @@
 //! One deployment, as its files describe it.
 
-use crate::{AuditDevice, BalancerProgram, Event, Facts, Finding, OperationNotes, Place, Placed, Source};
+use crate::{
+    AuditDevice, BalancerProgram, Event, Facts, FileRole, Finding, OperationNotes, Place, Placed, Source,
+};
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -45,7 +47,7 @@ pub struct Deployment {
 }
 
 impl Deployment {
-    pub(crate) fn take(&mut self, path: &Path, taken_for: &'static str) {
+    pub(crate) fn take(&mut self, path: &Path, taken_for: FileRole) {
         let file = TakenFile { path: path.to_owned(), taken_for };
         if !self.files.contains(&file) {
             self.files.push(file);
@@ -74,7 +76,8 @@ pub struct MentioningFile {
 pub struct TakenFile {
     pub path: PathBuf,
     /// Such as `server configuration` or `backup schedule`.
-    pub taken_for: &'static str,
+    #[schemars(with = "String")]
+    pub taken_for: FileRole,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]

@@ -15,6 +15,7 @@ mod deployers;
 mod deployment;
 mod embedded;
 mod facts;
+mod file_role;
 mod fix;
 mod from_cluster;
 mod kubernetes;
@@ -41,6 +42,7 @@ mod yaml_tree;
 
 pub use deployment::*;
 pub use facts::*;
+pub use file_role::FileRole;
 pub use fix::{Edit, Fix, FixKind, Patch, fixes, patch, patch_root};
 pub use operation_notes::OperationNotes;
 pub use server_host::{ServerHost, ServerProcess};

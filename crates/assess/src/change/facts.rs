@@ -14,7 +14,7 @@ pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
     else {
         return None;
     };
-    let files = |own: &Deployment| own.files.iter().filter(|file| file.taken_for.contains("backup")).count();
+    let files = |own: &Deployment| own.files.iter().filter(|file| file.taken_for.is_of_backup()).count();
     let what =
         format!("The change removes the backup that ran every {interval}, and the files show no other.");
     let advice = "Keep it. If something else makes the backups now, give --accept `code: no-backup`.";

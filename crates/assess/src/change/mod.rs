@@ -99,9 +99,9 @@ pub fn judge_change(
     lost_kinds.retain(|kind| !new_files.files.iter().any(|file| file.taken_for == *kind));
     lost_kinds.dedup();
     undecided.extend(
-        lost_kinds
-            .into_iter()
-            .map(|kind| format!("Only the old files have this kind, so it was not compared: {kind}.")),
+        lost_kinds.into_iter().map(|kind| {
+            format!("Only the old files have this kind, so it was not compared: {}.", kind.name())
+        }),
     );
 
     let first = |outcome| comparisons.iter().find(|it| it.outcome == outcome).map(sentence);

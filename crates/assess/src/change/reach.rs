@@ -8,13 +8,13 @@ use super::facts;
 use super::lines::{ChangedLine, Line, changed, significant};
 use crate::assessment::Difference;
 use crate::differences;
-use crate::plan::{GivenFile, Plan, Setting};
+use crate::plan::{GivenFile, Owner, Plan, Setting};
 use crate::variant::Variant;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use vaultquake_driver::accept_file::AcceptedFinding;
 use vaultquake_input::client_path::is_in;
-use vaultquake_intake::{Code, Deployment, Edit, Place, TakenFile};
+use vaultquake_intake::{Code, Deployment, Edit, FileRole, Place, TakenFile};
 use vaultquake_model::FileDifference;
 
 /// Each reads all files again. Further lines count as not tested.
@@ -68,7 +68,11 @@ impl Reach<'_> {
 
     /// Adds every changed line to `touched`.
     fn in_files_of_programs(&self, touched: &mut BTreeSet<Place>) -> Vec<Place> {
-        let all = self.variants.iter().flat_map(|variant| &variant.plan.given).filter(|file| !file.is_next());
+        let all = self
+            .variants
+            .iter()
+            .flat_map(|variant| &variant.plan.given)
+            .filter(|file| file.owner != Owner::NextServer);
         let mut found = Vec::new();
         for name in BTreeSet::from_iter(all.map(|file| Path::new(&file.name))) {
             let files = self.variants.map(|variant| variant.plan.given_file(name));
@@ -83,7 +87,7 @@ impl Reach<'_> {
                         .map(|(file, line)| withheld(line, file, self.variants[side]))
                         .unwrap_or_default()
                 });
-                let is_of_server = name.to_string_lossy().starts_with("files/server-");
+                let is_of_server = files.iter().flatten().any(|file| file.owner == Owner::Server);
                 if (before != after || !is_of_server && moves_a_path(&pair, &old)) && !needs_no_drill(&pair) {
                     found.extend(places.rev().take(1));
                 }
@@ -154,7 +158,7 @@ fn is_doubted(place: &Place, plan: &Plan) -> bool {
 
 /// The reader of the unit doubts one that is short enough to matter.
 fn is_timeout_of_unit(pair: &ChangedLine, place: &Place, deployment: &Deployment) -> bool {
-    deployment.files.contains(&TakenFile { path: place.file.clone(), taken_for: "unit of the server" })
+    deployment.files.contains(&TakenFile { path: place.file.clone(), taken_for: FileRole::ServerUnit })
         && pair.iter().flatten().all(|line| is_in("timeoutsec timeoutstartsec timeoutstopsec", &line.key()))
 }
 
@@ -252,6 +256,6 @@ fn deployed_files(deployment: &Deployment) -> Vec<&TakenFile> {
     deployment
         .files
         .iter()
-        .filter(|file| file.taken_for != "promises" && !data.contains(&&file.path))
+        .filter(|file| file.taken_for != FileRole::Promises && !data.contains(&&file.path))
         .collect()
 }

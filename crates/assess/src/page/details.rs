@@ -206,8 +206,10 @@ pub fn scope(assessment: &Assessment) -> Block {
     let sentences = |all: &[String]| list(all.iter().map(|sentence| with_code(sentence, Format::Html)));
     let needless = assessment.not_run.iter().filter(|it| !it.is_needed);
     let needless = Vec::from_iter(needless.map(|it| format!("{}: {}.", describe(it.event).title, it.why)));
-    let files =
-        assessment.files.iter().map(|file| row![Code.text(file.path.to_string_lossy()), file.taken_for]);
+    let files = assessment
+        .files
+        .iter()
+        .map(|file| row![Code.text(file.path.to_string_lossy()), file.taken_for.name()]);
     let left_aside = assessment.left_aside.iter().map(|file| row![Code.text(file.to_string_lossy())]);
     let left_aside = Table::new(&[("File", Prose)], left_aside).cut(LEFT_ASIDE_SHOWN, "files");
     Main.titled(

@@ -129,7 +129,8 @@ impl Outline<'_> {
 
     fn files(&self) -> Block {
         let deployment = &self.variant.deployment;
-        let files = deployment.files.iter().map(|file| row![file.taken_for, file.path.to_string_lossy()]);
+        let files =
+            deployment.files.iter().map(|file| row![file.taken_for.name(), file.path.to_string_lossy()]);
         let files = Table::new(&[("", Short), ("", Short)], files).cut(FILES_SHOWN, "files");
         let ignored = self.ignored.saturating_sub(deployment.not_understood.len()) as u64;
         let ignored = (ignored > 0).then(|| {

@@ -1,6 +1,6 @@
 //! The entry of an Agent or a Proxy in a drill, and its files.
 
-use super::given::GivenFile;
+use super::given::{GivenFile, Owner};
 use serde_json::{Value, json};
 use vaultquake_configcheck::agent::{replace_agent_secrets, replace_template_secrets, template_stanzas};
 use vaultquake_configcheck::replace_hcl_secrets;
@@ -11,20 +11,27 @@ use vaultquake_scenario::{Node, map};
 
 pub fn entry(client: &Client, route: &Route) -> (Node, Vec<GivenFile>) {
     let name = |ending: &str| format!("files/client-{}{ending}", client.id);
-    let mut given = vec![GivenFile::new(name(".hcl"), &client.source, replace_agent_secrets)];
+    let mut given =
+        vec![GivenFile::new(Owner::ClientPath, name(".hcl"), &client.source, replace_agent_secrets)];
     let (mut templates, mut policies) = (json!({}), Vec::new());
     let hcl = Hcl::parse(&client.source.text);
     for (number, stanza) in (1..).zip(hcl.iter().flat_map(template_stanzas)) {
         let path = stanza.get("source").and_then(Hcl::text).unwrap_or_default();
         if let Some(source) = client.files.templates.get(&path) {
-            let mut file = GivenFile::new(name(&format!(".{number}.ctmpl")), source, |_| ());
+            let mut file =
+                GivenFile::new(Owner::ClientPath, name(&format!(".{number}.ctmpl")), source, |_| ());
             replace_template_secrets(&mut file.edited, stanza);
             templates[path] = json!(file.name);
             given.push(file);
         }
     }
     for (number, source) in (1..).zip(&client.files.policies) {
-        let file = GivenFile::new(name(&format!(".policy-{number}.hcl")), source, replace_hcl_secrets);
+        let file = GivenFile::new(
+            Owner::ClientPath,
+            name(&format!(".policy-{number}.hcl")),
+            source,
+            replace_hcl_secrets,
+        );
         policies.push(file.name.clone());
         given.push(file);
     }

@@ -7,8 +7,18 @@ use vaultquake_intake::{Deployment, Event, ServerHost, Source};
 use vaultquake_model::{ConfigFile, FileDifference, NodeHost};
 use vaultquake_scenario::{Node, map};
 
+#[derive(Clone, Copy, PartialEq)]
+pub enum Owner {
+    Server,
+    /// The server on the other side of a change. Its files are here only to be rolled out.
+    NextServer,
+    /// A balancer, an Agent or a Proxy.
+    ClientPath,
+}
+
 #[derive(Clone)]
 pub struct GivenFile {
+    pub owner: Owner,
     /// Its path in the folder of the drills.
     pub name: String,
     pub source: Source,
@@ -16,16 +26,11 @@ pub struct GivenFile {
 }
 
 impl GivenFile {
-    /// Whether it belongs to the other side of a change, and is here only to be rolled out.
-    pub fn is_next(&self) -> bool {
-        self.name.starts_with("files/next-")
-    }
-
-    pub fn new(name: String, source: &Source, replace_secrets: fn(&mut EditedFile)) -> Self {
+    pub fn new(owner: Owner, name: String, source: &Source, replace_secrets: fn(&mut EditedFile)) -> Self {
         let mut edited =
             EditedFile::new(&ConfigFile { path: name.clone().into(), text: source.text.clone() });
         replace_secrets(&mut edited);
-        Self { name, source: source.clone(), edited }
+        Self { owner, name, source: source.clone(), edited }
     }
 }
 
@@ -43,7 +48,8 @@ impl GivenHost {
     }
 }
 
-pub fn hosts(deployment: &Deployment, prefix: &str) -> Vec<GivenHost> {
+pub fn hosts(deployment: &Deployment, owner: Owner) -> Vec<GivenHost> {
+    let prefix = if owner == Owner::NextServer { "next" } else { "server" };
     let all = &deployment.server.hosts;
     let given = |(index, mut host): (usize, ServerHost)| {
         let name = |part| match part {
@@ -52,7 +58,7 @@ pub fn hosts(deployment: &Deployment, prefix: &str) -> Vec<GivenHost> {
         };
         let parts = (1..).zip(&host.configuration);
         let mut files = Vec::from_iter(
-            parts.map(|(part, source)| GivenFile::new(name(part), source, replace_hcl_secrets)),
+            parts.map(|(part, source)| GivenFile::new(owner, name(part), source, replace_hcl_secrets)),
         );
         let mut stand_ins = StandIns::new(all, index, deployment.facts.node_count());
         files.iter_mut().for_each(|file| stand_ins.fill_file(&mut file.edited));
@@ -113,7 +119,7 @@ mod tests {
     /// The key `server` with its files, and the decisive differences with their lines.
     fn planned(files: &[(&str, &str)]) -> (String, Vec<(String, Vec<usize>)>) {
         let deployment = variant(files).deployment;
-        let hosts = hosts(&deployment, "server");
+        let hosts = hosts(&deployment, Owner::Server);
         let given = Vec::from_iter(hosts.iter().flat_map(|host| &host.files));
         let mut differences = process_differences(&hosts);
         differences.extend(given.iter().flat_map(|file| file.edited.differences(&file.edited.text)));

@@ -16,7 +16,7 @@ mod upkeep;
 
 pub use alerts::SCRAPE_FILE;
 pub use faults::Timing;
-pub use given::GivenFile;
+pub use given::{GivenFile, Owner};
 pub use running::differences as unread_of_cluster;
 
 use crate::assessment::NotRun;
@@ -94,7 +94,7 @@ impl Plan {
         if deployment.rules.is_some() && rules.is_none() {
             gaps.push("Your alert rules were not tested, because `prometheus` is not installed.".to_owned());
         }
-        let hosts = given::hosts(deployment, "server");
+        let hosts = given::hosts(deployment, Owner::Server);
         let writer = text::Writer { deployment, setting, hosts: &hosts, route: &route, rules };
         let (mut drills, mut not_run, mut files) = (Vec::new(), Vec::new(), writer.shared_files());
         let mut turns = (0..deployment.facts.node_count()).cycle();
@@ -169,8 +169,8 @@ impl Plan {
 
     /// Adds the drill in which a cluster of these files gets those of `new`, unless the servers' files are the same.
     pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &Setting) {
-        let (event, next) = (Event::Rollout, given::hosts(new, "next"));
-        let present = given::hosts(deployment, "server");
+        let (event, next) = (Event::Rollout, given::hosts(new, Owner::NextServer));
+        let present = given::hosts(deployment, Owner::Server);
         let Choice::Run(fault) = faults::choose(event, deployment, setting) else { return };
         if next.iter().map(GivenHost::meaning).ne(present.iter().map(GivenHost::meaning)) {
             let writer = text::Writer {

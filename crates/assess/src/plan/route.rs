@@ -1,7 +1,7 @@
 //! The way of the clients' requests in a drill: the user's balancer and clients, and stand-ins for what
 //! cannot run here.
 
-use super::given::GivenFile;
+use super::given::{GivenFile, Owner};
 use super::{BALANCER, stand_in};
 use crate::equipment::Equipment;
 use serde_json::json;
@@ -134,7 +134,7 @@ impl<'d> ClientRoute<'d> {
         }
         let replace_secrets =
             if program == BalancerProgram::Nginx { replace_nginx_secrets } else { replace_haproxy_secrets };
-        self.given.push(GivenFile::new(format!("files/{file}"), &source, replace_secrets));
+        self.given.push(GivenFile::new(Owner::ClientPath, format!("files/{file}"), &source, replace_secrets));
         self.add_balancer(&command, file, balancer.section.as_deref());
         self.enter_through(name);
     }

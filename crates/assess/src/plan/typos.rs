@@ -68,12 +68,19 @@ fn is_typo(one: &str, other: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::plan::given::Owner;
     use vaultquake_intake::Source;
 
     #[test]
     fn a_slip_of_one_letter_is_doubted_and_a_series_is_not() {
         let count = |text: &str| {
-            differences(&[GivenFile::new("a".into(), &Source::whole("a".into(), text), |_| ())]).len()
+            differences(&[GivenFile::new(
+                Owner::Server,
+                "a".into(),
+                &Source::whole("a".into(), text),
+                |_| (),
+            )])
+            .len()
         };
         assert_eq!(count("\"/etc/vault/tls/a.pem\"\n\"/etc/vault/tsl/a.key\""), 1);
         assert_eq!(count("https://kms.exmaple.com:8200 vault-1.example.com:8200"), 1);

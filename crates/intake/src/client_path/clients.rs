@@ -2,7 +2,7 @@
 
 use crate::address::Address;
 use crate::client::Options;
-use crate::{Client, Code, Deployment, Event, Finding, Harm, Place, Role, Tree};
+use crate::{Client, Code, Deployment, Event, FileRole, Finding, Harm, Place, Role, Tree};
 use std::collections::BTreeSet;
 use vaultquake_input::Hcl;
 use vaultquake_model::{ClientPath, Span};
@@ -49,8 +49,8 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
         found.backoff();
     }
     for Client { files, .. } in deployment.clients.clone() {
-        files.templates.values().for_each(|source| deployment.take(&source.file, "template of an Agent"));
-        files.policies.iter().for_each(|source| deployment.take(&source.file, "policy of a client"));
+        files.templates.values().for_each(|source| deployment.take(&source.file, FileRole::AgentTemplate));
+        files.policies.iter().for_each(|source| deployment.take(&source.file, FileRole::ClientPolicy));
     }
 }
 

@@ -2,10 +2,10 @@
 
 use super::objects::{POD, is_unevaluated, referred};
 use super::stand_ins::{UNDECIDED, server_text};
-use crate::Source;
 use crate::deployed::Deployed;
 use crate::server::ServerText;
 use crate::yaml_tree::Node;
+use crate::{FileRole, Source};
 use vaultquake_configcheck::options::all_types;
 use vaultquake_kubecheck::check::{File, Server};
 
@@ -55,7 +55,7 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
         });
     for text in &mut texts {
         text.is_uncertain |= !is_followed || may_hide_seal;
-        deployed.take(&text.source.file, "Kubernetes objects");
+        deployed.take(&text.source.file, FileRole::KubernetesObjects);
     }
     if !is_followed || may_hide_seal {
         let sentence = "A part of the servers' settings is not in these files, or is made when a pod starts.";

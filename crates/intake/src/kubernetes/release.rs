@@ -5,7 +5,7 @@ use super::objects::is_unevaluated;
 use super::workload;
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
-use crate::{Code, Fact, Finding, Harm, Place, UnreadFile};
+use crate::{Code, Fact, FileRole, Finding, Harm, Place, UnreadFile};
 use std::mem::take;
 use vaultquake_kubecheck::check::Risk;
 use vaultquake_model::bail;
@@ -52,7 +52,7 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
     deployed.place = release.place.clone();
     for file in &mut deployed.files {
         if has_file(&release.values, &file.path) {
-            file.taken_for = "Helm values";
+            file.taken_for = FileRole::HelmValues;
         }
     }
     deployed.files.dedup();

@@ -3,7 +3,7 @@
 use super::objects::{is_unevaluated, kind, may_be_in, name, namespace, referred};
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
-use crate::{CheckProtocol, Code, Fact, Finding, Harm, HealthCheck, LeaderService, Route};
+use crate::{CheckProtocol, Code, Fact, FileRole, Finding, Harm, HealthCheck, LeaderService, Route};
 use k8s_openapi::api::core::v1::{Probe, Service};
 use serde_json::json;
 use vaultquake_kubecheck::check::{Server, equivalent_request};
@@ -46,7 +46,7 @@ pub fn add<'o>(
         routed.extend(reached.map(|way| Way { entrance, ..*way }));
     }
     for way in direct.iter().chain(&routed) {
-        deployed.take(&way.entrance.place.file, "Kubernetes objects");
+        deployed.take(&way.entrance.place.file, FileRole::KubernetesObjects);
     }
     let usable = Vec::from_iter(direct.into_iter().filter(|way| way.is_for_any_client()));
     let is_exposed = |way: &&Way| matches!(way.written.text("spec.type"), Some("LoadBalancer" | "NodePort"));

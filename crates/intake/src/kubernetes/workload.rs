@@ -5,7 +5,8 @@ use super::{alerts, configuration, jobs, monitors, route};
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
 use crate::{
-    AuditDevice, Code, Fact, Finding, Harm, Place, Placed, Route, UnreadFile, Unsealer, operations, release,
+    AuditDevice, Code, Fact, FileRole, Finding, Harm, Place, Placed, Route, UnreadFile, Unsealer, operations,
+    release,
 };
 use k8s_openapi::api::core::v1::PodSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -59,7 +60,7 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
             resources.unread.extend(GRANTING.into_iter().filter(|own| *own == kind(other)));
         }
     }
-    deployed.take(&object.place.file, "Kubernetes objects");
+    deployed.take(&object.place.file, FileRole::KubernetesObjects);
     deployed.facts.restarts = Fact::Read(true, object.place.clone());
     let set = resources.stateful_sets.first().filter(|_| !left_out.contains(&String::new()));
     if let Some(installation) = set.and_then(|set| Installation::new(&resources, set)) {
@@ -132,7 +133,7 @@ impl Workload<'_> {
             let own = referred(objects, object, "PodDisruptionBudget", resources::name(budget));
             if let Some(own) = own.filter(|_| budget.spec.iter().any(|spec| self.is_selected(&spec.selector)))
             {
-                deployed.take(&own.place.file, "Kubernetes objects");
+                deployed.take(&own.place.file, FileRole::KubernetesObjects);
             }
         }
         let unsealer = operations::facts(&deployed.operations, "raft").unseal;

@@ -4,7 +4,7 @@ use super::api_objects::{add_audit_device, add_role, note_token_ttl};
 use super::calendar::duration;
 use crate::operation_notes::{BackupJob, Doubt, Schedule, Subject};
 use crate::shell::{Certainty, Command, has_gap, operands, option};
-use crate::{Operations, Placed};
+use crate::{FileRole, Operations, Placed};
 
 /// Adds what a command among all those of one run does, and returns what its file is taken for.
 pub(super) fn read(
@@ -12,7 +12,7 @@ pub(super) fn read(
     all: &[Command],
     doubt: Doubt,
     operations: &mut Operations,
-) -> Option<&'static str> {
+) -> Option<FileRole> {
     if doubt.is_none() {
         super::access::read_command(command, &mut operations.notes.access);
         super::seal_token::read_command(command, operations);
@@ -57,7 +57,7 @@ fn enable(
     arguments: &[String],
     doubt: Doubt,
     operations: &mut Operations,
-) -> Option<&'static str> {
+) -> Option<FileRole> {
     let kind = *operands(arguments, "-path -description -address -namespace").first()?;
     let mount = option(arguments, "-path").or(option(arguments, "--path")).unwrap_or(kind).trim_matches('/');
     let file = option(arguments, "file_path").or(option(arguments, "path"));
@@ -93,7 +93,7 @@ fn disable(command: &Command, mount: &str, operations: &mut Operations) {
     }
 }
 
-fn write(command: &Command, doubt: Doubt, operations: &mut Operations) -> Option<&'static str> {
+fn write(command: &Command, doubt: Doubt, operations: &mut Operations) -> Option<FileRole> {
     let arguments = command.after(&["write"])?;
     let path = arguments.iter().find(|word| word.contains('/') && !word.starts_with('-'))?;
     let place = command.place.clone();
@@ -108,7 +108,7 @@ fn write(command: &Command, doubt: Doubt, operations: &mut Operations) -> Option
         ["sys", "storage", "raft", "snapshot-auto", "config", _] => {
             let value = duration(given("interval")?).map_or(Schedule::Unknown, Schedule::Every);
             operations.notes.backups.push(BackupJob::new(Subject::Snapshots, Placed { value, place }, doubt));
-            Some("backup schedule")
+            Some(FileRole::BackupSchedule)
         }
         _ => None,
     }

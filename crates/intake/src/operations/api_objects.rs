@@ -1,7 +1,7 @@
 //! Audit devices and roles, from their options, whichever tool sends them to the server.
 
 use super::calendar::duration;
-use crate::{AuditDevice, Operations, Place, Placed, Role};
+use crate::{AuditDevice, FileRole, Operations, Place, Placed, Role};
 use std::path::Path;
 
 pub(super) fn add_audit_device(
@@ -9,7 +9,7 @@ pub(super) fn add_audit_device(
     file: Option<&str>,
     place: Place,
     operations: &mut Operations,
-) -> Option<&'static str> {
+) -> Option<FileRole> {
     let value = match (kind, file) {
         ("socket", _) => AuditDevice::Socket,
         ("syslog", _) => AuditDevice::Syslog,
@@ -27,7 +27,7 @@ pub(super) fn add_audit_device(
     if !devices.contains(&device) {
         devices.push(device);
     }
-    Some("audit devices")
+    Some(FileRole::AuditDevices)
 }
 
 /// For a role of any auth method. Batch tokens leave no lease.
@@ -35,7 +35,7 @@ pub(super) fn note_token_ttl<'t>(
     option: impl Fn(&str) -> Option<&'t str>,
     place: Place,
     operations: &mut Operations,
-) -> Option<&'static str> {
+) -> Option<FileRole> {
     let keys =
         ["token_period", "period", "token_ttl", "ttl", "token_max_ttl", "max_ttl", "token_explicit_max_ttl"];
     let given = keys.into_iter().filter_map(&option).map(duration).collect::<Option<Vec<_>>>()?;
@@ -49,7 +49,7 @@ pub(super) fn note_token_ttl<'t>(
         None if option("allowed_redirect_uris").is_none() => notes.roles_without_ttl.push(place),
         _ => {}
     }
-    Some("roles")
+    Some(FileRole::Roles)
 }
 
 /// A later write to a role changes only the options that it has.
@@ -58,7 +58,7 @@ pub(super) fn add_role<'t>(
     option: impl Fn(&str) -> Option<&'t str>,
     place: Place,
     operations: &mut Operations,
-) -> &'static str {
+) -> FileRole {
     note_token_ttl(&option, place.clone(), operations);
     let known =
         operations.roles.iter().position(|role| role.name == name).map(|it| operations.roles.remove(it));
@@ -80,5 +80,5 @@ pub(super) fn add_role<'t>(
         secret_id_ttl: span("secret_id_ttl", known.and_then(|role| role.secret_id_ttl)),
         secret_id_num_uses: uses.unwrap_or(known.and_then(|role| role.secret_id_num_uses)),
     });
-    "roles"
+    FileRole::Roles
 }

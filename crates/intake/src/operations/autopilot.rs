@@ -5,7 +5,7 @@ use super::setting::Setting;
 use crate::operation_notes::Replacing;
 use crate::shell::{Command, option};
 use crate::terraform::Resource;
-use crate::{Code, Event, Finding, Harm, Operations, Place, Placed, Source};
+use crate::{Code, Event, FileRole, Finding, Harm, Operations, Place, Placed, Source};
 use vaultquake_model::{Autopilot, Span};
 
 const DEAD_AFTER_DEFAULT: Span = Span::from_secs(86_400);
@@ -17,7 +17,7 @@ const MAINTENANCE: Span = Span::from_secs(600);
 /// A group replaces a machine sooner than this.
 const REPLACEMENT: Span = Span::from_secs(3_600);
 
-pub(super) fn read_command(command: &Command, operations: &mut Operations) -> Option<&'static str> {
+pub(super) fn read_command(command: &Command, operations: &mut Operations) -> Option<FileRole> {
     let words = command.after(&["autopilot", "set-config"]).or(command
         .after(&["sys/storage/raft/autopilot/configuration"])
         .filter(|_| command.has_any(&["write"])))?;
@@ -29,7 +29,7 @@ pub(super) fn read_command(command: &Command, operations: &mut Operations) -> Op
     set(given, &command.place, operations)
 }
 
-pub(super) fn read_resource(resource: &Resource, operations: &mut Operations) -> Option<&'static str> {
+pub(super) fn read_resource(resource: &Resource, operations: &mut Operations) -> Option<FileRole> {
     let given = |key: &str| {
         let of_provider = (key == "min_quorum").then(|| QUORUM_MIN.to_string());
         resource.values.get(key).map(|value| value.written()).or(of_provider)
@@ -42,7 +42,7 @@ fn set(
     given: impl Fn(&str) -> Option<String>,
     place: &Place,
     operations: &mut Operations,
-) -> Option<&'static str> {
+) -> Option<FileRole> {
     let mut value = operations.notes.autopilot.clone().map(|earlier| earlier.value).unwrap_or_default();
     if let Some(text) = given("cleanup_dead_servers") {
         value.cleanup_dead_servers = Some(text.parse().ok()?);
@@ -67,7 +67,7 @@ fn set(
         return None;
     }
     operations.notes.autopilot = Some(Placed { value, place: place.clone() });
-    Some("autopilot")
+    Some(FileRole::Autopilot)
 }
 
 /// The marks of comments in the usual languages, and what ends each.

@@ -11,11 +11,11 @@ use crate::address::names_the_server;
 use crate::operation_notes::{BackupJob, Schedule, Subject};
 use crate::shell::{Command, Shell, UNKNOWN, Unset, has_gap};
 use crate::yaml_tree::Node;
-use crate::{Code, Finding, Harm, Operations, Place, Placed, Source, release};
+use crate::{Code, FileRole, Finding, Harm, Operations, Place, Placed, Source, release};
 use std::path::Path;
 
 /// A CronJob, a Job or a workload that refers to the cluster.
-pub(crate) fn read_document(object: &Node, operations: &mut Operations) -> Option<&'static str> {
+pub(crate) fn read_document(object: &Node, operations: &mut Operations) -> Option<FileRole> {
     let mut reader = Reader::new(Shell::default(), operations);
     workload(object, &mut reader);
     reader.taken.first().map(|file| file.taken_for)

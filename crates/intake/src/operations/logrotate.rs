@@ -6,7 +6,7 @@ use crate::address::names_the_server;
 use crate::server::Node;
 use crate::shell::{UNKNOWN, file_name, has_gap, split, stem};
 use crate::upkeep::{RotationStanza, UnitControl};
-use crate::{Code, Deployment, Event, Finding, Harm, Rotation, RotationEffect, Source, Unsealer};
+use crate::{Code, Deployment, Event, FileRole, Finding, Harm, Rotation, RotationEffect, Source, Unsealer};
 use vaultquake_model::{LogRotation, fits_glob};
 
 const SCRIPTS_BEFORE: [&str; 3] = ["firstaction", "prerotate", "preremove"];
@@ -198,7 +198,7 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
             );
             deployment.leave(&place.file, &why);
         } else if let Some(effect) = effect {
-            deployment.take(&place.file, "log rotation");
+            deployment.take(&place.file, FileRole::LogRotation);
             let found = finding(effect, outcome == Some(Outcome::CannotReload), deployment);
             rotations.push((Rotation { effect, per_month: stanza.per_month(), place }, found));
         }

@@ -4,7 +4,7 @@ use super::calendar;
 use super::options::Options;
 use super::reader::Reader;
 use crate::operation_notes::{BackupJob, Schedule, Subject};
-use crate::{Placed, Source};
+use crate::{FileRole, Placed, Source};
 
 const OWN_OPTIONS: [&str; 7] = [
     "synchronous_commit",
@@ -57,5 +57,5 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
         let schedule = Placed { value: Schedule::Every(interval), place: timeout.place.clone() };
         operations.notes.backups.push(BackupJob::new(Subject::Storage("postgresql"), schedule, None));
     }
-    reader.take(&source.file, "PostgreSQL configuration");
+    reader.take(&source.file, FileRole::PostgresConfiguration);
 }

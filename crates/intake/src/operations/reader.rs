@@ -6,7 +6,7 @@ use super::{api_commands, backup, backup_file, unseal};
 use crate::address::names_the_server;
 use crate::operation_notes::{BackupJob, Doubt, Schedule, Subject, read_unless};
 use crate::shell::{Command, Shell, file_name};
-use crate::{Fact, Operations, Place, Placed, TakenFile, Unsealer};
+use crate::{Fact, FileRole, Operations, Place, Placed, TakenFile, Unsealer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use vaultquake_model::Span;
@@ -67,7 +67,7 @@ impl<'r> Reader<'r> {
         }
     }
 
-    pub fn take(&mut self, path: &Path, taken_for: &'static str) {
+    pub fn take(&mut self, path: &Path, taken_for: FileRole) {
         if self.taken.iter().all(|file| file.path != path) {
             self.taken.push(TakenFile { path: path.to_owned(), taken_for });
         }
@@ -85,7 +85,7 @@ impl<'r> Reader<'r> {
         if may_be_store(&job.subject) {
             self.take(
                 &job.schedule.place.file,
-                if is_off { "backup schedule that is turned off" } else { "backup schedule" },
+                if is_off { FileRole::DisabledBackupSchedule } else { FileRole::BackupSchedule },
             );
         }
         self.operations.notes.backups.push(BackupJob { doubt: self.doubt.or(job.doubt), ..job });
@@ -118,7 +118,7 @@ impl<'r> Reader<'r> {
             super::setup_commands::read(&run.commands, &mut self.operations.notes);
         }
         if let Some(Unsealing { command, doubt }) = unseal::find(&run.commands) {
-            self.take(&command.place.file, "script that unseals");
+            self.take(&command.place.file, FileRole::UnsealScript);
             let trigger =
                 if command.repeats && trigger == Trigger::Once { Trigger::Supervised } else { trigger };
             self.add_unsealer(
@@ -178,9 +178,12 @@ impl<'r> Reader<'r> {
         if is_listed {
             self.take(
                 &command.place.file,
-                if schedule.is_some() { "backup job" } else { "backup job without a schedule" },
+                if schedule.is_some() { FileRole::BackupJob } else { FileRole::UnscheduledBackupJob },
             );
-            run.scripts.iter().filter(|_| schedule.is_some()).for_each(|path| self.take(path, "backup job"));
+            run.scripts
+                .iter()
+                .filter(|_| schedule.is_some())
+                .for_each(|path| self.take(path, FileRole::BackupJob));
         }
     }
 
@@ -199,7 +202,7 @@ impl<'r> Reader<'r> {
         let known = std::mem::take(&mut self.operations.notes.unsealer);
         let is_better = found.value() == Some(&Unsealer::Program);
         self.operations.notes.unsealer = if is_better { found.or(known) } else { known.or(found) };
-        self.take(&place.file, "job that unseals");
+        self.take(&place.file, FileRole::UnsealJob);
     }
 }
 

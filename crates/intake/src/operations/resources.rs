@@ -10,7 +10,7 @@ use crate::operation_notes::{BackupJob, Doubt, Schedule, Subject};
 use crate::platform::{ENGINES, of_arguments};
 use crate::shell::Shell;
 use crate::terraform::{self, Resource, Stack, Value, objects};
-use crate::{Operations, Placed, Source, Tree};
+use crate::{FileRole, Operations, Placed, Source, Tree};
 use std::collections::{BTreeMap, BTreeSet};
 
 const UNDECIDED: &str = "the files do not decide every value on which that resource depends";
@@ -54,7 +54,7 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
         let (own, others): (Vec<_>, Vec<_>) = stack.resources.iter().partition(|own| only_configures(own));
         for file in stack.files.iter().filter(|file| !own.is_empty() && paths.contains(file)) {
             if others.iter().all(|other| other.place.file != *file) {
-                reader.take(file, "Terraform");
+                reader.take(file, FileRole::Terraform);
             }
         }
     }
@@ -102,10 +102,7 @@ fn read(stack: &Stack, reader: &mut Reader) {
     database(stack, reader);
 }
 
-fn of_api(
-    Resource { kind, name, values, place, .. }: &Resource,
-    reader: &mut Reader,
-) -> Option<&'static str> {
+fn of_api(Resource { kind, name, values, place, .. }: &Resource, reader: &mut Reader) -> Option<FileRole> {
     let kind = kind.strip_prefix("vault_")?;
     let keys = values.entries()?.keys();
     let options =

@@ -7,8 +7,8 @@ use super::setting::Setting;
 use crate::address::Address;
 use crate::operation_notes::{BackupJob, Bucket, KmsKey, Schedule, Upload, read_unless};
 use crate::{
-    Basis, Code, Deployment, Fact, Finding, Harm, Place, Placed, SHAMIR, Safeguard, Safeguards, Tree,
-    rests_on, rules,
+    Basis, Code, Deployment, Fact, FileRole, Finding, Harm, Place, Placed, SHAMIR, Safeguard, Safeguards,
+    Tree, rests_on, rules,
 };
 use std::mem::take;
 use vaultquake_model::counted;
@@ -96,7 +96,7 @@ impl Reading<'_> {
         let may_leave =
             || notes.copies_backups || self.tree.sources().any(|own| has_word(&own.text, REMOTE_FOLDERS));
         let is_on_node = !job.is_in_container
-            && self.deployment.files.iter().any(|file| file.taken_for == "boot script")
+            && self.deployment.files.iter().any(|file| file.taken_for == FileRole::BootScript)
             && job.host.as_ref().is_none_or(|host| Address::of(&host.value).is_local());
         let (place, kept) = match (&job.upload, &job.never_sent) {
             (Some(upload), _) if upload.value.stays_in_cluster && upload.value.is_only => {

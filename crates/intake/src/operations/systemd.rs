@@ -7,7 +7,7 @@ use super::server_unit;
 use super::unit::{Mode, Unit, mode};
 use crate::operation_notes::{BackupJob, Schedule, StartLimit, Subject, Supervision, read_unless};
 use crate::shell::{Certainty, Command, file_name, has_gap, option};
-use crate::{Placed, ServerProcess};
+use crate::{FileRole, Placed, ServerProcess};
 use vaultquake_model::{FileDifference, Product, Span};
 
 pub(super) const SERVERS: [&str; 3] = ["vault.service", "openbao.service", "bao.service"];
@@ -88,7 +88,7 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
     let run = service.run(&reader.machine);
     reader.doubting(doubt.or(service.doubt), |reader| reader.record(&run, Trigger::Scheduled(runs), place));
     if reader.taken.iter().any(|file| file.path == timer.file) {
-        reader.take(&service.file, "unit that a timer starts");
+        reader.take(&service.file, FileRole::TimedUnit);
     }
 }
 
@@ -159,10 +159,10 @@ fn service(unit: &Unit, reader: &mut Reader) {
                 let control = super::orders::of_unit(unit, &reader.machine, reader.doubt);
                 reader.operations.upkeep.units.extend(control);
             }
-            reader.take(&unit.file, "unit of the server");
+            reader.take(&unit.file, FileRole::ServerUnit);
             reader.take(
                 &unit.get("Service.Restart").map_or(place, |option| &option.place).file,
-                "unit of the server",
+                FileRole::ServerUnit,
             );
             Trigger::WithServer
         }
@@ -219,7 +219,7 @@ fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
         operations.notes.client_start_limit =
             start_limit(unit).or(operations.notes.client_start_limit.take());
     }
-    reader.take(&unit.file, "unit of a client");
+    reader.take(&unit.file, FileRole::ClientUnit);
 }
 
 /// Any other value does not restart a program that exits with an error. A comment after a value is a part of

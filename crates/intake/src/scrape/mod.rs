@@ -15,7 +15,7 @@ use crate::address::{Address, names_the_server};
 use crate::client_path::ServerFiles;
 use crate::rules::{self, difference_at};
 use crate::yaml_tree::{self, Node};
-use crate::{Code, Deployment, Finding, Harm, Rules, Scrape, Source, Tree};
+use crate::{Code, Deployment, FileRole, Finding, Harm, Rules, Scrape, Source, Tree};
 use serde_json::{Value, json};
 use vaultquake_model::{FileDifference, RuleExtras, prometheus_duration};
 
@@ -57,7 +57,7 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
     let mut can_run = true;
     for (file, job) in &chosen {
         let written = job::for_drills(job, file, &mut rules);
-        deployment.take(&job.place.file, "scrape configuration");
+        deployment.take(&job.place.file, FileRole::ScrapeConfiguration);
         rules.differences.extend(slow_intervals(job, file, &rules).into_iter().chain(undelivered(file)));
         deployment.findings.extend(pages_nobody(file).filter(|_| configurations.len() == 1));
         can_run &= written.is_some();

@@ -3,7 +3,7 @@
 use crate::rules::difference_at;
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
-use crate::{Code, Deployment, Finding, Harm, Source, Tree};
+use crate::{Code, Deployment, FileRole, Finding, Harm, Source, Tree};
 use regex_lite::Regex;
 use std::path::Path;
 use vaultquake_model::FileDifference;
@@ -49,7 +49,7 @@ pub fn keep_loaded(
     if sources.is_empty() {
         let what = "Prometheus loads none of the alerts about the cluster, so an outage pages nobody.";
         let finding = Finding::of_harm(Code::FileDoesNotWork, Harm::Unnoticed, what);
-        deployment.take(&place.file, "scrape configuration");
+        deployment.take(&place.file, FileRole::ScrapeConfiguration);
         deployment.findings.push(finding.at([place]).advising("Name their file under `rule_files`."));
     }
     doubts

@@ -11,7 +11,7 @@ use crate::deployed::Deployed;
 use crate::location::PRODUCTION;
 use crate::running::Record;
 use crate::server::{self, Node};
-use crate::{Code, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
+use crate::{Code, FileRole, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
 use crate::{Deployment, Fact, Facts, Monitoring, PromisesFile, SHAMIR, Server, Tree, may_share_a_disk};
 use std::collections::{BTreeSet, HashSet};
 use std::mem::{discriminant, take};
@@ -133,7 +133,7 @@ fn add_environment(deployed: &mut Deployed, files: &[&File]) {
         if let Some((seal, line)) = mentions.seal.filter(|(seal, _)| *seal != SHAMIR) {
             let reason = format!("{} sets it, and the server may get that variable", source.place(line));
             deployed.facts.seal = take(&mut deployed.facts.seal).or(Fact::guessed(seal.to_owned(), reason));
-            deployed.take(&source.file, "server environment");
+            deployed.take(&source.file, FileRole::ServerEnvironment);
         }
     }
 }
@@ -241,6 +241,6 @@ fn account_for(deployment: &mut Deployment, files: &[&File], others: &[&File], s
     for path in
         Vec::from_iter(unread.map(|UnreadFile { path, .. }| path).chain(mentioning.map(|file| file.path)))
     {
-        deployment.take(&path, "reviewed by you");
+        deployment.take(&path, FileRole::Reviewed);
     }
 }

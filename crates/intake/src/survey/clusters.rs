@@ -2,6 +2,7 @@
 
 use super::nodes::Draft;
 use super::recognise::File;
+use crate::FileRole;
 use crate::deployed::Deployed;
 use crate::location::{Location, Root, environment_in, words};
 use crate::server::Node;
@@ -84,7 +85,7 @@ pub fn of_drafts(drafts: Vec<Draft>, files: &[File]) -> (Vec<Cluster>, Vec<Failu
         foreign.map(|seen| format!("the server may be deployed by {}, which is not read", seen.kind()));
     let cluster = |Peers { site, nodes, doubt }| {
         let mut deployed = Deployed::new("a server configuration", nodes[0].storage.place.clone());
-        site.paths.iter().for_each(|path| deployed.take(path, "server configuration"));
+        site.paths.iter().for_each(|path| deployed.take(path, FileRole::ServerConfiguration));
         deployed.configurations = nodes.into_iter().map(|node| node.texts).collect();
         deployed.is_example = site.locations[0].is_example();
         Cluster { site, deployed, is_plain: true, doubt: foreign.clone().or(doubt.map(str::to_owned)) }

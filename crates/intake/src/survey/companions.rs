@@ -3,7 +3,7 @@
 use super::recognise::{File, Kind, of_text};
 use crate::address::Address;
 use crate::client_path::ServerFiles;
-use crate::{Balancer, Deployment, Fact, Facts, Monitoring, Place, Placed, Route, Source, Tree};
+use crate::{Balancer, Deployment, Fact, Facts, FileRole, Monitoring, Place, Placed, Route, Source, Tree};
 use crate::{balancer, operations, rules, scrape, traefik};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -53,7 +53,7 @@ impl Companions<'_> {
         }
         let facts = self.facts(deployment);
         if let Some(place) = facts.route.place().filter(|_| !deployment.facts.route.is_known()) {
-            deployment.take(&place.file, "load balancer");
+            deployment.take(&place.file, FileRole::LoadBalancer);
         }
         facts
     }
@@ -151,11 +151,11 @@ fn take(deployment: &mut Deployment, path: &Path, kind: &Kind) {
     let taken_for = match kind {
         Kind::Snapshot => {
             deployment.snapshots.push(path.to_owned());
-            "snapshot"
+            FileRole::Snapshot
         }
         Kind::AuditLog => {
             deployment.audit_logs.push(path.to_owned());
-            "audit log"
+            FileRole::AuditLog
         }
         Kind::Keys if deployment.keys.is_some() => {
             let why = "another file of keys was taken; put all shares into one file, and name only that";
@@ -163,13 +163,13 @@ fn take(deployment: &mut Deployment, path: &Path, kind: &Kind) {
         }
         Kind::Keys => {
             deployment.keys = Some(path.to_owned());
-            "unseal or recovery keys"
+            FileRole::Keys
         }
-        Kind::Promises(_) => "promises",
+        Kind::Promises(_) => FileRole::Promises,
         Kind::Balancer(balancer) => return take_balancer(deployment, path, balancer),
         Kind::Client(client) => {
             deployment.clients.push((**client).clone());
-            if client.is_proxy { "Proxy" } else { "Agent" }
+            if client.is_proxy { FileRole::Proxy } else { FileRole::Agent }
         }
         Kind::Unusable(why) => return deployment.leave(path, why),
         Kind::Rules(_) | Kind::Text { .. } | Kind::Other => return,
@@ -191,7 +191,7 @@ fn take_balancer(deployment: &mut Deployment, path: &Path, balancer: &Balancer) 
         );
     } else {
         deployment.balancer.get_or_insert_with(|| balancer.clone());
-        deployment.take(path, "load balancer");
+        deployment.take(path, FileRole::LoadBalancer);
     }
 }
 
@@ -209,7 +209,7 @@ fn take_rules(deployment: &mut Deployment, mut sources: Vec<Source>) {
     match (!sources.is_empty()).then(|| rules::read(sources)) {
         Some(Ok(rules)) => {
             deployment.rules = Some(rules);
-            paths.iter().for_each(|path| deployment.take(path, "alert rules"));
+            paths.iter().for_each(|path| deployment.take(path, FileRole::AlertRules));
         }
         Some(Err(why)) => paths.iter().for_each(|path| deployment.leave(path, &why.to_string())),
         None => {}

@@ -5,7 +5,7 @@ use super::content::has_ending;
 use crate::deployed::Deployed;
 use crate::server::{self, shape};
 use crate::yaml_tree::{self, Node};
-use crate::{Fact, Source};
+use crate::{Fact, FileRole, Source};
 use vaultquake_model::Version;
 
 pub fn find(source: &Source) -> Option<Deployed> {
@@ -24,7 +24,7 @@ fn deployed(data: &Node, parent: &Node) -> Option<Deployed> {
     let text = server::of_data(&data.to_json(), &data.place)?;
     shape(&text.source.text).filter(|shape| shape.has_storage)?;
     let mut deployed = Deployed::new("a configuration that is given as data", data.place.clone());
-    deployed.take(&data.place.file, "server configuration");
+    deployed.take(&data.place.file, FileRole::ServerConfiguration);
     deployed.configurations = vec![vec![text]];
     if let Some(version) = parent.text("version").filter(|version| Version::parse(version).is_some()) {
         deployed.facts.version = Fact::guessed(version.to_owned(), "it stands beside the configuration");

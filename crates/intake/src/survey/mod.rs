@@ -29,7 +29,7 @@ use crate::deployed::Deployed;
 use crate::location::{Location, Root};
 use crate::running::{Record, api_place};
 use crate::tree::normalised;
-use crate::{Deployment, Edit, Place, Source, Tree, UnreadFile, deployers, operations};
+use crate::{Deployment, Edit, FileRole, Place, Source, Tree, UnreadFile, deployers, operations};
 use clusters::{Cluster, Failure, Site};
 use recognise::{File, Kind};
 use scopes::Scopes;
@@ -83,11 +83,11 @@ pub fn describe(path: &Path, text: &str) -> Option<vaultquake_model::error::Resu
         {
             return Some(Err(file.why.clone().into()));
         }
-        return Some(Ok(match deployed.files.first().map_or(deployed.by, |file| file.taken_for) {
-            "Kubernetes objects" if deployed.by == "a StatefulSet" => {
+        return Some(Ok(match deployed.files.first().map(|file| file.taken_for) {
+            Some(FileRole::KubernetesObjects) if deployed.by == "a StatefulSet" => {
                 "manifests of Kubernetes, for `kube check` and `assess`"
             }
-            other => other,
+            role => role.map_or(deployed.by, FileRole::name),
         }));
     }
     Some(match recognise::of_text(source, false) {

@@ -4,7 +4,9 @@ use super::clusters::Cluster;
 use crate::server::Node;
 use crate::template::{Variables, render};
 use crate::tree::normalised;
-use crate::{Basis, Code, Configuration, Fact, Facts, PromisesFile, SheetRow, Tree, UnreadFile, rests_on};
+use crate::{
+    Basis, Code, Configuration, Fact, Facts, FileRole, PromisesFile, SheetRow, Tree, UnreadFile, rests_on,
+};
 use vaultquake_input::InputError;
 
 /// These findings only repeat a fact, and are derived again from its stated value. A statement removes no other.
@@ -33,7 +35,7 @@ pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Resul
         for path in &stated.configuration_files {
             let no_text = || InputError::new(path, "`config` names this file, and it is no configuration");
             let source = tree.get(path).ok_or_else(no_text)?;
-            deployed.take(&source.file, "server configuration");
+            deployed.take(&source.file, FileRole::ServerConfiguration);
             texts.push(render(source, &Variables::new()));
         }
         deployed.configurations = vec![Node::read(texts)?.texts];

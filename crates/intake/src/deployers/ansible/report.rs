@@ -11,7 +11,7 @@ use super::walk::Visit;
 use super::written::{Disk, may_configure_server};
 use crate::deployed::Deployed;
 use crate::server::shape;
-use crate::{Fact, Facts, UnreadFile};
+use crate::{Fact, Facts, FileRole, UnreadFile};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -94,7 +94,7 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
         ..first.facts.clone()
     };
     deployed.variables.clone_from(&first.variables);
-    deployed.take(&first.task.play.file, "Ansible play");
+    deployed.take(&first.task.play.file, FileRole::AnsiblePlay);
     for server in &cluster.servers {
         deployed.configurations.extend((!server.texts.is_empty()).then(|| server.texts.clone()));
         deployed.unread.extend(server.unread.iter().cloned());
@@ -139,7 +139,7 @@ fn account_for(visit: &Visit, deployed: &mut Deployed, files: &Files) {
 }
 
 fn account_for_inventory(cluster: &Cluster, inventory: &Inventory, deployed: &mut Deployed, files: &Files) {
-    inventory.files.iter().for_each(|file| deployed.take(file, "Ansible inventory"));
+    inventory.files.iter().for_each(|file| deployed.take(file, FileRole::AnsibleInventory));
     let folders: BTreeSet<_> =
         inventory.files.iter().chain([&deployed.place.file]).map(|file| folder_of(file)).collect();
     let paths = folders

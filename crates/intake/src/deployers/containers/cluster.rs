@@ -3,10 +3,10 @@
 use super::container::Stack;
 use super::server::Server;
 use super::{companions, route};
-use crate::Fact;
 use crate::deployed::Deployed;
 use crate::operations::Trigger;
 use crate::server::Node;
+use crate::{Fact, FileRole};
 
 pub fn deployed(stack: &Stack) -> Vec<Deployed> {
     let running = stack.containers.iter().filter(|container| container.replicas.value() != Some(&0));
@@ -98,7 +98,7 @@ fn describe(members: &[&Server], stack: &Stack) -> Deployed {
         deployed.hosts.push(host);
         companions::add_run(server.container, &server.run, Trigger::WithServer, None, &mut deployed);
         server.container.files.iter().for_each(|file| deployed.take(&file.path, file.taken_for));
-        server.run.scripts.iter().for_each(|path| deployed.take(path, "entrypoint"));
+        server.run.scripts.iter().for_each(|path| deployed.take(path, FileRole::Entrypoint));
     }
     if members.iter().any(|server| server.started.seal.value() != members[0].started.seal.value()) {
         deployed.facts.seal = deployed.facts.seal.doubted("not every server gets that variable");

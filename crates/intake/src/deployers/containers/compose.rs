@@ -8,7 +8,7 @@ use crate::operations::Trigger;
 use crate::operations::duration;
 use crate::shell::{Text, Unset, Variables, file_name, has_gap, split};
 use crate::yaml_tree::Node;
-use crate::{Fact, Placed, Source, TakenFile, Tree, UnreadFile};
+use crate::{Fact, FileRole, Placed, Source, TakenFile, Tree, UnreadFile};
 use std::path::PathBuf;
 use vaultquake_model::{RestartPolicy, Span};
 
@@ -59,7 +59,7 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
         files: project
             .files
             .iter()
-            .map(|path| TakenFile { path: path.clone(), taken_for: "Compose file" })
+            .map(|path| TakenFile { path: path.clone(), taken_for: FileRole::ComposeFile })
             .collect(),
         unread: Vec::from_iter(
             project.is_incomplete.then(|| UnreadFile { path: project.files[0].clone(), why: why.into() }),
@@ -161,7 +161,7 @@ fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Contain
         container.doubt = Some("nothing shows that the service's image is built from that Dockerfile");
         file
     };
-    container.files.push(TakenFile { path: dockerfile.file.clone(), taken_for: "Dockerfile" });
+    container.files.push(TakenFile { path: dockerfile.file.clone(), taken_for: FileRole::Dockerfile });
 }
 
 fn environment(service: &Node, project: &Project, tree: &Tree, container: &mut Container) {
@@ -172,7 +172,7 @@ fn environment(service: &Node, project: &Project, tree: &Tree, container: &mut C
                 variables.load(&file.text);
                 container
                     .files
-                    .push(TakenFile { path: file.file.clone(), taken_for: "variables of a container" });
+                    .push(TakenFile { path: file.file.clone(), taken_for: FileRole::ContainerVariables });
             }
             None => variables.unset = Unset::Unknown,
         }

@@ -8,7 +8,7 @@ use crate::deployers::hosts::installation;
 use crate::operations::{TURNED_OFF, Trigger, cron_schedule};
 use crate::shell::{Certainty, Shell, Text, UNKNOWN};
 use crate::yaml_tree::{Node, Value};
-use crate::{Fact, Place, Placed, Source, TakenFile, Tree, terraform};
+use crate::{Fact, FileRole, Place, Placed, Source, TakenFile, Tree, terraform};
 use hcl::edit::Span as _;
 use hcl::edit::structure::{Body, Structure};
 use hcl::eval::{Context, Evaluate};
@@ -32,7 +32,7 @@ pub fn stacks(tree: &Tree) -> Vec<Stack> {
         Stack {
             by: "a Nomad job",
             containers: [job].into_iter().chain(beside).flat_map(|job| containers(job, tree)).collect(),
-            files: vec![TakenFile { path: job.place.file.clone(), taken_for: "Nomad job" }],
+            files: vec![TakenFile { path: job.place.file.clone(), taken_for: FileRole::NomadJob }],
             ..Stack::default()
         }
     };

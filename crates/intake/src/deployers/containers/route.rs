@@ -3,7 +3,7 @@
 use super::container::Container;
 use super::server::Server;
 use crate::deployed::Deployed;
-use crate::{Fact, Route, balancer, traefik};
+use crate::{Fact, FileRole, Route, balancer, traefik};
 use std::path::Path;
 
 const OTHER_PROXIES: [&str; 3] = ["caddy", "envoy", "fabio"];
@@ -28,7 +28,7 @@ pub fn add(members: &[&Server], others: &[&Container], deployed: &mut Deployed) 
                 && let Some((urls, found)) = traefik::route_of_file(source)
                 && urls.iter().any(|url| names_server(url))
             {
-                deployed.take(&source.file, "load balancer");
+                deployed.take(&source.file, FileRole::LoadBalancer);
                 route = route.or(Fact::Read(found.value, found.place));
             } else if is_read_by(container, path)
                 && container.replicas.is_known()

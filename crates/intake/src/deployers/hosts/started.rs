@@ -4,7 +4,7 @@ use crate::deployed::Deployed;
 use crate::server::{ServerText, mentions_stanza, shape};
 use crate::shell::{Certainty, Command, Shell, Text, has_gap, stem};
 use crate::template::{Variables, render};
-use crate::{Fact, SHAMIR, release};
+use crate::{Fact, FileRole, SHAMIR, release};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::options::all_types;
@@ -99,7 +99,7 @@ impl Started {
             deployed.facts.seal = std::mem::take(&mut deployed.facts.seal).or(self.seal.clone());
         }
         deployed.variables.extend(self.variables.iter().cloned());
-        self.texts.iter().for_each(|text| deployed.take(&text.source.file, "server configuration"));
+        self.texts.iter().for_each(|text| deployed.take(&text.source.file, FileRole::ServerConfiguration));
         let is_same = |known: &Vec<ServerText>| {
             known.iter().map(|text| &text.source.text).eq(self.texts.iter().map(|text| &text.source.text))
         };

@@ -8,7 +8,9 @@ use super::server::{Form, Server};
 use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::yaml_tree::Node;
-use crate::{Code, Configuration, Fact, Facts, Harm, SHAMIR, Source, UnreadFile, operations, server};
+use crate::{
+    Code, Configuration, Fact, Facts, FileRole, Harm, SHAMIR, Source, UnreadFile, operations, server,
+};
 
 pub fn deployed(server: &Server, found: &Found, files: &Files) -> Deployed {
     let origin = &server.origin;
@@ -102,18 +104,18 @@ pub fn deployed(server: &Server, found: &Found, files: &Files) -> Deployed {
     deployed
 }
 
-fn taken_for(path: &std::path::Path, files: &Files) -> &'static str {
+fn taken_for(path: &std::path::Path, files: &Files) -> FileRole {
     match files.get(path) {
-        Some(file) if file.is_kustomization() => "kustomization",
-        Some(file) if file.name == "Chart.yaml" => "Helm chart",
-        Some(file) if super::scripts::is_script(file) => "script that installs the chart",
-        Some(file) if !file.is_data() => "content of a ConfigMap",
+        Some(file) if file.is_kustomization() => FileRole::Kustomization,
+        Some(file) if file.name == "Chart.yaml" => FileRole::HelmChart,
+        Some(file) if super::scripts::is_script(file) => FileRole::HelmScript,
+        Some(file) if !file.is_data() => FileRole::ConfigMapContent,
         Some(file)
             if file.documents().iter().all(|node| node.get("kind").is_none() && node.items().is_empty()) =>
         {
-            "Helm values"
+            FileRole::HelmValues
         }
-        _ => "Kubernetes objects",
+        _ => FileRole::KubernetesObjects,
     }
 }
 

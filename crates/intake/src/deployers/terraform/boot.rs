@@ -5,7 +5,7 @@ use super::doubts::{doubt_all, leave_unread};
 use crate::deployed::Deployed;
 use crate::deployers::hosts;
 use crate::terraform::{Stack, Value};
-use crate::{Place, Tree};
+use crate::{FileRole, Place, Tree};
 
 const USER_DATA: &str = "user_data user_data_base64 custom_data os_profile.custom_data cloud_init \
                          metadata_startup_script metadata.startup-script metadata.user-data \
@@ -59,7 +59,7 @@ pub fn follow(scripts: &[Value], place: &Place, tree: &Tree, deployed: &mut Depl
         match script.source(place).filter(|_| !script.is_unknown()) {
             Some(source) => {
                 hosts::follow(&source, tree, deployed);
-                deployed.take(&source.file, "boot script");
+                deployed.take(&source.file, FileRole::BootScript);
             }
             None => leave_unread(deployed, place, "the boot script of the resource"),
         }

@@ -5,7 +5,7 @@ use super::{balancers, boot, machines};
 use crate::deployed::Deployed;
 use crate::server::{ServerText, shape};
 use crate::terraform::{self, REMOTE_MODULE, Resource, Stack, Value};
-use crate::{Fact, Facts, Place, Source, Tree, release};
+use crate::{Fact, Facts, FileRole, Place, Source, Tree, release};
 use std::collections::BTreeMap;
 use vaultquake_model::Product;
 
@@ -165,7 +165,7 @@ fn read_file(source: &Source, variables: &Value, stack: &Stack, tree: &Tree, dep
             ServerText::plain(source.clone())
         };
         deployed.configurations = vec![vec![text]];
-        deployed.take(&source.file, "server configuration");
+        deployed.take(&source.file, FileRole::ServerConfiguration);
     }
     let reason = "no reference leads from a machine to that file";
     doubt(&mut deployed.facts.product, reason);

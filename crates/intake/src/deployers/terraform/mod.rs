@@ -17,7 +17,7 @@ mod workloads;
 
 use crate::deployed::Deployed;
 use crate::terraform::{self, Stack};
-use crate::{Source, Tree, operations};
+use crate::{FileRole, Source, Tree, operations};
 
 /// The result includes the `plays` of Ansible, each with the machines that seem to be its hosts.
 pub(super) fn find(tree: &Tree, plays: Vec<Deployed>) -> Vec<Deployed> {
@@ -60,7 +60,7 @@ fn of_stack(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
         deployed.understood.extend(arrived.iter().map(|source| source.file.clone()));
         deployed.files.retain(|file| !stack.files.contains(&file.path));
         for file in &stack.files {
-            deployed.take(file, "Terraform");
+            deployed.take(file, FileRole::Terraform);
         }
     }
     found

@@ -10,7 +10,7 @@ use super::{clusters, likeness, replacements};
 use crate::deployed::Deployed;
 use crate::location::{Root, environment_in};
 use crate::terraform::Stack;
-use crate::{Place, Tree, UnreadFile, operations};
+use crate::{FileRole, Place, Tree, UnreadFile, operations};
 
 const ONLY_ALIKE: &str = "no reference shows that the play runs on these machines";
 
@@ -77,7 +77,7 @@ impl<'s> Hosts<'s> {
         }
         operations::read_resources(self.stack, None, &mut play.operations);
         for file in &self.stack.files {
-            play.take(file, "Terraform");
+            play.take(file, FileRole::Terraform);
         }
         play.unread.extend(self.unread.iter().cloned());
         play.assumptions.push(format!("The play is taken to run on the machines of {}.", self.place()));

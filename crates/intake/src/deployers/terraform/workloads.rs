@@ -5,7 +5,7 @@ use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::terraform::{Doubt, Resource, Stack, UNKNOWN, Value, objects};
 use crate::yaml_tree::{self, Node};
-use crate::{Fact, Tree};
+use crate::{Fact, FileRole, Tree};
 use std::path::Path;
 use vaultquake_model::Product;
 
@@ -108,7 +108,7 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
         .filter(|file| !stack.files.contains(file))
         .chain(defaults.map(|source| source.file.clone()))
     {
-        deployed.take(&file, "Helm values");
+        deployed.take(&file, FileRole::HelmValues);
     }
     Some(deployed)
 }
