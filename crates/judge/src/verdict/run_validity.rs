@@ -217,7 +217,8 @@ fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
     let never_healed = facts.faults.iter().filter(|fault| fault.stays_down());
     reasons.extend(never_healed.filter_map(|fault| Some((Cause::Recovery, facts.lost_quorum(fault)?))));
     let recovery = objectives::recovery_of_running_nodes(facts);
-    if recovery.verdict != Verdict::Pass && facts.last_fault_over_ms().is_some() {
+    let tells_recovery = recovery.verdict != Verdict::Pass && facts.last_fault_over_ms().is_some();
+    if tells_recovery {
         let within = facts.run.info.scenario.recovery.within;
         let why = match recovery.measured {
             Some(seconds) => format!("the cluster did not recover within {within}: it took {seconds:.1} s"),
@@ -225,7 +226,9 @@ fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
         };
         reasons.push((Cause::Recovery, why));
     }
-    if let Some(removed) = facts.describe_removed_members().filter(|removed| *removed != recovery.note) {
+    if let Some(removed) = facts.describe_removed_members()
+        && !(tells_recovery && removed == recovery.note)
+    {
         reasons.push((Cause::Recovery, removed));
     }
     for (kind, writes) in [("reads or logins", false), ("writes", true)] {

@@ -99,3 +99,19 @@ fn a_change_of_members_counts_before_autopilot_has_reported_it() {
     let result = judged(then_n2_dies(removed.applied(24.9e3, "f4")), "failover.mttr");
     assert!(!row(&result, "failover.mttr").note.contains("quorum"), "{:?}", result.reasons);
 }
+
+#[test]
+fn a_removed_member_is_a_reason_also_if_its_cluster_could_not_be_restored() {
+    let run = steady_run()
+        .requested(12e3, "f1", FaultKind::Kill, "n3", &["n3"])
+        .applied(12e3, "f1")
+        .event(15e3, Event::Membership { node: node("n3"), is_member: false })
+        .event(20e3, Event::HealRequested { fault: "f1".into() })
+        .event(25e3, Event::HealFailed { fault: "f1".into(), reason: "sealed".into() })
+        .event(26e3, Event::HarnessError { reason: "the cluster was not fully restored".into() });
+    let reasons = judge(&run.build()).reasons;
+    assert!(
+        reasons.iter().any(|text| text.starts_with("n3 is no longer a member since 15.0 s")),
+        "{reasons:?}"
+    );
+}
