@@ -93,7 +93,27 @@ fn of_cluster(
     };
     let ends = [first_ms - failover.resolution_ms, first_ms + failover.resolution_ms];
     let doubt = format!("known only to ± {:.0} ms", failover.resolution_ms);
-    without_served(between(bound, first_ms, ends, unit, doubt), served_ms)
+    let figure = without_served(between(bound, first_ms, ends, unit, doubt), served_ms);
+    if is_healed_before_takeover(facts, failover) {
+        return noted(figure, "the fault was healed before another node was seen to take over");
+    }
+    figure
+}
+
+/// The healed node may then have led again, or have given the deciding vote.
+fn is_healed_before_takeover(facts: &Facts, failover: &Failover) -> bool {
+    let fault = facts.faults.iter().rev().find(|fault| fault.id == failover.fault);
+    let lasting = fault.filter(|fault| fault.kind.heals_itself_after().is_none());
+    let healed_ms = lasting.and_then(|fault| Some(fault.heal_requested_ms? - fault.applied_ms()?));
+    let phases = &failover.phases_ms;
+    let mut signs = [phases.elected, phases.active, phases.first_write].into_iter().flatten();
+    healed_ms.is_some_and(|healed_ms| signs.all(|t_ms| t_ms > healed_ms))
+}
+
+fn noted(mut figure: Measurement, note: &str) -> Measurement {
+    let separator = if figure.note.is_empty() { "" } else { "; " };
+    figure.note += &format!("{separator}{note}");
+    figure
 }
 
 /// The cluster's figure stands for every route to nodes, so the least of theirs counts. Without one, any service shows
@@ -104,14 +124,14 @@ fn served_by_the_old_leader_ms(routes: &[&RouteRecovery]) -> f64 {
 }
 
 /// Says what the figure leaves out.
-fn without_served(mut figure: Measurement, served_ms: f64) -> Measurement {
-    if served_ms >= LISTED_OUTAGE_MS {
-        let separator = if figure.note.is_empty() { "" } else { "; " };
-        let served_s = served_ms / 1e3;
-        figure.note +=
-            &format!("{separator}without {served_s:.1} s in which the old leader still acknowledged writes");
+fn without_served(figure: Measurement, served_ms: f64) -> Measurement {
+    if served_ms < LISTED_OUTAGE_MS {
+        return figure;
     }
-    figure
+    noted(
+        figure,
+        &format!("without {:.1} s in which the old leader still acknowledged writes", served_ms / 1e3),
+    )
 }
 
 fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
@@ -145,4 +165,21 @@ fn never_again(facts: &Facts, bound: &Bound, fault: &str, served_ms: f64, unit: 
     let verdict =
         if writes && !bound.holds(waited_ms * unit) { Verdict::Fail } else { Verdict::Inconclusive };
     Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::Event;
+    use vaultquake_model::testing::kill_run;
+
+    #[test]
+    fn a_takeover_that_came_only_after_the_heal_is_named() {
+        // The election is at 22.3 s.
+        for (healed_ms, is_named) in [(20e3, true), (22.5e3, false), (26e3, false)] {
+            let run = kill_run().event(healed_ms, Event::HealRequested { fault: "f1".into() }).build();
+            let note = mttr(&Facts::of(&run), "< 60 s".parse().unwrap(), None).figure.note;
+            assert_eq!(note.contains("healed before"), is_named, "{healed_ms}: {note}");
+        }
+    }
 }
