@@ -19,6 +19,19 @@ fn they_look_as_reviewed() {
 }
 
 #[test]
+fn a_node_that_got_no_reads_is_not_said_to_have_refused_them() {
+    let (mut result, _) = fixtures::leader_isolated();
+    for unanswered in [0, 9] {
+        for row in &mut result.stale_reads {
+            row.answered = 0;
+            row.unanswered = unanswered;
+            row.last_answer_ms = None;
+        }
+        assert_eq!(report::markdown(&result).contains("answered no reads"), unanswered > 0);
+    }
+}
+
+#[test]
 fn only_rows_that_decide_turn_ci_red() {
     for (name, result, _) in fixtures::all() {
         let xml = report::junit(&result);
