@@ -144,7 +144,7 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
     let (verdicts, result) = matrix::verdicts(&run);
     if let Some(wrong) = matrix::wrong(mutant, &verdicts, &result) {
         // Printed at once, because all runs together take minutes.
-        eprintln!("{}: {wrong}", mutant.name);
+        eprintln!("{}: {wrong}\n  the run is kept in {}", mutant.name, place.keep().display());
         return Err(wrong.into());
     }
     if mode == Mode::Save {
