@@ -32,7 +32,7 @@ pub fn conclude(
     }
     let by_month = |a: &&EventCost, b: &&EventCost| a.month_s.typical.total_cmp(&b.month_s.typical);
     let Some(dearest) = events.iter().max_by(by_month) else {
-        return (Standing::Undecided, "No drill has run.".to_owned());
+        return (Standing::Undecided, "No drill gave a result.".to_owned());
     };
     let rests_on_guess =
         sheet.iter().any(|row| row.basis == Basis::Guessed && OF_FORECAST.contains(&row.fact));

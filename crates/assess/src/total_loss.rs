@@ -51,6 +51,11 @@ impl Loss {
         Self { of, standing, text: text.into(), way_back_s: None, unknown: Vec::new() }
     }
 
+    /// Says what guards against the loss, if something does.
+    fn if_guarded(self, text: &str) -> Self {
+        if self.standing == Standing::OnTrack { Self { text: text.to_owned(), ..self } } else { self }
+    }
+
     fn doubted(self, sentence: &str) -> Self {
         Self {
             standing: self.standing.max(Standing::Undecided),
@@ -193,11 +198,9 @@ impl Evidence<'_> {
     fn seal_key(&self) -> Loss {
         let loss =
             Loss::new(Lost::SealKey, Standing::OnTrack, "Nothing would be left, and there is no way back.");
-        let mut loss = self.needing(&[KeyProtected], loss);
-        if loss.standing == Standing::OnTrack {
-            "The key is protected from deletion. Without it, nothing would be left."
-                .clone_into(&mut loss.text);
-        }
+        let loss = self
+            .needing(&[KeyProtected], loss)
+            .if_guarded("The key is protected from deletion. Without it, nothing would be left.");
         match &self.without_key {
             Some(Ok(attempts)) if attempts.iter().all(|attempt| attempt.error.is_some()) => {
                 let shown = " In a drill, the recovery keys opened neither the store nor its snapshot.";
@@ -219,7 +222,9 @@ impl Evidence<'_> {
             return Loss { standing: loss.standing.min(Standing::Undecided), ..loss };
         }
         let text = "With too few shares, nothing opens after the next restart, and there is no way back.";
-        self.needing(&[SpareShare], Loss::new(Lost::KeyHolders, standing, text))
+        self.needing(&[SpareShare], Loss::new(Lost::KeyHolders, standing, text)).if_guarded(
+            "Enough shares are left without any one holder. With too few, nothing would open again.",
+        )
     }
 }
 

@@ -25,7 +25,7 @@ use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
 use vaultquake_model::error::Result;
-use vaultquake_model::{LeftOut, LeftOutFor, Span};
+use vaultquake_model::{LeftOut, LeftOutFor, Span, counted};
 use vaultquake_scenario::is_suite;
 
 /// Runs the suite that the command line names. `None` if it names no suite.
@@ -131,7 +131,7 @@ fn describe(plan: &Plan) -> String {
     let mut text = format!("{}: {}\n", suite.name, suite.summary);
     let turns = match &plan.split {
         Some(split) => format!("shard {} of all scenarios", split.shard),
-        None => format!("a rotation takes {nights} nights"),
+        None => format!("a rotation takes {}", counted(*nights, "night")),
     };
     let _ = writeln!(
         text,
