@@ -31,20 +31,22 @@ pub fn vault() -> Result<PathBuf, Unmet> {
     std::env::var_os("VAULTQUAKE_VAULT").map(PathBuf::from).ok_or(Unmet::Missing(missing.to_owned()))
 }
 
-fn check(config: &Path, server: &str, more: &[&str]) -> Result<Value, Failed> {
+/// The report and the exit code.
+fn check(config: &Path, server: &str, more: &[&str]) -> Result<(Value, Option<i32>), Failed> {
     let output = vaultquake()
         .arg("check")
         .arg(config)
         .args(["--server", server, "--format", "json"])
         .args(more)
         .output()?;
-    serde_json::from_slice(&output.stdout).map_err(|_| Failed::from(format!("{output:?}")))
+    let report = serde_json::from_slice(&output.stdout).map_err(|_| format!("{output:?}"))?;
+    Ok((report, output.status.code()))
 }
 
 fn agrees(product: &str, program: &Path) -> Result<(), Failed> {
     let sound = tempfile::NamedTempFile::new()?;
     fs::write(&sound, cases::SOUND)?;
-    let report = check(sound.path(), &format!("{product}={}", program.display()), &["--text-only"])?;
+    let (report, _) = check(sound.path(), &format!("{product}={}", program.display()), &["--text-only"])?;
     let release = report["server"].as_str().ok_or("no server is named")?;
     let mut wrong = Vec::new();
     for case in cases::cases(release).iter().filter(|case| !case.text.contains("example.com")) {
@@ -68,12 +70,13 @@ fn judges(program: &Path) -> Result<(), Failed> {
         ("#raft", "snapshot_interval = \"1ms\"", "1 problem", Some(9)),
     ] {
         fs::write(&config, cases::SOUND.replace(old, new))?;
-        let report = check(config.path(), &server, &[])?;
+        let (report, code) = check(config.path(), &server, &[])?;
         let is_right = report["headline"].as_str().is_some_and(|text| text.contains(headline))
             && report["start"]["result"] == if line.is_some() { "refused" } else { "accepted" }
-            && report["findings"][0]["line"].as_u64() == line;
+            && report["findings"][0]["line"].as_u64() == line
+            && code == Some(line.is_some().into());
         if !is_right || report.to_string().contains("hunter2") {
-            return Err(Failed::from(format!("{new}: {report:#}")));
+            return Err(Failed::from(format!("{new}: exit code {code:?}: {report:#}")));
         }
     }
     Ok(())
@@ -84,7 +87,7 @@ fn try_case(case: &Case, release: &str, program: &Path) -> Result<(), Failed> {
     let (config, log) = (folder.path().join("server.hcl"), folder.path().join("log"));
     let [api, cluster] = [0, 1].map(|index| format!(":{}\"", ports[index].port()));
     fs::write(&config, case.text.replace(":8200\"", &api).replace(":8201\"", &cluster))?;
-    let report = check(&config, release, &["--text-only"])?;
+    let (report, _) = check(&config, release, &["--text-only"])?;
     let findings = report["findings"].as_array().ok_or("there is no list of findings")?;
     let has_error = findings.iter().any(|finding| finding["severity"] == "error");
 
