@@ -1,6 +1,6 @@
 //! Mutants of database credentials.
 
-use super::{LEASES, Mutant};
+use super::{AUDIT, LEASES, Mutant};
 use crate::bugs::{leases, legal, roles};
 
 pub const MUTANTS: &[Mutant] = &[
@@ -43,7 +43,7 @@ pub const MUTANTS: &[Mutant] = &[
         leases::revocation_forgotten,
         "Revocations of leases are answered with 204 but not done.",
         [LEASES],
-        []
+        [AUDIT]
     ),
     mutant!(
         "roles-survive-revocation",
@@ -51,7 +51,7 @@ pub const MUTANTS: &[Mutant] = &[
         roles::prefix_revocation_forgotten,
         "Revocations of all leases of a role are answered with 204 but not done.",
         [LEASES],
-        []
+        [AUDIT]
     ),
     mutant!(
         "password-of-another",
