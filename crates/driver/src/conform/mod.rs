@@ -313,7 +313,10 @@ fn proof_line(proof: &Proof) -> String {
         (None, 0) => format!("{}: fails in all {} edited runs", proof.case, proof.edits),
         (None, missed) => {
             let list = proof.missed.join("\n    ");
-            format!("{}: still passes in {missed} of {} edited runs:\n    {list}", proof.case, proof.edits)
+            format!(
+                "{}: not shown to fail in {missed} of {} edited runs:\n    {list}",
+                proof.case, proof.edits
+            )
         }
     }
 }
@@ -325,7 +328,7 @@ fn report_proofs(proofs: &[Proof]) -> Exit {
     let proven = proofs.iter().filter(|proof| proof.skipped.is_none() && proof.missed.is_empty()).count();
     let skipped = proofs.iter().filter(|proof| proof.skipped.is_some()).count();
     outln!(
-        "{proven} of {} cases failed in every edited run ({edits} runs, {missed} still passed); {skipped} \
+        "{proven} of {} cases failed in every edited run ({edits} runs, {missed} passed or broke off); {skipped} \
          had no answer to edit",
         proofs.len()
     );
