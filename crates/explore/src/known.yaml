@@ -81,6 +81,16 @@
 - ids: ["nodes-agree: identity/entity", "survives: GET identity/*alias/id/{id} after *"]
   servers: [openbao@2.7.2]
   cause: *refused_alias
+- ids:
+    - "refusal-changes-nothing: POST pki/issuer/{issuer_ref}/revoke"
+    - "refusal-changes-nothing: POST pki/issuers/generate/root/{exported}"
+    - "refusal-changes-nothing: POST pki/root/generate/{exported}"
+    - "refusal-changes-nothing: POST pki/root/rotate/{exported}"
+  servers: [vault@2.0.1]
+  cause: With more revocations than max_crl_entries allows, the request takes effect and returns 500.
+- ids: ["reads-back: PATCH pki/roles/{name} changes key_bits"]
+  servers: [vault@2.0.1]
+  cause: A key_bits of 0 becomes the default of the new key_type. This does no harm.
 - ids: ["survives: GET sys/storage/raft/autopilot/configuration after *"]
   servers: ["*"]
   cause: A duration of 0s seems to change nothing, but brings the default back with the next leader.
@@ -137,6 +147,7 @@
   cause: Each node counts failed logins on its own.
 - ids:
     - "nodes-agree: a standby refuses POST sys/namespaces/api-lock/*"
+    - "nodes-agree: a standby refuses POST sys/audit/{path}"
     - "nodes-agree: a standby refuses DELETE sys/audit/{path}"
     - "nodes-agree: a standby refuses POST sys/wrapping/wrap"
   servers: [openbao@*]
