@@ -10,9 +10,9 @@ load:
 # Nodes that have just started wait longer for an election, so an earlier kill would measure a longer outage.
 steady: 10s
 timeline:
-  # At the server's default timing another node takes over after about 11 s. The old leader comes back only after
-  # that, so that the run measures the remaining nodes.
-  - { at: 0s, kill: leader, heal_after: 15s, heal_on_failover: true }
+  # At the server's default timing another node takes over after about 11 s, and on Consul after about 40 s. The old
+  # leader comes back only after that, so that the run measures the remaining nodes.
+  - { at: 0s, kill: leader, heal_after: 50s, heal_on_failover: true }
 # The load also runs during the seconds in which the old leader becomes a healthy voter again.
 recovery: { within: 60s, hold: 2s }
 # Longer than the promised 60 s, so that a broken promise is still measured.

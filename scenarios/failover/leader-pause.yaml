@@ -14,7 +14,7 @@ steady: 10s
 timeline:
   # At the default timing another node takes over after 7 to 13 s. The pause is long enough for the old leader to wake
   # up after that.
-  - { at: 0s, pause: leader, heal_after: 20s }
+  - { at: 0s, pause: leader, heal_after: 30s }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
 expect: [failover.mttr, failover.rpo, no-lost-writes, single-leader]

@@ -10,7 +10,7 @@ load:
 steady: 10s
 timeline:
   # As many nodes as the quorum can spare: two of five.
-  - { at: 0s, kill: minority, heal_after: 20s }
+  - { at: 0s, kill: minority, heal_after: 30s }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
 expect: [failover.mttr, failover.rpo, no-lost-writes, single-leader, recovery.redundancy]

@@ -9,7 +9,7 @@ load:
 steady: 10s
 timeline:
   - { at: 0s, rotate-keyring: leader, times: 3, every: 5s }
-  - { at: 20s, kill: leader, heal_after: 15s }
+  - { at: 20s, kill: leader, heal_after: 30s }
 recovery: { within: 60s }
 expect: [failover.mttr, no-lost-writes, single-leader, linearizable]
 tags: [keys]

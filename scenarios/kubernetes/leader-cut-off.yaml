@@ -14,8 +14,9 @@ load:
   - { workload: kv2.write, route: service:active, rate: 20/s }
 steady: 10s
 timeline:
-  # At the server's default timing another node takes over after 13 to 20 s.
-  - { at: 0s, isolate: leader, heal_after: 30s }
+  # At the server's default timing another node takes over after 13 to 20 s. A service's clients can stay with the
+  # old leader until the heal, so the cut lasts longer than the promised 60 s.
+  - { at: 0s, isolate: leader, heal_after: 70s }
 recovery: { within: 60s, hold: 10s }
 abort_when: { outage: 90s }
 expect: [write.service:active.recovery.errors, failover.mttr, failover.rpo, no-lost-writes, single-leader, minority-silent]

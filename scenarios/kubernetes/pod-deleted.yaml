@@ -16,7 +16,7 @@ load:
 steady: 10s
 timeline:
   # The new pod is there within seconds. A person needs longer to unseal it.
-  - { at: 0s, stop: leader, heal_after: 15s }
+  - { at: 0s, stop: leader, heal_after: 30s }
 recovery: { within: 60s, hold: 10s }
 abort_when: { outage: 90s }
 expect: [write.service:active.recovery.errors, failover.mttr, failover.rpo, no-lost-writes, single-leader]

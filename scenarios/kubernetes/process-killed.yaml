@@ -15,7 +15,7 @@ load:
 steady: 10s
 timeline:
   # At the server's default timing another node takes over after about 10 s.
-  - { at: 0s, kill: leader, heal_after: 15s }
+  - { at: 0s, kill: leader, heal_after: 30s }
 recovery: { within: 60s, hold: 10s }
 abort_when: { outage: 90s }
 expect: [write.service:active.recovery.errors, failover.mttr, failover.rpo, no-lost-writes, single-leader]

@@ -9,7 +9,7 @@ load:
 steady: 10s
 timeline:
   # At the server's default timing another node takes over after about 11.6 s. Only then can the lost node be removed.
-  - { at: 0s, lose: leader, heal_after: 15s }
+  - { at: 0s, lose: leader, heal_after: 30s }
 recovery: { within: 60s, hold: 5s }
 abort_when: { outage: 90s }
 expect: [no-lost-writes, single-leader, node-agreement, failover.mttr, failover.rpo, recovery.redundancy]

@@ -12,7 +12,7 @@ load:
 steady: 5s
 timeline:
   # The dead leader's lock expires 15 s after its last renewal.
-  - { at: 0s, kill: leader, heal_after: 20s }
+  - { at: 0s, kill: leader, heal_after: 30s }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
 expect: [failover.mttr, recovery.redundancy, no-lost-writes, single-leader, no-plaintext]

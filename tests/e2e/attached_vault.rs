@@ -148,8 +148,8 @@ impl Drop for Haproxy {
 fn clients_of_a_balancer_decide(cluster: &Testbed) -> Result<(), Failed> {
     let (_haproxy, services) = Haproxy::start(&cluster.file, cluster.private_file("haproxy.cfg"))?;
     let file = AttachFile { services, ..cluster.file.clone() };
-    let mut kill = scenario(FaultKind::Kill, 6);
-    kill.recovery.hold = Span::from_secs(8);
+    let mut kill = scenario(FaultKind::Kill, 10);
+    kill.recovery.hold = Span::from_secs(4);
     for route in ["service:slow", "service:fast"] {
         kill.load.push(Load { route: Route::from(route), ..kill.load[0].clone() });
     }

@@ -3,12 +3,14 @@
 
 use crate::validate::timeline;
 use std::time::Duration;
-use vaultquake_model::{InvariantId, RestoreInto, Scenario, Span, SuiteBackend, Target};
+use vaultquake_model::{InvariantId, RestoreInto, Scenario, Span, Step, SuiteBackend, Target};
 
 /// Until the cluster has voters, engines and keys. The first election alone takes 5 to 10 s at the server's default timing.
 const SET_UP: Duration = Duration::from_secs(20);
 /// Until every voter is healthy after the last fault.
 const SETTLE: Duration = Duration::from_secs(10);
+/// Until another node of Raft has taken over, at the server's default timing.
+const FAILOVER: Duration = Duration::from_secs(15);
 /// Between two nodes of `each`, in addition to the times in the step.
 const TURN: Duration = Duration::from_secs(8);
 /// Read-back, audit files, shutdown and judging.
@@ -39,7 +41,7 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
     let faults = match scenario.timeline.is_empty() {
         true => Duration::ZERO,
         false => {
-            let planned = timeline::length(&scenario.timeline, nodes).0;
+            let planned = timeline::length(&expected_steps(scenario), nodes).0;
             planned + TURN * each * u32::from(nodes) + SETTLE
         }
     };
@@ -72,6 +74,15 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
             + extra
             + many,
     )
+}
+
+/// A step that heals on failover seldom lasts until its `heal_after`.
+fn expected_steps(scenario: &Scenario) -> Vec<Step> {
+    let mut steps = scenario.timeline.clone();
+    for step in steps.iter_mut().filter(|step| step.heal_on_failover && scenario.storage().is_raft()) {
+        step.heal_after = step.heal_after.min(Some(Span(FAILOVER)));
+    }
+    steps
 }
 
 #[cfg(test)]

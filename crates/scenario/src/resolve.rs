@@ -222,10 +222,7 @@ fn check(
         own_expectations: own_expectations?,
         tags: tags?,
     };
-    if scenario.alerts.is_some() {
-        // Rules wait before they fire, so a fault that ends early would show less of them.
-        scenario.timeline.iter_mut().for_each(|step| step.heal_on_failover = false);
-    }
+    scenario.hold_faults_for_slow_observers();
     seal::changes_fit(checker, raw_steps(raw), &raw.expect.value.named, &scenario);
     crate::validate::token_ttl::of_database_load(&mut scenario);
     scenario.blueprint.approle =

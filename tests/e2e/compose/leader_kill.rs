@@ -24,7 +24,7 @@ warm_up: 1s
 steady: 3s
 timeline:
   - { at: 0s, pause: follower, heal_after: 3s }
-  - { at: 8s, kill: leader, heal_after: 14s }
+  - { at: 8s, kill: leader, heal_after: 50s, heal_on_failover: true }
 recovery: { within: 60s, hold: 3s }
 expect: [no-lost-writes, failover.mttr]
 ";

@@ -1,4 +1,4 @@
-//! Runs that prove nothing get no verdict: a fault on a dead node, too few operations, an aborted run.
+//! Runs that prove nothing get no verdict: a fault on a dead node, an early heal, too few operations, an aborted run.
 
 use super::runs;
 use crate::harness::{Running, find_runs, finish, place, result, vaultquake};
@@ -17,6 +17,17 @@ pub fn a_victim_that_is_dead_already() {
     });
     assert!(named, "{:?}", result.reasons);
     assert!(run.ended.stdout.contains("n2 is already down"), "{}", run.ended.stdout);
+}
+
+pub fn a_heal_before_the_failover() {
+    // At this timing no election begins within 2 s.
+    let text = runs::fast("{ at: 0s, pause: leader, heal_after: 1s }")
+        .replace("performance_multiplier: 1", "performance_multiplier: 2")
+        .replace("[no-lost-writes]", "[failover.mttr]");
+    let run = finish(Running::scenario(&place("early-heal"), &text));
+    run.ended.expect_code(2);
+    let reasons = result(&run.folder).reasons;
+    assert!(reasons.iter().any(|reason| reason.contains("only after the heal")), "{reasons:?}");
 }
 
 pub fn too_few_operations() {

@@ -45,6 +45,7 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
         scenario.load.push(added);
         names.push(format!("{} at {rate}", scenario.load_name(load)));
     }
+    scenario.hold_faults_for_slow_observers();
     (!names.is_empty()).then(|| format!("added load: {}", names.join(", ")))
 }
 
@@ -61,10 +62,12 @@ mod tests {
             ..AttachFile::default()
         };
         let mut scenario = kill_run().build().info.scenario;
+        scenario.timeline[0].heal_on_failover = true;
         assert_eq!((load_the_balancer(&mut scenario, &file("active")), scenario.load.len()), (None, 2));
         let added =
             "added load: kv2.read via service:balancer at 50/s, kv2.write via service:balancer at 20/s";
         assert_eq!(load_the_balancer(&mut scenario, &file("balancer")).as_deref(), Some(added));
         assert_eq!((load_the_balancer(&mut scenario, &file("balancer")), scenario.load.len()), (None, 4));
+        assert!(!scenario.timeline[0].heal_on_failover);
     }
 }

@@ -159,7 +159,7 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
     let writes = lines.iter().any(|(workload, times)| *workload == "kv2.write" && rate(*times) >= 1.0);
     let _ = writeln!(
         text,
-        "steady: {STEADY_S}s\n# timeline: [{{ at: 0s, kill: leader, heal_after: 15s }}]\nexpect: \
+        "steady: {STEADY_S}s\n# timeline: [{{ at: 0s, kill: leader, heal_after: 30s }}]\nexpect: \
          [server-sound{}]",
         if writes { ", no-lost-writes" } else { "" }
     );

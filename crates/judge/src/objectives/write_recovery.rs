@@ -4,9 +4,12 @@
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
-use crate::facts::{Facts, LISTED_OUTAGE_MS, RouteRecovery};
+use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, RouteRecovery};
 use std::collections::BTreeMap;
 use vaultquake_model::{Bound, Failover, Route, Verdict};
+
+/// A write that was acknowledged longer before a heal does not show that its route still worked.
+const RECENT_MS: f64 = 1_000.0;
 
 /// The worst failover and route count. With `route`, only the requests of that route do.
 pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
@@ -20,6 +23,7 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
             continue;
         }
         let routes = by_fault.get(failover.fault.as_str()).map_or(&[][..], Vec::as_slice);
+        let early_for_nodes_ms = early_heal_ms(facts, failover, failover.phases_ms.first_write, |_| true);
         // Without a write through a survivor, the cluster's figure stands for no route.
         let is_split =
             failover.phases_ms.first_write.is_none() && routes.iter().any(|it| it.first_write_ms.is_some());
@@ -30,13 +34,15 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
         has_routes |= !of_routes.is_empty();
         if route.is_none() && !is_split {
             let through = if of_routes.is_empty() { "" } else { ", via a surviving node" };
-            parts.push((
-                format!("{}{through}", failover.fault),
-                of_cluster(facts, &bound, failover, routes, unit),
-            ));
+            let figure = cut_short(of_cluster(facts, &bound, failover, routes, unit), early_for_nodes_ms);
+            parts.push((format!("{}{through}", failover.fault), figure));
         }
         let by_route = |it: &&&RouteRecovery| {
-            let mut figure = of_route(&bound, it, unit);
+            let early_ms = match it.route.is_service() || is_split {
+                true => early_heal_ms(facts, failover, it.first_write_ms, |route| *route == it.route),
+                false => early_for_nodes_ms,
+            };
+            let mut figure = cut_short(of_route(&bound, it, unit), early_ms);
             if it.first_write_ms.is_none() {
                 figure.note += &other_routes(routes);
             }
@@ -54,6 +60,10 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     judged
 }
 
+fn fault_of<'f>(facts: &'f Facts, failover: &Failover) -> Option<&'f FaultFact> {
+    facts.faults.iter().rev().find(|fault| fault.id == failover.fault)
+}
+
 /// The end of the note of a route whose writes never worked again.
 fn other_routes(routes: &[&RouteRecovery]) -> String {
     let worked = |it: &&RouteRecovery| {
@@ -65,7 +75,7 @@ fn other_routes(routes: &[&RouteRecovery]) -> String {
 /// Without a quorum no node can take over. The time until writes work again is then the scenario's `heal_after`, and says
 /// nothing about the cluster. A restart ends by itself, so it is measured.
 fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
-    let fault = facts.faults.iter().rev().find(|fault| fault.id == failover.fault)?;
+    let fault = fault_of(facts, failover)?;
     let lost = facts.lost_quorum(fault).filter(|_| fault.kind.heals_itself_after().is_none())?;
     let then = failover.phases_ms.first_write.map_or("no write was acknowledged again".to_owned(), |ms| {
         format!("writes worked again only after the heal, {:.1} s after the fault", ms / 1e3)
@@ -89,25 +99,41 @@ fn of_cluster(
 ) -> Measurement {
     let served_ms = served_by_the_old_leader_ms(routes);
     let Some(first_ms) = failover.phases_ms.first_write.map(|ms| ms - served_ms) else {
-        return never_again(facts, bound, &failover.fault, served_ms, unit);
+        return never_again(facts, bound, failover, served_ms, unit);
     };
     let ends = [first_ms - failover.resolution_ms, first_ms + failover.resolution_ms];
     let doubt = format!("known only to ± {:.0} ms", failover.resolution_ms);
-    let figure = without_served(between(bound, first_ms, ends, unit, doubt), served_ms);
-    if is_healed_before_takeover(facts, failover) {
-        return noted(figure, "the fault was healed before another node was seen to take over");
-    }
-    figure
+    without_served(between(bound, first_ms, ends, unit, doubt), served_ms)
 }
 
-/// The healed node may then have led again, or have given the deciding vote.
-fn is_healed_before_takeover(facts: &Facts, failover: &Failover) -> bool {
-    let fault = facts.faults.iter().rev().find(|fault| fault.id == failover.fault);
-    let lasting = fault.filter(|fault| fault.kind.heals_itself_after().is_none());
-    let healed_ms = lasting.and_then(|fault| Some(fault.heal_requested_ms? - fault.applied_ms()?));
-    let phases = &failover.phases_ms;
-    let mut signs = [phases.elected, phases.active, phases.first_write].into_iter().flatten();
-    healed_ms.is_some_and(|healed_ms| signs.all(|t_ms| t_ms > healed_ms))
+/// The time from a lasting fault to its heal, if the writes that count worked again only after it. The healed node may then have
+/// led again, given the deciding vote, or served a balancer that knows no other node.
+fn early_heal_ms(
+    facts: &Facts,
+    failover: &Failover,
+    first_write_ms: Option<f64>,
+    counts: impl Fn(&Route) -> bool,
+) -> Option<f64> {
+    let fault = fault_of(facts, failover).filter(|fault| fault.kind.heals_itself_after().is_none())?;
+    let (applied_ms, healed_ms) = (fault.applied_ms()?, fault.heal_requested_ms?);
+    let after_ms = healed_ms - applied_ms;
+    first_write_ms.filter(|first_ms| *first_ms > after_ms)?;
+    // The figure leaves out writes from before a relapse, and from before a poll saw the new leader.
+    let (writes, recently) = (facts.history().writes(), healed_ms - RECENT_MS..=healed_ms);
+    let worked = writes
+        .within(applied_ms, healed_ms)
+        .any(|op| op.is_ok() && counts(&op.route) && recently.contains(&op.done_ms()));
+    (!worked).then_some(after_ms)
+}
+
+/// After an early heal the figure is a lower limit. It can break a promise, but cannot show that it is kept.
+fn cut_short(figure: Measurement, early_heal_ms: Option<f64>) -> Measurement {
+    let Some(after_ms) = early_heal_ms.filter(|_| figure.verdict == Verdict::Pass) else { return figure };
+    let why = format!(
+        "writes worked again only after the heal at {:.1} s, which shows no failover; raise `heal_after`",
+        after_ms / 1e3
+    );
+    noted(Measurement { verdict: Verdict::Inconclusive, ..figure }, &why)
 }
 
 fn noted(mut figure: Measurement, note: &str) -> Measurement {
@@ -156,30 +182,12 @@ fn between(bound: &Bound, measured_ms: f64, ends_ms: [f64; 2], unit: f64, doubt:
 }
 
 /// If no write was acknowledged after the fault, the row fails only if the run waited longer than the promised time.
-fn never_again(facts: &Facts, bound: &Bound, fault: &str, served_ms: f64, unit: f64) -> Measurement {
-    let fault = facts.faults.iter().rev().find(|candidate| candidate.id == fault);
-    let applied_ms = fault.and_then(|fault| fault.applied_ms()).unwrap_or(facts.load_end_ms);
+fn never_again(facts: &Facts, bound: &Bound, failover: &Failover, served_ms: f64, unit: f64) -> Measurement {
+    let applied_ms = fault_of(facts, failover).and_then(FaultFact::applied_ms).unwrap_or(facts.load_end_ms);
     let waited_ms = (facts.load_end_ms - applied_ms - served_ms).max(0.0);
     let why = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
     let writes = facts.history().writes().within(applied_ms.next_up(), f64::INFINITY).next().is_some();
     let verdict =
         if writes && !bound.holds(waited_ms * unit) { Verdict::Fail } else { Verdict::Inconclusive };
     Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use vaultquake_model::Event;
-    use vaultquake_model::testing::kill_run;
-
-    #[test]
-    fn a_takeover_that_came_only_after_the_heal_is_named() {
-        // The election is at 22.3 s.
-        for (healed_ms, is_named) in [(20e3, true), (22.5e3, false), (26e3, false)] {
-            let run = kill_run().event(healed_ms, Event::HealRequested { fault: "f1".into() }).build();
-            let note = mttr(&Facts::of(&run), "< 60 s".parse().unwrap(), None).figure.note;
-            assert_eq!(note.contains("healed before"), is_named, "{healed_ms}: {note}");
-        }
-    }
 }

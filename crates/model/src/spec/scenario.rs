@@ -138,6 +138,13 @@ impl Scenario {
         self.timeline.iter().any(|step| step.fault == FaultKind::RevokeRoot)
     }
 
+    /// Turns `heal_on_failover` off if there are alerts or services, which notice a failover later than the nodes do.
+    pub fn hold_faults_for_slow_observers(&mut self) {
+        if self.alerts.is_some() || self.load.iter().any(|load| load.route.is_service()) {
+            self.timeline.iter_mut().for_each(|step| step.heal_on_failover = false);
+        }
+    }
+
     /// Whether the scenario upgrades or downgrades nodes.
     pub fn replaces_versions(&self) -> bool {
         self.timeline.iter().any(|step| step.fault.installs().is_some())

@@ -369,7 +369,9 @@ impl Run<'_> {
             if long_run.is_none() {
                 faults.view.expect_faults();
             }
-            self.phase(Phase::Fault, faults_for(scenario));
+            let may_end_early =
+                long_run.is_none() && scenario.timeline.iter().any(|step| step.heal_on_failover);
+            self.phase(Phase::Fault, faults_for(scenario).filter(|_| !may_end_early));
             let timeline = Arc::new(Timeline {
                 faults: faults.clone(),
                 engine: engine.clone(),

@@ -167,7 +167,7 @@ pub(crate) struct RawOptions {
     /// For `force-restore`: `true` leaves the cluster of the snapshot running, within reach of the nodes. Defaults to `false`.
     pub source_runs: Option<Spanned<bool>>,
     /// For `kill: leader`: `true` heals as soon as another node has acknowledged a write, and after `heal_after` at the latest.
-    /// It has no effect while alerts are watched.
+    /// It has no effect while alerts are watched, or a load goes through a service.
     pub heal_on_failover: Option<Spanned<bool>>,
 }
 

@@ -278,7 +278,7 @@ fn heal_on_failover(
         let message = format!("`heal_on_failover` does not fit the target `{target}`");
         checker.error(flag, message, "use `kill: leader`, or remove `heal_on_failover`");
     } else if heal_after.is_none() {
-        let help = "add the longest wait for a failover, such as `heal_after: 15s`";
+        let help = "add the longest wait for a failover, such as `heal_after: 50s`";
         checker.error(flag, "`heal_on_failover` needs `heal_after`", help);
     } else {
         return Some(true);

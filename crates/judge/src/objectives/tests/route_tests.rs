@@ -24,6 +24,35 @@ fn the_clients_of_a_balancer_decide_and_the_row_names_their_route() {
     check(balanced(50e3).promise(MTTR, "< 60 s"), MTTR, Inconclusive, None, THROUGH);
 }
 
+fn healed_at(t_ms: f64, run: RunBuilder) -> RunBuilder {
+    run.event(t_ms, vaultquake_model::Event::HealRequested { fault: "f1".into() })
+}
+
+#[test]
+fn a_takeover_after_the_heal_can_fail_but_cannot_pass() {
+    for id in [MTTR, "failover.mttr.leader"] {
+        let run = |healed_ms, bound| {
+            healed_at(healed_ms, kill_run().probe(22_990.0, "n2", Response::refused(1.0))).promise(id, bound)
+        };
+        check(run(20e3, "< 60 s"), id, Inconclusive, Some(11.001), "only after the heal at 8.0 s");
+        // A node was elected at 22.3 s, but has not shown that it can write without the old leader.
+        check(run(22.5e3, "< 60 s"), id, Inconclusive, Some(11.001), "raise `heal_after`");
+        check(run(23.003e3, "< 60 s"), id, Pass, Some(11.001), "");
+        // This write was sent before the election, and waited for it.
+        check(run(22.95e3, "< 60 s").probe(22e3, "n3", Response::ok(940.0)), id, Pass, Some(11.001), "");
+        check(run(20e3, "< 5 s"), id, Fail, Some(11.001), "f1");
+    }
+}
+
+#[test]
+fn a_balancer_that_waits_for_the_old_leader_does_not_pass() {
+    let run = |run| healed_at(26e3, run).promise(MTTR, "< 60 s");
+    check(run(balanced(27e3)), MTTR, Inconclusive, Some(15.001), "service:haproxy: writes worked again only");
+    check(run(balanced(25e3)), MTTR, Pass, Some(13.001), THROUGH);
+    let relapses = |t_ms| (12e3..23e3).contains(&t_ms) || (27e3..39e3).contains(&t_ms);
+    check(run(with_route("service:haproxy", 10.0, relapses)), MTTR, Pass, Some(27.001), THROUGH);
+}
+
 #[test]
 fn a_promise_can_name_its_route() {
     for (id, verdict, measured) in [
