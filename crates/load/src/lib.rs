@@ -94,7 +94,7 @@ pub use workload::plan::LoadPlan;
 pub use workload::program::ProgramPlan;
 pub use workload::request::{Preset, RequestWork, WrongStatus};
 
-/// [`record::HistoryWriter::create`], compiled in this crate, which is optimised in every profile.
+/// `HistoryWriter::create`, compiled in this crate, which is optimised in every profile.
 #[inline(never)]
 pub fn history_writer(
     path: &std::path::Path,

@@ -8,7 +8,7 @@ use serde_json::Value;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LoadOptions {
-    /// Index into [`Scenario::load`].
+    /// Index into [`crate::Scenario::load`].
     pub load: usize,
     /// Tells the line apart from others of the same workload and route.
     #[serde(skip_serializing_if = "Option::is_none")]

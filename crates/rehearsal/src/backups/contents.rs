@@ -15,7 +15,7 @@ const CLUSTER_INFO: &[u8] = b"core/cluster/local/info";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Contents {
-    /// By [`folder_of`].
+    /// By `folder_of`.
     pub folders: BTreeMap<String, StoredSize>,
     /// The digest of the encrypted entry with the cluster's id.
     pub cluster_info: Option<String>,
