@@ -2,6 +2,7 @@
 
 use super::missed_shares::is_missed_without;
 use super::{excuse, excuse_the_server};
+use crate::facts::leadership_from_logs::{Mark, marks};
 use crate::facts::{ELECTION_MS, Facts, FaultFact, OverloadCause, Spans};
 use crate::history::{Request, Shape};
 use crate::objectives::{had_no_failover, promises};
@@ -30,6 +31,7 @@ pub(super) fn excuse_for_busy_machine(
 ) {
     let Some(why) = facts.host_overload().map(|why| format!("missed, but {why}")) else { return };
     let (promises, faults) = (promises(facts), felt_faults(facts));
+    let elections = unprovoked_elections(facts, &faults);
     let is_certain_miss =
         |id: &str| ObjectiveId::from_id(id) == Some(ObjectiveId::FailoverMttr) && had_no_failover(facts);
     let is_missed = |row: &ObjectiveRow| {
@@ -38,7 +40,8 @@ pub(super) fn excuse_for_busy_machine(
     let missed = objectives.iter_mut().filter(|row| is_missed(row));
     for row in missed.filter(|row| depends_on_host_speed(&row.id) && !is_certain_miss(&row.id)) {
         let promise = promises.iter().find(|promise| promise.id == row.id);
-        if promise.and_then(|promise| is_missed_without(facts, promise, |op| is_excused(&faults, op)))
+        if promise
+            .and_then(|promise| is_missed_without(facts, promise, |op| is_excused(&faults, &elections, op)))
             != Some(true)
         {
             excuse_the_server(row, &why);
@@ -94,12 +97,32 @@ fn felt_faults<'f>(facts: &'f Facts) -> Spans<&'f FaultFact> {
     facts.faults.iter().map(|fault| (fault.requested_ms, over_ms(fault), fault)).collect()
 }
 
-/// A busy machine causes no redirect and no refused connection, but it prolongs those that a fault causes.
-fn is_excused(faults: &Spans<&FaultFact>, op: &Request) -> bool {
-    let (from_ms, to_ms) = (op.sent_ms() - ELECTION_MS, op.done_ms());
-    let of_a_fault = matches!(op.error, Some(ErrorKind::Redirect | ErrorKind::ConnectRefused))
-        && faults.touching(from_ms, to_ms).any(|fault| fault.is_felt_in(from_ms, to_ms));
-    of_a_fault || !op.needs_no_slowness()
+fn is_of_a_fault(faults: &Spans<&FaultFact>, start_ms: f64, end_ms: f64) -> bool {
+    let from_ms = start_ms - ELECTION_MS;
+    faults.touching(from_ms, end_ms).any(|fault| fault.is_felt_in(from_ms, end_ms))
+}
+
+/// The time around each election under load that no fault explains. A starved leader misses its heartbeats.
+fn unprovoked_elections(facts: &Facts, faults: &Spans<&FaultFact>) -> Spans<()> {
+    let load_start_ms = facts.phase(Phase::Setup).map_or(0.0, |setup| setup.end_ms);
+    let elections_ms = marks(facts).into_iter().filter(|it| it.mark == Mark::Elected).map(|it| it.t_ms);
+    elections_ms
+        .filter(|&t_ms| t_ms > load_start_ms && !is_of_a_fault(faults, t_ms, t_ms))
+        .map(|t_ms| (t_ms - ELECTION_MS, t_ms + ELECTION_MS, ()))
+        .collect()
+}
+
+/// A busy machine prolongs the redirects and refused connections that a fault causes. By itself it causes only the
+/// redirects of an election, during which standbys cannot forward.
+fn is_excused(faults: &Spans<&FaultFact>, elections: &Spans<()>, op: &Request) -> bool {
+    let of_a_fault = || is_of_a_fault(faults, op.sent_ms(), op.done_ms());
+    match op.error {
+        Some(ErrorKind::Redirect) => {
+            of_a_fault() || elections.touching(op.sent_ms(), op.done_ms()).next().is_some()
+        }
+        Some(ErrorKind::ConnectRefused) => of_a_fault(),
+        _ => !op.needs_no_slowness(),
+    }
 }
 
 /// Whether the evidence shows something that slowness cannot cause.

@@ -105,6 +105,17 @@ fn a_busy_machine_excuses_no_redirect_and_no_refusal() {
 }
 
 #[test]
+fn a_busy_machine_excuses_the_redirects_of_an_election() {
+    let redirects_until = |end_s| {
+        let run = reads(1.0).log("n2", 12e3, "storage.raft: entering leader state").build();
+        changed(run, |_, at_s| (10.0..end_s).contains(&at_s), status(307))
+    };
+    assert_eq!(row(&busy(redirects_until(14.0)), "availability").verdict, Verdict::Inconclusive);
+    assert_eq!(row(&busy(redirects_until(40.0)), "availability").verdict, Verdict::Fail);
+    assert_eq!(row(&redirects_until(14.0), "availability").verdict, Verdict::Fail);
+}
+
+#[test]
 fn errors_are_not_those_of_a_fault_that_had_no_effect() {
     let mut run = kill_run().promise("write.fault.errors", "< 5 %").promise("write.errors", "< 5 %").build();
     assert_eq!(row(&run, "write.fault.errors").verdict, Verdict::Fail);
