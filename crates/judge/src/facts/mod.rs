@@ -277,6 +277,10 @@ impl<'a> Facts<'a> {
         self.faults.iter().filter(|fault| fault.disturbs())
     }
 
+    pub(crate) fn fault_of(&self, failover: &Failover) -> Option<&FaultFact> {
+        self.faults.iter().rev().find(|fault| fault.id == failover.fault)
+    }
+
     /// When the applied faults of this kind took effect.
     pub fn applied(&self, kind: FaultKind) -> impl Iterator<Item = (&FaultFact, f64)> {
         let of_kind = self.faults.iter().filter(move |fault| fault.kind == kind);

@@ -1,10 +1,11 @@
 //! What a failure cost: the outage, lost writes, and the time to full redundancy.
 
+use super::early_heal::{Heal, cut_short};
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
 use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, longest_outage_ms};
 use crate::history::Counts;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{Bound, FaultKind, InvariantRow, NodeId, Outage, Route, Unit, Verdict};
 
 /// How often autopilot is queried.
@@ -53,6 +54,11 @@ fn longest_outage(
     };
     let ids: BTreeSet<&String> = faults.iter().map(|fault| &fault.id).collect();
     let is_explained = |outage: &Outage| outage.fault.as_ref().is_some_and(|fault| ids.contains(fault));
+    let heals: BTreeMap<&String, Heal> =
+        facts.failovers.iter().filter_map(|it| Some((&it.fault, Heal::of(facts, it)?))).collect();
+    let early_heal = |outage: &&Outage| {
+        heals.get(outage.fault.as_ref()?).copied().filter(|heal| heal.may_have_ended(outage))
+    };
     let of_part = |part: &Part| {
         let (operation, route) = (part.operation(facts), part.route.to_string());
         let is_its =
@@ -68,7 +74,7 @@ fn longest_outage(
         match figure.verdict == Verdict::Pass && outages.last().is_some_and(is_open) {
             true => figure
                 .doubted("requests still failed when the load ended; make `recovery.hold` longer".into()),
-            false => figure,
+            false => cut_short(figure, &bound, outages.iter().find_map(early_heal)),
         }
     };
     let parts = facts.parts_via(route).map(|part| (part.name.clone(), of_part(part))).collect();

@@ -44,6 +44,13 @@ impl Measurement {
         Self { verdict: Verdict::Inconclusive, note: why, ..self }
     }
 
+    /// Adds to the note.
+    pub fn noted(mut self, note: &str) -> Self {
+        let separator = if self.note.is_empty() { "" } else { "; " };
+        self.note += &format!("{separator}{note}");
+        self
+    }
+
     pub fn breakdown(&self, part: &str) -> Breakdown {
         let Self { measured, interval, samples, verdict, .. } = self;
         let (measured, interval) = (*measured, *interval);

@@ -15,6 +15,7 @@ mod availability;
 mod clients;
 mod cluster;
 mod credential_lifetimes;
+mod early_heal;
 mod error_budget;
 mod failover;
 mod incident_alerts;

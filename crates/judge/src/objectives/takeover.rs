@@ -49,7 +49,7 @@ struct Takeover<'f> {
 
 impl<'f> Takeover<'f> {
     fn measure(facts: &Facts, marks: &[LogMark], failover: &'f Failover) -> Option<Self> {
-        let fault = facts.faults.iter().rev().find(|fault| fault.id == failover.fault)?;
+        let fault = facts.fault_of(failover)?;
         let (leader, applied_ms) = (failover.new_leader.as_ref()?, fault.applied_ms()?);
         let is_its = |mark: &LogMark, kind| mark.node == *leader && mark.mark == kind;
         let later = marks.partition_point(|mark| mark.t_ms < fault.requested_ms);

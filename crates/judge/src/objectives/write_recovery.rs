@@ -2,14 +2,12 @@
 //! load balancer notices it, so every route that writes is measured, and the worst one counts. The time in which
 //! an evicted or stopped leader still acknowledges writes does not count.
 
+use super::early_heal::{Heal, cut_short};
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
 use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, RouteRecovery};
 use std::collections::BTreeMap;
 use vaultquake_model::{Bound, Failover, Route, Verdict};
-
-/// A write that was acknowledged longer before a heal does not show that its route still worked.
-const RECENT_MS: f64 = 1_000.0;
 
 /// The worst failover and route count. With `route`, only the requests of that route do.
 pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
@@ -23,7 +21,7 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
             continue;
         }
         let routes = by_fault.get(failover.fault.as_str()).map_or(&[][..], Vec::as_slice);
-        let early_for_nodes_ms = early_heal_ms(facts, failover, failover.phases_ms.first_write, |_| true);
+        let heal = Heal::of(facts, failover);
         // Without a write through a survivor, the cluster's figure stands for no route.
         let is_split =
             failover.phases_ms.first_write.is_none() && routes.iter().any(|it| it.first_write_ms.is_some());
@@ -34,15 +32,13 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
         has_routes |= !of_routes.is_empty();
         if route.is_none() && !is_split {
             let through = if of_routes.is_empty() { "" } else { ", via a surviving node" };
-            let figure = cut_short(of_cluster(facts, &bound, failover, routes, unit), early_for_nodes_ms);
+            let early_heal = heal.filter(Heal::is_early_for_cluster);
+            let figure = cut_short(of_cluster(facts, &bound, failover, routes, unit), &bound, early_heal);
             parts.push((format!("{}{through}", failover.fault), figure));
         }
         let by_route = |it: &&&RouteRecovery| {
-            let early_ms = match it.route.is_service() || is_split {
-                true => early_heal_ms(facts, failover, it.first_write_ms, |route| *route == it.route),
-                false => early_for_nodes_ms,
-            };
-            let mut figure = cut_short(of_route(&bound, it, unit), early_ms);
+            let early_heal = heal.filter(|heal| heal.is_early_for_route(it));
+            let mut figure = cut_short(of_route(&bound, it, unit), &bound, early_heal);
             if it.first_write_ms.is_none() {
                 figure.note += &other_routes(routes);
             }
@@ -60,10 +56,6 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     judged
 }
 
-fn fault_of<'f>(facts: &'f Facts, failover: &Failover) -> Option<&'f FaultFact> {
-    facts.faults.iter().rev().find(|fault| fault.id == failover.fault)
-}
-
 /// The end of the note of a route whose writes never worked again.
 fn other_routes(routes: &[&RouteRecovery]) -> String {
     let worked = |it: &&RouteRecovery| {
@@ -75,7 +67,7 @@ fn other_routes(routes: &[&RouteRecovery]) -> String {
 /// Without a quorum no node can take over. The time until writes work again is then the scenario's `heal_after`, and says
 /// nothing about the cluster. A restart ends by itself, so it is measured.
 fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
-    let fault = fault_of(facts, failover)?;
+    let fault = facts.fault_of(failover)?;
     let lost = facts.lost_quorum(fault).filter(|_| fault.kind.heals_itself_after().is_none())?;
     let then = failover.phases_ms.first_write.map_or("no write was acknowledged again".to_owned(), |ms| {
         format!("writes worked again only after the heal, {:.1} s after the fault", ms / 1e3)
@@ -106,42 +98,6 @@ fn of_cluster(
     without_served(between(bound, first_ms, ends, unit, doubt), served_ms)
 }
 
-/// The time from a lasting fault to its heal, if the writes that count worked again only after it. The healed node may then have
-/// led again, given the deciding vote, or served a balancer that knows no other node.
-fn early_heal_ms(
-    facts: &Facts,
-    failover: &Failover,
-    first_write_ms: Option<f64>,
-    counts: impl Fn(&Route) -> bool,
-) -> Option<f64> {
-    let fault = fault_of(facts, failover).filter(|fault| fault.kind.heals_itself_after().is_none())?;
-    let (applied_ms, healed_ms) = (fault.applied_ms()?, fault.heal_requested_ms?);
-    let after_ms = healed_ms - applied_ms;
-    first_write_ms.filter(|first_ms| *first_ms > after_ms)?;
-    // The figure leaves out writes from before a relapse, and from before a poll saw the new leader.
-    let (writes, recently) = (facts.history().writes(), healed_ms - RECENT_MS..=healed_ms);
-    let worked = writes
-        .within(applied_ms, healed_ms)
-        .any(|op| op.is_ok() && counts(&op.route) && recently.contains(&op.done_ms()));
-    (!worked).then_some(after_ms)
-}
-
-/// After an early heal the figure is a lower limit. It can break a promise, but cannot show that it is kept.
-fn cut_short(figure: Measurement, early_heal_ms: Option<f64>) -> Measurement {
-    let Some(after_ms) = early_heal_ms.filter(|_| figure.verdict == Verdict::Pass) else { return figure };
-    let why = format!(
-        "writes worked again only after the heal at {:.1} s, which shows no failover; raise `heal_after`",
-        after_ms / 1e3
-    );
-    noted(Measurement { verdict: Verdict::Inconclusive, ..figure }, &why)
-}
-
-fn noted(mut figure: Measurement, note: &str) -> Measurement {
-    let separator = if figure.note.is_empty() { "" } else { "; " };
-    figure.note += &format!("{separator}{note}");
-    figure
-}
-
 /// The cluster's figure stands for every route to nodes, so the least of theirs counts. Without one, any service shows
 /// that the leader served.
 fn served_by_the_old_leader_ms(routes: &[&RouteRecovery]) -> f64 {
@@ -154,10 +110,8 @@ fn without_served(figure: Measurement, served_ms: f64) -> Measurement {
     if served_ms < LISTED_OUTAGE_MS {
         return figure;
     }
-    noted(
-        figure,
-        &format!("without {:.1} s in which the old leader still acknowledged writes", served_ms / 1e3),
-    )
+    figure
+        .noted(&format!("without {:.1} s in which the old leader still acknowledged writes", served_ms / 1e3))
 }
 
 fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
@@ -183,7 +137,7 @@ fn between(bound: &Bound, measured_ms: f64, ends_ms: [f64; 2], unit: f64, doubt:
 
 /// If no write was acknowledged after the fault, the row fails only if the run waited longer than the promised time.
 fn never_again(facts: &Facts, bound: &Bound, failover: &Failover, served_ms: f64, unit: f64) -> Measurement {
-    let applied_ms = fault_of(facts, failover).and_then(FaultFact::applied_ms).unwrap_or(facts.load_end_ms);
+    let applied_ms = facts.fault_of(failover).and_then(FaultFact::applied_ms).unwrap_or(facts.load_end_ms);
     let waited_ms = (facts.load_end_ms - applied_ms - served_ms).max(0.0);
     let why = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
     let writes = facts.history().writes().within(applied_ms.next_up(), f64::INFINITY).next().is_some();

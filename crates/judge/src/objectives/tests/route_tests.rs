@@ -47,10 +47,44 @@ fn a_takeover_after_the_heal_can_fail_but_cannot_pass() {
 #[test]
 fn a_balancer_that_waits_for_the_old_leader_does_not_pass() {
     let run = |run| healed_at(26e3, run).promise(MTTR, "< 60 s");
-    check(run(balanced(27e3)), MTTR, Inconclusive, Some(15.001), "service:haproxy: writes worked again only");
+    check(run(balanced(27e3)), MTTR, Inconclusive, Some(15.001), "service:haproxy: requests worked again");
     check(run(balanced(25e3)), MTTR, Pass, Some(13.001), THROUGH);
     let relapses = |t_ms| (12e3..23e3).contains(&t_ms) || (27e3..39e3).contains(&t_ms);
     check(run(with_route("service:haproxy", 10.0, relapses)), MTTR, Pass, Some(27.001), THROUGH);
+}
+
+#[test]
+fn a_survivor_that_waits_for_the_old_leader_does_not_pass() {
+    for id in [MTTR, "failover.mttr.n3"] {
+        let run = |back_ms| {
+            let run = with_route("n3", 10.0, |t_ms| (12e3..back_ms).contains(&t_ms));
+            healed_at(26e3, run).promise(id, "< 60 s")
+        };
+        check(run(27e3), id, Inconclusive, Some(15.001), "only after the heal at 14.0 s");
+        check(run(25e3), id, Pass, Some(13.001), "");
+    }
+}
+
+#[test]
+fn a_write_that_the_old_leader_acknowledged_shows_no_failover() {
+    let run = kill_run().probe(12_005.0, "n2", Response::ok(2.0));
+    let run = run.probe(22_990.0, "n2", Response::refused(1.0)).promise(MTTR, "< 60 s");
+    check(healed_at(12.5e3, run), MTTR, Inconclusive, Some(11.001), "only after the heal at 0.5 s");
+}
+
+#[test]
+fn an_outage_that_the_heal_may_have_ended_is_a_lower_limit() {
+    let id = "failover.rto";
+    let killed = |healed_ms, bound| healed_at(healed_ms, kill_run()).promise(id, bound);
+    check(killed(20e3, "< 60 s"), id, Inconclusive, Some(11.002), "only after the heal at 8.0 s");
+    check(killed(20e3, "< 5 s"), id, Fail, Some(11.002), "");
+    // The probe writes a moment before the load does, and `heal_on_failover` heals in between.
+    check(killed(22.96e3, "< 60 s").probe(22_950.0, "n2", Response::ok(2.0)), id, Pass, Some(11.002), "");
+    let balanced = |back_ms| healed_at(26e3, balanced(back_ms)).promise(id, "< 60 s");
+    check(balanced(27e3), id, Inconclusive, Some(15.002), "service:haproxy: requests worked again");
+    check(balanced(25e3), id, Pass, Some(13.002), "");
+    let at_least = healed_at(20e3, kill_run()).promise("failover.rto.leader", ">= 5 s");
+    check(at_least, "failover.rto.leader", Pass, Some(11.002), "");
 }
 
 #[test]

@@ -1,0 +1,84 @@
+//! A heal that comes before the failover. The healed node may then have led again, given the deciding vote, or served a
+//! balancer that knows no other node. So the measured time is a lower limit: it can break a promise, but cannot keep one.
+
+use super::measurement::Measurement;
+use crate::facts::{Facts, FaultFact, RouteRecovery};
+use vaultquake_model::{Bound, Failover, Outage, Role, Route, Verdict};
+
+/// A write that was acknowledged longer before a heal does not show that its route still worked.
+const RECENT_MS: f64 = 1_000.0;
+/// A route to nodes that needs no longer than this to find the new leader recovers with the cluster.
+const DISCOVERY_MS: f64 = 1_000.0;
+
+/// The heal of a lasting fault on the leader.
+#[derive(Clone, Copy)]
+pub struct Heal<'f> {
+    facts: &'f Facts<'f>,
+    failover: &'f Failover,
+    fault: &'f FaultFact,
+    applied_ms: f64,
+    requested_ms: f64,
+}
+
+impl<'f> Heal<'f> {
+    /// `None` also if the fault ends by itself, or left no node that could take over.
+    pub fn of(facts: &'f Facts<'f>, failover: &'f Failover) -> Option<Self> {
+        let fault = facts.fault_of(failover)?;
+        let (applied_ms, requested_ms) = (fault.applied_ms()?, fault.heal_requested_ms?);
+        let needs_a_failover =
+            fault.kind.heals_itself_after().is_none() && facts.lost_quorum(fault).is_none();
+        needs_a_failover.then_some(Self { facts, failover, fault, applied_ms, requested_ms })
+    }
+
+    pub fn is_early_for_cluster(&self) -> bool {
+        self.precedes_writes(self.failover.phases_ms.first_write, |_| true)
+    }
+
+    pub fn is_early_for_route(&self, recovery: &RouteRecovery) -> bool {
+        match recovery.route.is_service() || self.lags_the_cluster(recovery.last_failure_ms) {
+            true => self.precedes_writes(recovery.first_write_ms, |route| *route == recovery.route),
+            false => self.is_early_for_cluster(),
+        }
+    }
+
+    pub fn may_have_ended(&self, outage: &Outage) -> bool {
+        (outage.start_ms..outage.end_ms).contains(&self.requested_ms)
+            && (self.lags_the_cluster(outage.end_ms - self.applied_ms) || self.is_early_for_cluster())
+    }
+
+    /// `failing_ms` counts from the fault.
+    fn lags_the_cluster(&self, failing_ms: f64) -> bool {
+        self.failover.phases_ms.first_write.is_none_or(|back_ms| failing_ms > back_ms + DISCOVERY_MS)
+    }
+
+    fn precedes_writes(&self, first_write_ms: Option<f64>, counts: impl Fn(&Route) -> bool) -> bool {
+        // `first_write_ms` leaves out writes from before a relapse, and from before a poll saw the new leader.
+        let (writes, recently) =
+            (self.facts.history().writes(), self.requested_ms - RECENT_MS..=self.requested_ms);
+        first_write_ms.is_some_and(|first_ms| self.applied_ms + first_ms > self.requested_ms)
+            && writes
+                .within(self.applied_ms, self.requested_ms)
+                .filter(|op| op.is_ok() && counts(&op.route) && recently.contains(&op.done_ms()))
+                .all(|op| self.old_leader_led_at(op.done_ms()))
+    }
+
+    fn old_leader_led_at(&self, t_ms: f64) -> bool {
+        let phases = &self.failover.phases_ms;
+        let is_replaced = phases.elected.or(phases.active).is_some_and(|ms| self.applied_ms + ms <= t_ms);
+        let mut hit = self.facts.roles.iter().filter(|track| self.fault.down().contains(&track.node));
+        !is_replaced && hit.any(|track| track.at(t_ms) == Some(Role::Active))
+    }
+}
+
+/// Takes the pass from a figure that an early heal may have shortened.
+pub fn cut_short(figure: Measurement, bound: &Bound, early_heal: Option<Heal>) -> Measurement {
+    let needs_the_end = figure.verdict == Verdict::Pass && !bound.holds(f64::INFINITY);
+    let Some(heal) = early_heal.filter(|_| needs_the_end) else { return figure };
+    let heals_on_failover = heal.facts.run.info.scenario.timeline.iter().any(|step| step.heal_on_failover);
+    let why = format!(
+        "requests worked again only after the heal at {:.1} s, which shows no failover; raise `heal_after`{}",
+        (heal.requested_ms - heal.applied_ms) / 1e3,
+        if heals_on_failover { " and remove `heal_on_failover`" } else { "" }
+    );
+    Measurement { verdict: Verdict::Inconclusive, ..figure }.noted(&why)
+}
