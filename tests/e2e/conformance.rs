@@ -90,7 +90,8 @@ impl Bench {
     fn bring_up(server: ServerBinary) -> Result<Self, Failed> {
         let lock = machine::lock::exclusive(&mut |_| {})?;
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-        let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("conformance");
+        // Longer than the address of a Unix socket can be.
+        let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("conformance").join("long-".repeat(22));
         let folder = RunFolder::create(&out, jiff::Timestamp::now(), "conform", 0)?;
         let blueprint = scenario::find_blueprint("alphapulse")?;
         let options = ProvisionOptions::from_env()?;

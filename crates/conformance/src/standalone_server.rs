@@ -16,7 +16,7 @@ use vaultquake_cluster::backend::process::{
     spawn_server, spawn_server_with_run, spawn_server_without_network,
 };
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
-use vaultquake_cluster::machine::{ChildProcess, describe};
+use vaultquake_cluster::machine::{ChildProcess, describe, socket_path};
 use vaultquake_cluster::sandbox::ConnectionAttempts;
 use vaultquake_model::record::put_whole;
 use vaultquake_model::{exit_reason, log_tail};
@@ -154,7 +154,8 @@ impl StandaloneServer {
         }
         let run = self.folder.join(RUN);
         std::fs::create_dir_all(&run).map_err(CaseError::broken)?;
-        let socket = UnixDatagram::bind(run.join("syslog")).map_err(CaseError::broken)?;
+        let run = std::fs::File::open(run).map_err(CaseError::broken)?;
+        let socket = UnixDatagram::bind(socket_path(&run, "syslog")).map_err(CaseError::broken)?;
         socket.set_nonblocking(true).map_err(CaseError::broken)?;
         Ok(socket)
     }

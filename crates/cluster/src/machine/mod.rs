@@ -36,6 +36,7 @@ mod ptrace;
 mod run_id;
 mod run_with_timeout;
 mod sha256;
+mod socket_path;
 pub mod sockets;
 mod system_info;
 
@@ -53,4 +54,5 @@ pub use process_start::started_ticks;
 pub use run_id::random_run_id;
 pub use run_with_timeout::{ProgramEnd, find_program, run_program};
 pub use sha256::Sha256;
+pub use socket_path::socket_path;
 pub use system_info::{facts, free_disk_mib, free_memory_mib};

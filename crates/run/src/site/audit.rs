@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use vaultquake_cluster::backend::node_config::{audit_file, audit_stanza};
 use vaultquake_cluster::hosts::{Host, Relay, inside};
+use vaultquake_cluster::machine::socket_path;
 use vaultquake_model::error::Result;
 use vaultquake_model::{AuditDevice, AuditKind, Disk, FileDifference, bail};
 
@@ -108,13 +109,11 @@ struct Declared {
 }
 
 fn discard_syslog(host: &Arc<Host>) -> Result<()> {
-    use std::os::fd::AsRawFd;
     if host.files.outside("/dev/log").exists() {
         return Ok(());
     }
-    // The path of a socket has at most 107 bytes.
     let folder = std::fs::File::open(host.files.outside("/dev"))?;
-    let socket = UnixDatagram::bind(format!("/proc/self/fd/{}/log", folder.as_raw_fd()))?;
+    let socket = UnixDatagram::bind(socket_path(&folder, "log"))?;
     socket.set_nonblocking(true)?;
     let socket = tokio::net::UnixDatagram::from_std(socket)?;
     tokio::spawn(async move { while socket.recv(&mut [0]).await.is_ok() {} });

@@ -3,13 +3,13 @@
 use super::access_log::{Order, Report};
 use super::kms_requests::KmsFailure;
 use super::parse_seal_stanza::StaticKey;
+use crate::machine::socket_path;
 use crate::sandbox::local_kms::LocalKms;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
-use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -188,7 +188,6 @@ fn join(mut node: &TcpStream, mut relay: &UnixStream) {
 /// The name of the socket, in a folder that only its owner can enter.
 pub const KMS_SOCKET: &str = "kms.sock";
 
-/// The path of a socket has at most 107 bytes, and that of a run folder may have more.
 pub(super) fn socket_in(folder: &File) -> PathBuf {
-    format!("/proc/self/fd/{}/{KMS_SOCKET}", folder.as_raw_fd()).into()
+    socket_path(folder, KMS_SOCKET)
 }

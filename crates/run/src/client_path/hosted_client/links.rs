@@ -7,13 +7,13 @@ use rustls::pki_types::ServerName;
 use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
-use std::os::fd::AsRawFd;
 use std::path::Path;
 use std::sync::Arc;
 use tokio::net::{TcpStream, UnixStream};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 use vaultquake_client::{Endpoint, TlsMaterial, TlsVersions};
 use vaultquake_cluster::hosts::{Host, Relay, Stream};
+use vaultquake_cluster::machine::socket_path;
 use vaultquake_configcheck::{Address, is_near_miss};
 use vaultquake_input::Hcl;
 use vaultquake_model::error::Result;
@@ -149,11 +149,10 @@ fn listen(host: &Host, at: SocketAddr) -> io::Result<Option<TcpListener>> {
     }
 }
 
-/// The whole path may be too long for the address of a socket.
 async fn connect_unix(path: &Path) -> io::Result<UnixStream> {
     let (folder, name) = path.parent().zip(path.file_name()).ok_or(ErrorKind::InvalidInput)?;
     let folder = File::open(folder)?;
-    UnixStream::connect(Path::new(&format!("/proc/self/fd/{}", folder.as_raw_fd())).join(name)).await
+    UnixStream::connect(socket_path(&folder, name)).await
 }
 
 fn connector(tls: &TlsMaterial) -> Result<TlsConnector> {
