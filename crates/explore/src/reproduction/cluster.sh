@@ -136,8 +136,15 @@ shows() { result=$(query "$finding") || fail 'the responses cannot be judged'; [
 shows_in_race() {
     for order in written swapped; do play 1 "$steps"; ! shows || return; done
     order=together
-    local until=$((SECONDS + 45))
-    while ((SECONDS < until)); do play 1 "$steps" >/dev/null; ! shows || return 0; done
+    # A busy machine makes few attempts in this time. Only a scenario's command must end in spite of that.
+    local until=$((SECONDS + 45)) attempts least=100
+    [ -z "$given_address" ] || least=0
+    for ((attempts = 0; SECONDS < until || attempts < least; attempts++)); do
+        ((attempts % 20)) || echo "Sending steps $race and $((race + 1)) together, attempt $((attempts + 1))."
+        play 1 "$steps" >/dev/null
+        ! shows || return 0
+    done
+    echo "A race shows only by chance, so $attempts attempts do not rule it out."
     false
 }
 verdict() {
