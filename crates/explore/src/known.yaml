@@ -78,7 +78,11 @@
   servers: [openbao@*]
   cause: &refused_alias A refused update of an alias still changes it in the leader's memory.
 # Other bugs would get these ids too, so they are known only on the release where they had this cause.
-- ids: ["nodes-agree: identity/entity", "survives: GET identity/*alias/id/{id} after *"]
+- ids:
+    - "nodes-agree: identity/entity"
+    - "nodes-agree: identity/alias"
+    - "nodes-agree: identity/entity-alias"
+    - "survives: GET identity/*alias/id/{id} after *"
   servers: [openbao@2.7.2]
   cause: *refused_alias
 - ids:
