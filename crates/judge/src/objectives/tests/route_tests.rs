@@ -47,7 +47,8 @@ fn a_takeover_after_the_heal_can_fail_but_cannot_pass() {
 #[test]
 fn a_balancer_that_waits_for_the_old_leader_does_not_pass() {
     let run = |run| healed_at(26e3, run).promise(MTTR, "< 60 s");
-    check(run(balanced(27e3)), MTTR, Inconclusive, Some(15.001), "service:haproxy: requests worked again");
+    let note = "service:haproxy: requests worked again only";
+    check(run(balanced(27e3)), MTTR, Inconclusive, Some(15.001), note);
     check(run(balanced(25e3)), MTTR, Pass, Some(13.001), THROUGH);
     let relapses = |t_ms| (12e3..23e3).contains(&t_ms) || (27e3..39e3).contains(&t_ms);
     check(run(with_route("service:haproxy", 10.0, relapses)), MTTR, Pass, Some(27.001), THROUGH);
