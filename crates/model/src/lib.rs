@@ -100,6 +100,7 @@ pub use spec::step::*;
 pub use spec::storage::*;
 pub use spec::suite::*;
 pub use spec::supervisor::*;
+pub use spec::unstored::*;
 pub use spec::workload::*;
 pub use verdict::*;
 pub use version::*;

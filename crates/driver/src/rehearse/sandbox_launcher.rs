@@ -26,7 +26,7 @@ use vaultquake_rehearsal::copy::NamespaceKeys;
 use vaultquake_rehearsal::leftovers::{expect_copy, remove_copy};
 use vaultquake_rehearsal::old_store::OldStore;
 use vaultquake_rehearsal::preflight;
-use vaultquake_rehearsal::sandbox::{Installed, Job, RunPlan, STOP, Task, check_arrives, move_files};
+use vaultquake_rehearsal::sandbox::{Installed, Job, RunPlan, STOP, Task, move_files};
 use vaultquake_rehearsal::snapshot::SnapshotSeen;
 use vaultquake_rehearsal::wrapped_keys::{Rewrapped, WrappedKeys};
 use vaultquake_run::runner::{BackendChoice, Stop};
@@ -204,7 +204,6 @@ impl CheckedSnapshot {
     ) -> Result<Exit, CommandError> {
         let keeps_copy = task.keeps_copy();
         let files = move_files(&mut run.scenario).map_err(CommandError::setup)?;
-        check_arrives(&run.scenario).map_err(CommandError::setup)?;
         let mut seal = self.seal_for_a_sandbox()?;
         expect_copy(folder).map_err(CommandError::setup)?;
         if let Some(seal) = &mut seal {

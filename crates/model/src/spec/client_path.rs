@@ -56,7 +56,7 @@ impl ClientPath {
 pub struct ConfigFile {
     pub path: PathBuf,
     /// Not stored, because it may contain secrets.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub text: String,
 }
 

@@ -1,7 +1,6 @@
 //! What a scenario takes from the user's own deployment, beyond its blueprint.
 //!
 //! It is stored in `run.json` and must hold no secret.
-//! A field that serde skips must be added to `rehearsal::sandbox::whole_scenario`, or it would not reach the sandbox.
 
 use crate::{ClientPath, Fill, LoadOptions, Membership, NodeHosts, RuleExtras, ServerConfig, Span, Storage};
 use serde::{Deserialize, Serialize};

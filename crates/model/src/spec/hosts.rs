@@ -43,10 +43,10 @@ pub struct NodeHost {
     /// These replace `config` once the cluster is set up, so the node's next start reads them.
     pub next_config: Vec<ConfigFile>,
     /// Not stored, because it may contain secrets.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub environment: BTreeMap<String, String>,
     /// Replaces `environment` together with the next files.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub next_environment: Option<BTreeMap<String, String>>,
     /// The names of the services that lead to it and to its peers.
     pub shared_names: Vec<String>,

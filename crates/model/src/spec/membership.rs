@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub struct Membership {
     pub autopilot: Autopilot,
     /// How many nodes are prepared beyond those of the blueprint, and not started with them.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub spare_nodes: usize,
 }
 

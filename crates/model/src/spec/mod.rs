@@ -28,4 +28,5 @@ pub(crate) mod step;
 pub(crate) mod storage;
 pub(crate) mod suite;
 pub(crate) mod supervisor;
+pub(crate) mod unstored;
 pub(crate) mod workload;

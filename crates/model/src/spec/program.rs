@@ -19,10 +19,10 @@ pub struct Program {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requires: Option<Requirement>,
     /// The path of the program on this machine, found before the run.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub found: Option<PathBuf>,
     /// The path of the server on this machine, for `{server}`.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub server: Option<PathBuf>,
 }
 

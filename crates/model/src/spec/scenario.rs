@@ -20,7 +20,7 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Replaced::is_nothing")]
     pub replaced: Replaced,
     /// The file of the blueprint, unless it is a built-in one.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub blueprint_file: Option<PathBuf>,
     /// The seed of all random choices, unless the command gives one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -255,16 +255,16 @@ pub struct ServerTuning {
     pub metrics_retention: Option<Span>,
     /// Audit devices are created through the server's API, not in its configuration. OpenBao does not start
     /// serving when its configuration contains a device that Vault's API had created before.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub audit_by_api: bool,
     /// A snapshot of another cluster is restored into the node, and an operator makes a token with its keys.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub takes_a_copy: bool,
     /// The folder of external plugins.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub plugins: Option<PathBuf>,
     /// By node id, where the node reaches a storage other than Raft. It may contain a password.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub storage_addresses: BTreeMap<String, String>,
 }
 

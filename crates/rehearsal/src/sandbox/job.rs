@@ -1,6 +1,6 @@
 //! What a command tells the program inside the sandbox, as one line of JSON.
 
-use super::whole_scenario::{self, OPERATORS_FOLDER, audit_log_inside};
+use super::shown_files::{OPERATORS_FOLDER, audit_log_inside};
 use crate::backups::{Backups, LoggedWrites};
 use crate::copy::NamespaceKeys;
 use crate::wrapped_keys::Rewrapped;
@@ -42,7 +42,7 @@ pub struct RunPlan {
     pub from: Installed,
     /// The server that the copy is upgraded to.
     pub to: Option<Installed>,
-    #[serde(with = "whole_scenario")]
+    #[serde(serialize_with = "vaultquake_model::serialize_whole")]
     pub scenario: Scenario,
     pub known_findings: Vec<KnownFinding>,
     pub seed: u64,

@@ -1,12 +1,12 @@
 //! The job that a command sends into the sandbox, and what the program there sets up before it starts a server.
 
 mod job;
-mod whole_scenario;
+mod shown_files;
 
 pub use job::{
     Installed, Job, ListenerFile, LookAhead, Rehearsal, RestoreDrill, RunPlan, STOP, StorageMigration, Task,
 };
-pub use whole_scenario::{OPERATORS_FOLDER, check_arrives, move_files};
+pub use shown_files::{OPERATORS_FOLDER, move_files};
 
 use crate::copy::{CopiedCluster, CopyPlan, MoreKeys};
 use crate::leftovers::ROOM;
