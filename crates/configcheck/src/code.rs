@@ -135,6 +135,7 @@ codes! {
         BalancerLacksNodes "balancer-lacks-nodes",
         GroupReplacesStandbys "group-replaces-standbys",
         GroupReplacesSealed "group-replaces-sealed",
+        GroupReplacesLeaderless "group-replaces-leaderless",
         ClientExits "client-exits",
         ClientPinnedToNode "client-pinned-to-node",
         ClientRemovesSecretId "client-removes-secret-id",

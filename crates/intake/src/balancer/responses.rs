@@ -29,6 +29,11 @@ impl<'u> HealthRequest<'u> {
         if is_ok { self.of_active() } else { self.statuses("standbycode", 429) }
     }
 
+    /// Those of a standby of Vault 1.19 or later that has no leader, whatever `standbyok` says.
+    pub fn of_leaderless(self) -> Option<Vec<u16>> {
+        self.statuses("haunhealthycode", 474)
+    }
+
     fn statuses(self, parameter: &str, default: u16) -> Option<Vec<u16>> {
         Some(match self.path() {
             _ if self.asks_for_health() && !["GET", "HEAD"].contains(&self.method) => vec![405],

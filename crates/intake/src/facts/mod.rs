@@ -136,6 +136,14 @@ impl Facts {
         self.nodes.value().copied().unwrap_or(1)
     }
 
+    /// Whether a standby without a leader may answer `sys/health` with 474, as it does since Vault 1.19.
+    pub(crate) fn may_report_lost_leader(&self) -> bool {
+        let version = self.version.value().and_then(|text| vaultquake_model::Version::parse(text));
+        self.nodes.value() != Some(&1)
+            && self.product.value() != Some(&Product::OpenBao)
+            && version.is_none_or(|version| version.series() >= (1, 19))
+    }
+
     pub fn nodes_in_largest_zone(&self) -> Option<u8> {
         Some(self.node_count().div_ceil((*self.zones.value()?).max(1)))
     }

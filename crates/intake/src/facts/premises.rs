@@ -20,7 +20,7 @@ pub fn rests_on(code: Code) -> &'static [FactName] {
         Code::UnsealedByHand => &[Seal, Unseal],
         Code::LivenessOfSealed | Code::SealsDiffer | Code::SealTokenExpires => &[Seal],
         Code::KeyOnNodes | Code::KeyInOneRegion | Code::KeyUnprotected => &[Seal],
-        Code::NodesGoTogether => &[Nodes],
+        Code::NodesGoTogether | Code::GroupReplacesLeaderless => &[Nodes],
         Code::NoVolume => &[Storage, Configuration],
         Code::SealWithoutToken => &[Seal, Configuration],
         Code::DiskFull => &[Storage],

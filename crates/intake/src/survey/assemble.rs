@@ -204,6 +204,10 @@ fn complete_facts(deployment: &mut Deployment, nodes: &[Node], stated: &Facts, i
 }
 
 fn add_findings(deployment: &mut Deployment, nodes: &[Node], variables: BTreeSet<String>) {
+    // The sheet or the running cluster may name a release that the files leave open.
+    if !deployment.facts.may_report_lost_leader() {
+        deployment.findings.retain(|finding| finding.code != Code::GroupReplacesLeaderless);
+    }
     let mut found = server::findings(nodes, &deployment.facts, &variables, &mut deployment.assumptions);
     // What deploys the server knows more about the same finding.
     found.retain(|own| deployment.findings.iter().all(|other| other.code != own.code));

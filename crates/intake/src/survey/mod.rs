@@ -13,6 +13,8 @@ mod data;
 mod hazard_tests;
 mod hints;
 mod hosts;
+#[cfg(test)]
+mod machine_tests;
 mod nodes;
 mod recognise;
 mod refusal;

@@ -24,7 +24,7 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
         "Set `health_check_type = \"EC2\"`, and leave the balancer's check as it is."
     } else {
         "Give the group a check of its own, of `/v1/sys/health?standbyok=true&perfstandbyok=true&\
-         sealedcode=200&uninitcode=200`, and leave the balancer's check as it is."
+         sealedcode=200&uninitcode=200&haunhealthycode=200`, and leave the balancer's check as it is."
     };
     for backend in deciding_checks(group, links) {
         let Some(check) = backend.check().filter(|_| backend.checks_one_of(&settings.ports)) else {
@@ -44,11 +44,20 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
             (Code::GroupReplacesStandbys, worst(Harm::DoesNotStart), effect)
         } else if !fails(check, request.of_sealed()) {
             deployed.assumptions.push(format!(
-                "The group at {} replaces machines by a health check, so sealed nodes must go on passing \
-                 that one for as long as it does.",
+                "The group at {} replaces machines by a health check, so nodes that are sealed or have no \
+                 leader must pass that one for as long as it does.",
                 group.place
             ));
-            continue;
+            let does_harm = loses_store || settings.is_unsealed_by_people;
+            if !(does_harm
+                && deployed.facts.may_report_lost_leader()
+                && fails(check, request.of_leaderless()))
+            {
+                continue;
+            }
+            let effect = "a standby without a leader fails with 474 since Vault 1.19, so it replaces the \
+                          survivors of a lost quorum";
+            (Code::GroupReplacesLeaderless, worst(Harm::NeedsPerson), effect)
         } else if settings.is_unsealed_by_people {
             let effect = "a sealed node fails, so it replaces each node that waits for its key shares";
             (Code::GroupReplacesSealed, worst(Harm::NeedsPerson), effect)

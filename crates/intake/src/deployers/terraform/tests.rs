@@ -309,14 +309,16 @@ fn a_group_must_not_replace_sound_nodes() {
         ("\"ELB\"", "", "", "group-replaces-standbys LosesData"),
         ("\"ELB\"", "?standbyok=true", "", "group-replaces-sealed LosesData"),
         ("\"ELB\"", "?standbyok=true", "seal \"awskms\" {}", "group-replaces-sealed LosesData"),
-        ("\"ELB\"", "?standbyok=true&sealedcode=200", "", ""),
+        ("\"ELB\"", "?standbyok=true&sealedcode=200", "", "group-replaces-leaderless LosesData"),
+        ("\"ELB\"", "?standbyok=true&sealedcode=200&haunhealthycode=200", "", ""),
         ("\"ELB\"; suspended_processes = [\"ReplaceUnhealthy\"]", "", "", ""),
         ("\"EC2\"", "", "", ""),
     ] {
         assert_eq!(findings(&with(kind, query, seal)), expected, "{kind} {query}");
     }
     let group = GROUP.replace("var.nodes;", "var.nodes; health_check_type = \"ELB\";");
-    let targets = TARGETS.replace("sys/health", "sys/health?perfstandbyok=true&sealedcode=200");
+    let targets =
+        TARGETS.replace("sys/health", "sys/health?perfstandbyok=true&sealedcode=200&haunhealthycode=200");
     let count = |version| only(&[&group.replace("1.19.0", version), &targets, ATTACHMENT]).findings.len();
     assert_eq!([count("1.19.0"), count("1.19.0+ent")], [1, 0]);
     let undecided = with("data.a.b.c", "", "");
