@@ -1,6 +1,6 @@
 //! What a cloud or Terraform does to running machines, and what the advice says of it.
 
-use crate::{Code, Deployment, Harm};
+use crate::{Code, Deployment, Finding, Harm};
 
 const BOOT: &str = "#!/bin/bash;apt-get install -y vault;cat > /etc/vault.d/vault.hcl <<END;\
                     storage \"raft\" {};listener \"tcp\" { tls_disable = true };END;\
@@ -13,6 +13,22 @@ fn read(main: &str, others: &[(&str, &str)]) -> Deployment {
         std::fs::write(folder.path().join(name), text.replace(';', "\n")).unwrap();
     }
     crate::survey(&[folder.path().to_owned()], &[]).unwrap().deployments.remove(0)
+}
+
+fn finding(deployment: &Deployment, code: Code) -> Option<&Finding> {
+    deployment.findings.iter().find(|finding| finding.code == code)
+}
+
+fn harm_of_one_change(main: &str, others: &[(&str, &str)]) -> Option<Harm> {
+    finding(&read(main, others), Code::NodesGoTogether).map(|finding| finding.harm)
+}
+
+fn instances(arguments: &str) -> String {
+    format!(
+        r#"data "aws_ami" "new" {{ most_recent = true }}
+        resource "aws_instance" "a" {{; count = 3; instance_type = "t3.large"; ami = data.aws_ami.new.id
+          user_data = file("boot.sh"); {arguments}; }};"#
+    )
 }
 
 #[test]
@@ -34,4 +50,24 @@ fn a_group_must_spare_standbys_without_a_leader() {
     assert_eq!(found(risk.mend.to_string().split('`').nth(1).unwrap(), BOOT), None);
     assert_eq!(found(path, &BOOT.replace("-y vault", "-y vault=1.18.5-1")), None);
     assert_eq!(found(path, &BOOT.replace("vault", "openbao")), None);
+}
+
+#[test]
+fn termination_protection_depends_on_the_version_of_the_provider() {
+    let main = instances("disable_api_termination = true");
+    let with = |version: &str| {
+        let required = format!("required_providers {{; aws = {{ version = \"{version}\" }}; }}");
+        harm_of_one_change(&format!("{main}terraform {{; {required}; }}"), &[])
+    };
+    for version in ["~> 5.0", "4.16.0", ">= 4, < 6", "~> 6.7.0", "~> 4.0"] {
+        assert_eq!(with(version), Some(Harm::LosesData), "{version}");
+    }
+    for version in ["~> 3.0", "6.8.0", "~> 6.0", ">= 5.0"] {
+        assert_eq!(with(version), None, "{version}");
+    }
+    assert_eq!(harm_of_one_change(&main, &[]), None);
+    assert!(read(&main, &[]).assumptions.concat().contains("6.8 or later"));
+    let lock = r#"provider "registry.terraform.io/hashicorp/aws" { version = "5.100.0" }"#;
+    assert!(harm_of_one_change(&main, &[(".terraform.lock.hcl", lock)]).is_some());
+    assert!(harm_of_one_change(&main.replace("count", "force_destroy = true; count"), &[]).is_some());
 }

@@ -8,6 +8,7 @@ mod expression;
 mod functions;
 mod module;
 pub(crate) mod objects;
+mod providers;
 mod roots;
 mod shown;
 mod stack;

@@ -33,6 +33,7 @@ pub fn evaluate(root: &Module, inputs: &Inputs, modules: &Modules, tree: &Tree) 
         frame.evaluate_all();
     }
     let mut stack = run.stack.take();
+    stack.providers.add_lock_file(root, tree);
     if run.budget.is_spent() {
         stack.skipped.extend(root.files.first().map(|file| file.lines.start.clone()));
     }
@@ -147,6 +148,7 @@ impl<'m> Frame<'_, 'm> {
             self.named(&["module", call.label(0)]);
         }
         let mut stack = self.run.stack.borrow_mut();
+        stack.providers.add_constraints(module);
         stack.files.extend(module.files.iter().map(|file| file.lines.start.file.clone()));
         stack.skipped.extend(module.skipped.iter().cloned());
         if let Some(first) = module.files.first().map(|file| &file.lines.start).or(module.skipped.first()) {

@@ -1,5 +1,6 @@
 //! The resources of one root module in one environment, and the references between them.
 
+use super::providers::Providers;
 use super::value::{Doubt, Entries, Value};
 use crate::Place;
 use std::collections::BTreeSet;
@@ -61,6 +62,7 @@ pub struct Stack {
     pub resources: Vec<Resource>,
     /// The root comes first.
     pub modules: Vec<ModuleInputs>,
+    pub providers: Providers,
     pub environment: Option<String>,
     pub is_example: bool,
     /// The file of Terragrunt, of the plan or of the state.

@@ -1,5 +1,6 @@
 //! What the cloud or Terraform can do to the machines of a cluster: throttle them, or take several at once.
 
+use super::applying::{Protection, is, is_ignored, user_data_argument};
 use super::machines::{Machines, template};
 use super::settings::Settings;
 use crate::deployed::Deployed;
@@ -13,6 +14,7 @@ const OF_MACHINE: &str = "instance_type machine_type size sku priority spot_pric
 const OF_DISK: &str = "root_block_device.volume_type boot_disk.initialize_params.type \
                        os_disk.storage_account_type block_device_mappings.ebs.volume_type disk.disk_type \
                        ebs_block_device.volume_type data_disk.storage_account_type";
+const IN_TURN: &str = "Replace them one at a time, each after the one before votes.";
 /// The resources that are a disk of their own.
 const VOLUMES: [&str; 3] = ["aws_ebs_volume", "google_compute_disk", "azurerm_managed_disk"];
 
@@ -34,7 +36,17 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
     {
         let keeps_store = !volumes.is_empty() || resource.values.get("stateful_disk").is_some();
         found.push(spot_majority(&resource.values, nodes.into()));
-        found.push(go_together(cluster, nodes.into(), keeps_store, stack));
+        let together = go_together(cluster, nodes.into(), keeps_store, stack);
+        if together.is_some() && Protection::of(resource, stack) == Protection::WithNewestProvider {
+            deployed.assumptions.push(format!(
+                "The provider for AWS is taken to be 6.8 or later. From 4.16 to 6.7 it turns \
+                 `disable_api_termination` off, and one change replaces all machines at {}. Add \
+                 `.terraform.lock.hcl` to show its version.",
+                resource.place
+            ));
+        } else {
+            found.push(together);
+        }
     }
     found.push(single_gateway(stack, deployed));
     for finding in found.into_iter().flatten() {
@@ -72,16 +84,10 @@ fn unpinned(script: &Value, place: &Place) -> Option<Finding> {
 /// How many machines one change takes away at once, and by which argument.
 fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'static str)> {
     let Resource { values, kind, name, .. } = cluster[0].resource;
-    let is = |values: &Value, path, wanted| values.text_at(path).as_deref() == Some(wanted);
     if !cluster[0].is_group() {
-        let ignored = values.text_at("lifecycle.ignore_changes").unwrap_or_default();
-        let is_ignored = |path: &str| {
-            ignored.trim() == "all" || ignored.contains(path.trim_end_matches("_replace_on_change"))
-        };
-        let is_unguarded = !is(values, "lifecycle.prevent_destroy", "true")
-            && cluster[0].resource.place.file.extension().is_some_and(|ending| ending != "json")
-            && !is(values, "disable_api_termination", "true")
-            && !is(values, "deletion_protection", "true")
+        let resource = cluster[0].resource;
+        let is_unguarded = Protection::of(resource, stack) != Protection::Holds
+            && resource.place.file.extension().is_some_and(|ending| ending != "json")
             && cluster.iter().all(|other| other.resource.name == *name);
         let image = values.get("ami").and_then(|image| stack.follow(&image, "data.aws_ami"));
         let causes = [
@@ -92,7 +98,9 @@ fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'s
         ];
         return causes
             .into_iter()
-            .find(|(path, replaces)| *replaces && is_unguarded && !is_ignored(path))
+            .find(|(path, replaces)| {
+                *replaces && is_unguarded && !is_ignored(resource, changing_argument(resource, path))
+            })
             .map(|(path, _)| (nodes, path));
     }
     let taken = |path, count: &dyn Fn(u32) -> u32| Some((count(number(values, path)?).min(nodes), path));
@@ -115,6 +123,11 @@ fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'s
     ways.into_iter().flatten().max().filter(|_| cluster.len() == 1)
 }
 
+/// The argument whose change replaces a machine through `cause`.
+fn changing_argument(resource: &Resource, cause: &'static str) -> &'static str {
+    if cause == "user_data_replace_on_change" { user_data_argument(resource) } else { cause }
+}
+
 fn go_together(cluster: &[&Machines], nodes: u32, keeps_store: bool, stack: &Stack) -> Option<Finding> {
     let (count, path) = at_once(cluster, nodes, stack).filter(|(count, _)| 2 * count >= nodes)?;
     let resource = cluster[0].resource;
@@ -126,10 +139,17 @@ fn go_together(cluster: &[&Machines], nodes: u32, keeps_store: bool, stack: &Sta
         (Harm::NeedsPerson, "and without their disks the quorum does not come back")
     };
     let key = path.rsplit('.').next()?;
-    let what =
+    let mut what =
         format!("Through `{key}`, one change takes {count} of the {nodes} machines away at once, {effect}.");
-    let advice = "Let no change replace or remove machines by itself. Replace them one at a time, each after \
-                  the one before votes.";
+    if Protection::of(resource, stack) == Protection::Lifted {
+        what += " Your version of the provider turns `disable_api_termination` off to do so.";
+    }
+    let advice = if cluster[0].is_group() {
+        format!("Let no change replace or remove machines by itself. {IN_TURN}")
+    } else {
+        let argument = changing_argument(resource, path);
+        format!("Add `{argument}` to `ignore_changes`, which leaves running machines as they are. {IN_TURN}")
+    };
     let place = resource.values.get(path)?.place.as_deref().unwrap_or(&resource.place).clone();
     Some(Finding::of_harm(Code::NodesGoTogether, harm, what).at([place]).advising(advice))
 }

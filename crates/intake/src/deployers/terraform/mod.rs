@@ -1,5 +1,6 @@
 //! Finds the servers that Terraform or OpenTofu deploys, on machines or on Kubernetes.
 
+mod applying;
 mod balancers;
 mod boot;
 mod checks;
