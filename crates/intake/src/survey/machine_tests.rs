@@ -71,3 +71,11 @@ fn termination_protection_depends_on_the_version_of_the_provider() {
     assert!(harm_of_one_change(&main, &[(".terraform.lock.hcl", lock)]).is_some());
     assert!(harm_of_one_change(&main.replace("count", "force_destroy = true; count"), &[]).is_some());
 }
+
+#[test]
+fn a_disk_that_outlives_its_machine_keeps_the_store() {
+    let harm = |disks: &str| harm_of_one_change(&instances(disks), &[]);
+    let root = "root_block_device { delete_on_termination = false }";
+    assert_eq!(harm(root), Some(Harm::NeedsPerson));
+    assert_eq!(harm(&format!("{root}; ebs_block_device {{ volume_size = 9 }}")), Some(Harm::LosesData));
+}

@@ -1,7 +1,7 @@
 //! What the cloud or Terraform can do to the machines of a cluster: throttle them, or take several at once.
 
 use super::applying::{Protection, is, is_ignored, user_data_argument};
-use super::machines::{Machines, template};
+use super::machines::{Machines, leaves_disk, template};
 use super::settings::Settings;
 use crate::deployed::Deployed;
 use crate::platform::{self, DISKS, MACHINES, of_arguments};
@@ -133,6 +133,8 @@ fn go_together(cluster: &[&Machines], nodes: u32, keeps_store: bool, stack: &Sta
     let resource = cluster[0].resource;
     let (harm, effect) = if keeps_store || resource.values.get("data_disk").is_some() {
         (Harm::Outage, "which costs the quorum")
+    } else if leaves_disk(&resource.values, stack) {
+        (Harm::NeedsPerson, "and the store stays on their old disks until a person attaches those")
     } else if count == nodes {
         (Harm::LosesData, "and the store is deleted with their disks")
     } else {

@@ -109,6 +109,15 @@ pub fn template(arguments: &Value, stack: &Stack) -> Option<Value> {
     )
 }
 
+/// Whether the disk of the store stays behind when its machine is deleted. That is the last disk.
+pub fn leaves_disk(arguments: &Value, stack: &Stack) -> bool {
+    let machine = template(arguments, stack).unwrap_or_else(|| arguments.clone());
+    let disks = ["root_block_device", "boot_disk", "block_device_mappings.ebs", "disk", "ebs_block_device"];
+    disks.map(|path| machine.all(path)).concat().last().is_some_and(|disk| {
+        disk.text_at("delete_on_termination").or(disk.text_at("auto_delete")).as_deref() == Some("false")
+    })
+}
+
 impl Machines<'_> {
     pub fn noun(&self) -> &'static str {
         self.group.map_or("a Terraform resource", |group| group.noun)

@@ -3,6 +3,7 @@
 use super::balancers::Links;
 use super::checks::{self, Backend};
 use super::doubts::doubted;
+use super::machines::leaves_disk;
 use super::settings::Settings;
 use crate::balancer::HealthRequest;
 use crate::deployed::Deployed;
@@ -18,8 +19,9 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
     if let Some(value) = under_new_names(group).filter(|_| loses_store) {
         deployed.operations.notes.replacing_group = Some(Placed { value, place: group.place.clone() });
     }
-    let worst = |harm| if loses_store { Harm::LosesData } else { harm };
-    let loss = if loses_store { " A store on the machine's own disk is deleted with it." } else { "" };
+    let deletes_store = loses_store && !leaves_disk(&group.values, links.stack);
+    let worst = |harm| if deletes_store { Harm::LosesData } else { harm };
+    let loss = if deletes_store { " A store on the machine's own disk is deleted with it." } else { "" };
     let advice = if group.kind.starts_with("aws_") {
         "Set `health_check_type = \"EC2\"`, and leave the balancer's check as it is."
     } else {
@@ -63,7 +65,7 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
             (Code::GroupReplacesSealed, worst(Harm::NeedsPerson), effect)
         } else if loses_store {
             let effect = "a sealed node fails, so it replaces the nodes if they ever stay sealed";
-            (Code::GroupReplacesSealed, Harm::LosesData, effect)
+            (Code::GroupReplacesSealed, worst(Harm::NeedsPerson), effect)
         } else {
             continue;
         };
