@@ -79,3 +79,29 @@ fn a_disk_that_outlives_its_machine_keeps_the_store() {
     assert_eq!(harm(root), Some(Harm::NeedsPerson));
     assert_eq!(harm(&format!("{root}; ebs_block_device {{ volume_size = 9 }}")), Some(Harm::LosesData));
 }
+
+fn scale_set(arguments: &str, features: &str) -> String {
+    format!(
+        r#"provider "azurerm" {{; features {{; virtual_machine_scale_set {{ {features} }}; }}; }}
+        provider "azurerm" {{; alias = "other"; features {{}}; }}
+        resource "azurerm_linux_virtual_machine_scale_set" "a" {{; instances = 3
+          custom_data = base64encode(file("boot.sh")); {arguments}; }}"#
+    )
+}
+
+#[test]
+fn a_manual_scale_set_is_reimaged_unless_a_feature_is_off() {
+    for (arguments, features, harm) in [
+        ("upgrade_mode = \"Manual\"", "", Some(Harm::LosesData)),
+        ("", "", Some(Harm::LosesData)),
+        ("data_disk { lun = 0 }", "", Some(Harm::Outage)),
+        ("upgrade_mode = \"Rolling\"", "", None),
+        ("lifecycle { ignore_changes = all }", "", None),
+        ("", "roll_instances_when_required = false", None),
+        ("", "reimage_on_manual_upgrade = false", None),
+        ("provider = azurerm.other", "reimage_on_manual_upgrade = false", Some(Harm::LosesData)),
+    ] {
+        assert_eq!(harm_of_one_change(&scale_set(arguments, features), &[]), harm, "{arguments} {features}");
+    }
+    assert_eq!(harm_of_one_change(&scale_set("", "").replace("linux", "orchestrated"), &[]), None);
+}

@@ -2,6 +2,7 @@
 //! needed.
 
 use super::expression::{Budget, Evaluator, Scope, key_and_value};
+use super::providers::Features;
 use super::stack::{ModuleInputs, REMOTE_MODULE, Resource, Stack};
 use super::syntax::{Declaration, File, Lines, Module, Modules, file_name, folder_of};
 use super::types::convert;
@@ -147,7 +148,9 @@ impl<'m> Frame<'_, 'm> {
         for call in module.blocks("module") {
             self.named(&["module", call.label(0)]);
         }
+        let features = Vec::from_iter(module.blocks("provider").filter_map(|own| self.features(own)));
         let mut stack = self.run.stack.borrow_mut();
+        stack.providers.features.extend(features);
         stack.providers.add_constraints(module);
         stack.files.extend(module.files.iter().map(|file| file.lines.start.file.clone()));
         stack.skipped.extend(module.skipped.iter().cloned());
@@ -155,6 +158,15 @@ impl<'m> Frame<'_, 'm> {
             let entry = self.entry(first.clone());
             stack.modules.push(ModuleInputs { folder: module.folder.clone(), entry, variables });
         }
+    }
+
+    fn features(&self, provider: Declaration) -> Option<Features> {
+        let block = provider.block.body.get_blocks("features").next()?;
+        let (name, alias) = (provider.label(0), provider.argument("alias").and_then(|own| own.as_str()));
+        Some(Features {
+            provider: alias.map_or_else(|| name.to_owned(), |alias| format!("{name}.{alias}")),
+            values: self.evaluator(provider.lines).body(&block.body, &"".into()).into(),
+        })
     }
 
     fn resolve(&self, name: &[&str]) -> Option<Value> {
@@ -276,6 +288,9 @@ impl<'m> Frame<'_, 'm> {
             return Data::Module(index).into();
         }
         let mut entries = evaluator.body(&declaration.block.body, &resource.address);
+        if let Some(provider) = declaration.argument("provider") {
+            entries.insert("provider".to_owned(), provider.to_string().trim().into());
+        }
         add_computed(&resource.kind, &mut entries, evaluator);
         let mut values = Value::from(Data::Block(entries.into())).placed(declaration.place());
         values.references.insert(resource.address.clone());

@@ -1,6 +1,7 @@
 //! What the files say of the providers, which decide what an apply does to running machines.
 
 use super::syntax::{File, Module};
+use super::value::Value;
 use crate::Tree;
 use std::ops::Range;
 
@@ -13,6 +14,14 @@ const ANY_VERSION: Range<Numbers> = [0; 3]..[u64::MAX; 3];
 pub struct Providers {
     /// Each is the name of a provider, and a text such as `>= 5.1, < 6`.
     constraints: Vec<(String, String)>,
+    pub features: Vec<Features>,
+}
+
+/// The block `features` of one configuration of a provider.
+pub struct Features {
+    /// Such as `azurerm` or `azurerm.alias`.
+    pub provider: String,
+    pub values: Value,
 }
 
 impl Providers {

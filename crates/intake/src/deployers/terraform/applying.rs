@@ -49,3 +49,29 @@ impl Protection {
 pub fn user_data_argument(resource: &Resource) -> &'static str {
     if resource.values.get("user_data_base64").is_some() { "user_data_base64" } else { "user_data" }
 }
+
+/// Whether the provider for Azure reimages every machine after a change. `None` if the files do not decide it.
+pub fn reimages(resource: &Resource, stack: &Stack) -> Option<bool> {
+    let Resource { kind, values, module, .. } = resource;
+    let is_uniform = matches!(
+        &**kind,
+        "azurerm_linux_virtual_machine_scale_set" | "azurerm_windows_virtual_machine_scale_set"
+    );
+    let mode = values.get("upgrade_mode").unwrap_or_else(|| "Manual".into());
+    if !is_uniform || mode.text()? != "Manual" {
+        return Some(false);
+    }
+    // The call of a module can hand it any configuration of the provider.
+    let provider = values.text_at("provider").unwrap_or_else(|| "azurerm".to_owned());
+    let possible =
+        stack.providers.features.iter().filter(|own| !module.is_empty() || own.provider == provider);
+    let answers = possible.map(|own| {
+        let switches = ["roll_instances_when_required", "reimage_on_manual_upgrade"].map(|name| {
+            own.values.get(&format!("virtual_machine_scale_set.{name}")).map_or(Some(true), |on| on.parsed())
+        });
+        if switches.contains(&Some(false)) { Some(false) } else { switches[0].and(switches[1]) }
+    });
+    // A state does not show the features, and Terragrunt may generate them.
+    let by_default = stack.entry.is_none().then_some(true);
+    answers.reduce(|one, other| one.filter(|_| one == other)).unwrap_or(by_default)
+}

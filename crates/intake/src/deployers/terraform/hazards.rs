@@ -1,6 +1,6 @@
 //! What the cloud or Terraform can do to the machines of a cluster: throttle them, or take several at once.
 
-use super::applying::{Protection, is, is_ignored, user_data_argument};
+use super::applying::{Protection, is, is_ignored, reimages, user_data_argument};
 use super::machines::{Machines, leaves_disk, template};
 use super::settings::Settings;
 use crate::deployed::Deployed;
@@ -14,6 +14,8 @@ const OF_MACHINE: &str = "instance_type machine_type size sku priority spot_pric
 const OF_DISK: &str = "root_block_device.volume_type boot_disk.initialize_params.type \
                        os_disk.storage_account_type block_device_mappings.ebs.volume_type disk.disk_type \
                        ebs_block_device.volume_type data_disk.storage_account_type";
+const STOP_ROLLING: &str = "Set `roll_instances_when_required = false` in the provider's \
+                            `features.virtual_machine_scale_set`, which leaves running machines as they are.";
 const IN_TURN: &str = "Replace them one at a time, each after the one before votes.";
 /// The resources that are a disk of their own.
 const VOLUMES: [&str; 3] = ["aws_ebs_volume", "google_compute_disk", "azurerm_managed_disk"];
@@ -36,6 +38,7 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
     {
         let keeps_store = !volumes.is_empty() || resource.values.get("stateful_disk").is_some();
         found.push(spot_majority(&resource.values, nodes.into()));
+        found.push(reimaged(resource, nodes, stack));
         let together = go_together(cluster, nodes.into(), keeps_store, stack);
         if together.is_some() && Protection::of(resource, stack) == Protection::WithNewestProvider {
             deployed.assumptions.push(format!(
@@ -146,7 +149,12 @@ fn go_together(cluster: &[&Machines], nodes: u32, keeps_store: bool, stack: &Sta
     if Protection::of(resource, stack) == Protection::Lifted {
         what += " Your version of the provider turns `disable_api_termination` off to do so.";
     }
-    let advice = if cluster[0].is_group() {
+    let advice = if path == "upgrade_mode" {
+        format!(
+            "{STOP_ROLLING} Only then is `Manual` safe. A change of `upgrade_mode` can replace the whole \
+             scale set, so move the nodes to a new one. {IN_TURN}"
+        )
+    } else if cluster[0].is_group() {
         format!("Let no change replace or remove machines by itself. {IN_TURN}")
     } else {
         let argument = changing_argument(resource, path);
@@ -154,6 +162,28 @@ fn go_together(cluster: &[&Machines], nodes: u32, keeps_store: bool, stack: &Sta
     };
     let place = resource.values.get(path)?.place.as_deref().unwrap_or(&resource.place).clone();
     Some(Finding::of_harm(Code::NodesGoTogether, harm, what).at([place]).advising(advice))
+}
+
+fn reimaged(scale_set: &Resource, nodes: u8, stack: &Stack) -> Option<Finding> {
+    let values = &scale_set.values;
+    let count = number(values, "instances").unwrap_or(nodes.into());
+    if !reimages(scale_set, stack)? || 2 * count < u32::from(nodes) {
+        return None;
+    }
+    let cause = ["custom_data", "user_data", "source_image_id", "source_image_reference", "sku"]
+        .into_iter()
+        .find(|argument| values.get(argument).is_some() && !is_ignored(scale_set, argument))?;
+    let (harm, effect) = if values.get("data_disk").is_some() {
+        (Harm::Outage, "That can cost the quorum.")
+    } else {
+        (Harm::LosesData, "The store is deleted with their OS disks.")
+    };
+    let what = format!(
+        "After a change of `{cause}`, the provider by default reimages every machine of the scale set in \
+         turn, and waits for no health check. {effect}"
+    );
+    let finding = Finding::of_harm(Code::NodesGoTogether, harm, what).at([scale_set.place.clone()]);
+    Some(finding.advising(format!("{STOP_ROLLING} {IN_TURN}")))
 }
 
 fn single_gateway(stack: &Stack, deployed: &Deployed) -> Option<Finding> {

@@ -337,6 +337,7 @@ fn the_groups_of_google_and_azure_have_checks_of_their_own() {
           https_health_check {; port_name = "api"; request_path = "/v1/sys/health"; }; }"#]);
     let azure = only(&[r#"
         resource "azurerm_linux_virtual_machine_scale_set" "a" {; instances = 3; custom_data = BOOT
+          upgrade_mode = "Rolling"
           health_probe_id = azurerm_lb_probe.a.id; automatic_instance_repair { enabled = true }; }
         resource "azurerm_lb_probe" "a" {; protocol = "Https"; request_path = "/v1/sys/health"; }"#]);
     assert_eq!([findings(&google), findings(&azure)], ["group-replaces-standbys LosesData"; 2]);
