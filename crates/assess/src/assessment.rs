@@ -350,6 +350,9 @@ pub struct TriedFix {
     pub is_in_patch: bool,
     /// Why a fix that helped is not in the patch.
     pub withheld: Option<String>,
+    /// What applying it does to running nodes. In JSON, the assumptions of the forecast say so.
+    #[serde(skip)]
+    pub warning: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]

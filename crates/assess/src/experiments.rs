@@ -215,6 +215,7 @@ pub fn try_fixes(
             trial,
             is_in_patch,
             withheld: None,
+            warning: own.deployment.operations.notes.edit_warning(&fix.place).map(str::to_owned),
         });
     }
     let edits_in_patch = |tried: &[TriedFix]| {

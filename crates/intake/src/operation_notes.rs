@@ -3,6 +3,7 @@
 use crate::{Fact, Finding, Place, Placed, ServerProcess, Source, Unsealer};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use vaultquake_model::{Autopilot, Product, Span};
 
@@ -54,6 +55,23 @@ pub struct OperationNotes {
     /// Whether any file mentions the removal of a peer, and autopilot's cleanup.
     pub(crate) mentions_removal: bool,
     pub(crate) mentions_cleanup: bool,
+    pub(crate) edit_warnings: Vec<EditWarning>,
+}
+
+impl OperationNotes {
+    /// What applying an edit of this line does to running nodes, if it is part of their boot script.
+    pub fn edit_warning(&self, place: &Place) -> Option<&str> {
+        let covers = |own: &&EditWarning| own.file == place.file && own.lines.contains(&place.line);
+        self.edit_warnings.iter().find(covers).map(|own| own.text.as_str())
+    }
+}
+
+/// Lines of a boot script, and sentences on what applying an edit of them does.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct EditWarning {
+    pub file: PathBuf,
+    pub lines: RangeInclusive<usize>,
+    pub text: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -147,7 +147,10 @@ pub fn outcome(fix: &TriedFix) -> String {
     let measured = fix.trial.in_words();
     match (&fix.withheld, fix.trial.outcome) {
         (Some(why), _) => format!("Not in the patch, because {why}."),
-        (None, Outcome::Better) => format!("With this fix, {measured}."),
+        (None, Outcome::Better) => match &fix.warning {
+            Some(warning) => format!("With this fix, {measured}. {warning}"),
+            None => format!("With this fix, {measured}."),
+        },
         (None, _) if fix.trial.after.is_empty() => {
             "Not in the patch, because no run with it showed this metric.".to_owned()
         }

@@ -31,6 +31,7 @@ pub fn removal_of_voters(variant: &Variant) -> Option<TriedFix> {
     Some(TriedFix {
         risk: finding.code.name().to_owned(),
         change: "operator raft remove-peer ID".to_owned(),
+        warning: None,
         place: finding.places().pop()?,
         trial: Comparison {
             event: Event::DeadVoters,

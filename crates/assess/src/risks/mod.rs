@@ -57,8 +57,21 @@ pub fn risks(variant: &Variant, forecast: &Forecast, others: Vec<Risk>) -> Vec<R
     foreseen::add_evidence(&mut risks, variant, forecast);
     let sheet = variant.deployment.facts.sheet();
     risks.iter_mut().for_each(|risk| risk.question = question(risk.code, &sheet));
+    risks.iter_mut().for_each(|risk| warn_of_edit(risk, variant));
     sort(&mut risks);
     risks
+}
+
+/// Advice about a boot script says what applying it does to running nodes.
+fn warn_of_edit(risk: &mut Risk, variant: &Variant) {
+    let notes = &variant.deployment.operations.notes;
+    let warning = risk.places.iter().find_map(|place| notes.edit_warning(place));
+    // The advice against that very effect edits no script.
+    if let (Some(advice), Some(warning)) = (&mut risk.advice, warning)
+        && risk.code != Code::NodesGoTogether
+    {
+        *advice = format!("{advice} {warning}");
+    }
 }
 
 fn sort(risks: &mut [Risk]) {

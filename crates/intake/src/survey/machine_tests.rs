@@ -105,3 +105,34 @@ fn a_manual_scale_set_is_reimaged_unless_a_feature_is_off() {
     }
     assert_eq!(harm_of_one_change(&scale_set("", "").replace("linux", "orchestrated"), &[]), None);
 }
+
+#[test]
+fn advice_says_what_an_apply_does_to_running_nodes() {
+    let plain = instances("");
+    let on = |kind, argument| plain.replace("aws_instance", kind).replace("user_data", argument);
+    let restarts = "stops and starts all 3 machines at once, and each node comes back sealed";
+    for (main, expected) in [
+        (plain.clone(), restarts),
+        (plain.replace("user_data = file", "user_data_base64 = filebase64"), restarts),
+        (plain.replace("file(\"boot.sh\")", &format!("<<SCRIPT;{BOOT}SCRIPT")), restarts),
+        (plain.replace("count = 3", ""), "stops and starts the machine"),
+        (instances("lifecycle { prevent_destroy = true }"), restarts),
+        (instances("lifecycle { ignore_changes = [user_data_base64] }"), restarts),
+        (instances("lifecycle { ignore_changes = [user_data] }"), "leaves running machines"),
+        (instances("user_data_replace_on_change = true"), "replaces all 3"),
+        (on("google_compute_instance", "metadata_startup_script"), "replaces all 3"),
+        (on("azurerm_linux_virtual_machine", "custom_data"), "replaces all 3"),
+        (on("hcloud_server", "user_data"), "may restart or replace all 3"),
+        (scale_set("", ""), "reimages every machine"),
+        (scale_set("", "roll_instances_when_required = false"), "leaves running machines"),
+    ] {
+        let deployment = read(&main, &[("boot.sh", if main.contains("boot.sh") { BOOT } else { "" })]);
+        let warning = |place| deployment.operations.notes.edit_warning(place).unwrap_or_default();
+        let places = finding(&deployment, Code::VersionNotPinned).expect(&main).places();
+        assert!(warning(&places[0]).contains(expected), "{main}: {}", warning(&places[0]));
+        assert_eq!(warning(&deployment.server.storage_place), warning(&places[0]));
+        assert_eq!(warning(&deployment.place), "");
+    }
+    let deployment = read(&plain, &[]);
+    assert!(finding(&deployment, Code::BurstableMachines).unwrap().mend.to_string().contains(restarts));
+}

@@ -13,6 +13,19 @@ const USER_DATA: &str = "user_data user_data_base64 custom_data os_profile.custo
 
 /// From the arguments of a machine or of its template.
 pub fn scripts(arguments: &Value, stack: &Stack) -> Vec<Value> {
+    let mut scripts = user_data(arguments, stack);
+    scripts.extend(arguments.all("provisioner").iter().filter_map(provisioned));
+    scripts
+}
+
+/// The arguments that hold its user data.
+pub fn user_data_arguments(arguments: &Value) -> impl Iterator<Item = &'static str> {
+    let paths = USER_DATA.split_whitespace().filter(|path| arguments.get(path).is_some());
+    paths.filter_map(|path| path.split('.').next())
+}
+
+/// The scripts that are part of the machine's definition.
+pub fn user_data(arguments: &Value, stack: &Stack) -> Vec<Value> {
     let mut scripts = Vec::new();
     for data in USER_DATA.split_whitespace().flat_map(|path| arguments.all(path)) {
         match stack.follow(&data, "cloudinit_config") {
@@ -20,7 +33,6 @@ pub fn scripts(arguments: &Value, stack: &Stack) -> Vec<Value> {
             None => scripts.extend(parts(data)),
         }
     }
-    scripts.extend(arguments.all("provisioner").iter().filter_map(provisioned));
     scripts
 }
 

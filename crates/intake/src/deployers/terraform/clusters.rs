@@ -4,7 +4,7 @@ use super::balancers::Links;
 use super::doubts::doubt;
 use super::machines::{self, Machines};
 use super::settings::Settings;
-use super::{boot, hazards, likeness, replacements};
+use super::{boot, edit_warnings, hazards, likeness, replacements};
 use crate::Tree;
 use crate::deployed::Deployed;
 use crate::server::ServerText;
@@ -91,6 +91,7 @@ fn of_cluster<'s>(cluster: &[&Server<'s>], links: &Links<'s>, stack: &Stack, tre
         doubt_size(&mut deployed, "only their configurations suggest that these machines make one cluster");
     }
     hazards::add(&all, stack, &settings, &mut deployed);
+    edit_warnings::add(&all, stack, &settings, &mut deployed);
     for group in resources {
         replacements::add(group, links, &settings, &mut deployed);
     }

@@ -6,6 +6,7 @@ mod boot;
 mod checks;
 mod clusters;
 mod doubts;
+mod edit_warnings;
 mod hazards;
 mod likeness;
 mod machines;
