@@ -17,8 +17,10 @@ pub fn runbook(report: &RestoreReport, facts: &DrillFacts) -> Option<String> {
         "# Restore this cluster from a snapshot\n\nOn {} these steps restored a snapshot to {} voters of {} \
          {}. The servers needed {} for them.\n\nYou need the snapshot as `backup.snap`, your servers' \
          configuration and certificates, and {}. Keep all that, and this page, outside the cluster.\n\n**A \
-         restored cluster revokes leases and rotates passwords in your databases and clouds.** Make sure \
-         that the old nodes are off. For an exercise, use machines that cannot reach those services.\n",
+         restored cluster revokes leases and rotates passwords in your databases and clouds.** In an \
+         emergency, make sure that the old nodes are off. **For an exercise, use machines that have no route \
+         to the old cluster,** and none to those services. An empty node that reaches the cluster can join \
+         it as a voter, or take the place of the node with the same `node_id`.\n",
         utc_date(report.began_at),
         report.voters,
         report.server.product,
@@ -72,15 +74,17 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
     vec![
         (
             format!(
-                "Start one node with an empty data folder, and leave the others off. Create the folders and \
-                 collectors of your audit devices. Point `VAULT_ADDR` at the node. Current versions make a \
-                 root token without another token only with this option {place}:"
+                "Remove every `retry_join` from the configuration of the new nodes, so that none joins the \
+                 old cluster. Their `api_addr` and `cluster_addr` must name the new machines. Create the \
+                 folders and collectors of your audit devices. Start one node with an empty data folder, and \
+                 leave the others off. Current versions make a root token without another token only with \
+                 this option {place}:"
             ),
             option.to_owned(),
         ),
         (
-            "Initialise it, and log in once it is active. The key and the token that it prints last only \
-             until the restore."
+            "Point `VAULT_ADDR` at the node. Initialise it, and log in once it is active. The key and the \
+             token that it prints last only until the restore."
                 .to_owned(),
             run(&[init, unseal, "login"]),
         ),
@@ -112,16 +116,29 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
         ),
         (
             format!(
-                "Start each other node with an empty data folder, and point `VAULT_ADDR` at it. Join it, \
-                 unless its `retry_join` does. {enter}"
+                "Start each other node with an empty data folder and without `retry_join`. Point \
+                 `VAULT_ADDR` at it, and join it. {enter}"
             ),
             run(&["operator raft join -leader-ca-cert=@ca.pem ADDRESS_OF_THE_FIRST_NODE", unseal]),
         ),
         (
             "Wait until every node is a voter. Then revoke the root token, delete `share`, and remove the \
-             option of step 1."
+             option of step 1. Put `retry_join` back only if it can find no node of the old cluster."
                 .to_owned(),
             run(&["operator raft list-peers", "token revoke -self"]),
         ),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_node_starts_with_the_retry_join_of_the_old_cluster() {
+        let steps = steps(Product::Vault, &KeyShares::default());
+        assert!(steps[0].0.starts_with("Remove every `retry_join`"));
+        let (words, _) = steps.iter().find(|(_, commands)| commands.contains("raft join")).unwrap();
+        assert!(words.contains("without `retry_join`"), "{words}");
+    }
 }
