@@ -51,6 +51,14 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
         }
         Product::OpenBao => ("bao", "in its listener", "disable_unauthed_generate_root_endpoints = false"),
     };
+    // `bao` prefers its own variables, and falls back on those of Vault.
+    let (address, overriding) = match product {
+        Product::Vault => ("VAULT_ADDR", "VAULT_AGENT_ADDR VAULT_TOKEN VAULT_NAMESPACE"),
+        Product::OpenBao => (
+            "BAO_ADDR",
+            "BAO_AGENT_ADDR BAO_TOKEN BAO_NAMESPACE VAULT_AGENT_ADDR VAULT_TOKEN VAULT_NAMESPACE",
+        ),
+    };
     let run = |lines: &[&str]| {
         String::from_iter(
             lines.iter().filter(|line| !line.is_empty()).map(|line| format!("{program} {line}\n")),
@@ -83,8 +91,15 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
             option.to_owned(),
         ),
         (
-            "Point `VAULT_ADDR` at the node. Initialise it, and log in once it is active. The key and the \
-             token that it prints last only until the restore."
+            "Point the shell for the next steps at that node. The other variables would override its address \
+             or your login. **Go on only if `Initialized` is `false`,** because otherwise you have reached \
+             another cluster."
+                .to_owned(),
+            format!("unset {overriding}\nexport {address}=ADDRESS_OF_THE_FIRST_NODE\n{program} status"),
+        ),
+        (
+            "Initialise it, and log in once it is active. The key and the token that it prints last only \
+             until the restore."
                 .to_owned(),
             run(&[init, unseal, "login"]),
         ),
@@ -117,7 +132,7 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
         (
             format!(
                 "Start each other node with an empty data folder and without `retry_join`. Point \
-                 `VAULT_ADDR` at it, and join it. {enter}"
+                 `{address}` at it, and join it. {enter}"
             ),
             run(&["operator raft join -leader-ca-cert=@ca.pem ADDRESS_OF_THE_FIRST_NODE", unseal]),
         ),
@@ -133,6 +148,17 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_program_is_directed_by_its_own_variables() {
+        for (product, prefix) in [(Product::Vault, "VAULT"), (Product::OpenBao, "BAO")] {
+            let steps = steps(product, &KeyShares::default());
+            let commands = &steps[1].1;
+            assert!(commands.starts_with(&format!("unset {prefix}_AGENT_ADDR {prefix}_TOKEN")), "{commands}");
+            assert!(commands.contains(&format!("export {prefix}_ADDR=")), "{commands}");
+            assert_eq!(format!("{steps:?}").contains("VAULT_ADDR"), product == Product::Vault);
+        }
+    }
 
     #[test]
     fn no_node_starts_with_the_retry_join_of_the_old_cluster() {
