@@ -40,10 +40,20 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
             "If clients send larger values, test them first.",
         );
     }
-    if crosses(from, to, Product::Vault, [2, 0, 0]) || crosses(from, to, Product::OpenBao, [2, 5, 3]) {
+    let needs_token =
+        "`generate-root` and `rekey` now need a token, unless the configuration allows them without one.";
+    if crosses(from, to, Product::Vault, [2, 0, 0]) {
         note(
-            "`generate-root` and `rekey` now need a token, unless the configuration allows them without one.",
-            "Change your emergency procedures, or set the listener's option before you need it.",
+            needs_token,
+            "Change your emergency procedures, or set `enable_unauthenticated_access = [\"generate-root\", \
+             \"rekey\"]` at the top level before you need it.",
+        );
+    }
+    if crosses(from, to, Product::OpenBao, [2, 5, 3]) {
+        note(
+            needs_token,
+            "Change your emergency procedures, or set the listener's `disable_unauthed_rekey_endpoints` and \
+             `disable_unauthed_generate_root_endpoints` to false before you need them.",
         );
     }
     if crosses(from, to, Product::OpenBao, [2, 7, 0]) {
@@ -99,6 +109,17 @@ mod tests {
 
     fn server(product: &str, version: &str) -> CopyServer {
         CopyServer { product: product.into(), version: version.into() }
+    }
+
+    #[test]
+    fn each_product_has_its_own_option_for_generate_root() {
+        let advice = |to: CopyServer| {
+            let found = findings(&server("Vault", "1.21.4"), &to);
+            found.into_iter().find(|finding| finding.what.contains("generate-root")).unwrap().advice
+        };
+        let option = r#"`enable_unauthenticated_access = ["generate-root", "rekey"]` at the top level"#;
+        assert!(advice(server("Vault", "2.0.1")).contains(option));
+        assert!(advice(server("OpenBao", "2.7.2")).contains("listener's `disable_unauthed_rekey_endpoints`"));
     }
 
     #[test]
