@@ -47,7 +47,8 @@ fn choose(name: &str, arguments: &[Value]) -> Option<Value> {
 /// The functions that do not look at the items, so that each keeps its own doubt.
 fn rearrange(name: &str, arguments: &[Value]) -> Option<Value> {
     Some(match (name, arguments) {
-        ("sensitive" | "nonsensitive" | "tomap" | "abspath", [value]) => value.clone(),
+        ("sensitive", [value]) => value.concealed(),
+        ("nonsensitive" | "tomap" | "abspath", [value]) => value.clone(),
         ("tolist" | "one", [value]) if value.is_unknown() => value.clone(),
         ("tolist", [list]) => list.items()?.iter().cloned().collect(),
         ("list", items) => items.iter().cloned().collect(),

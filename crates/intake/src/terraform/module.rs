@@ -210,9 +210,11 @@ impl<'m> Frame<'_, 'm> {
         let passed = self.run.inputs.passed.get(name).filter(|_| self.instance.call.is_none());
         let value =
             value.doubted(&passed.map(|file| format!("{} may set `{name}` too", file.display()).into()));
-        Some(
-            variable.argument("type").into_iter().fold(value, |value, kind| convert(value, kind, &evaluator)),
-        )
+        let value =
+            variable.argument("type").into_iter().fold(value, |value, kind| convert(value, kind, &evaluator));
+        let is_sensitive =
+            variable.argument("sensitive").and_then(|flag| evaluator.value(flag).parsed::<bool>());
+        Some(if is_sensitive == Some(true) { value.concealed() } else { value })
     }
 
     /// Makes the instances that `count` or `for_each` asks for.

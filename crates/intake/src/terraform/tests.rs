@@ -119,3 +119,12 @@ fn an_object_keeps_the_core_group_and_gets_the_default_namespace() {
     assert_eq!(role.list("rules")[0].list("apiGroups").len(), 1);
     assert_eq!(role.text("metadata.namespace"), Some("default"));
 }
+
+#[test]
+fn a_sensitive_value_leaves_a_gap() {
+    let variable = "variable \"a\" {\nsensitive = true\ndefault = { key = \"CANARY\", pins = [1234] }\n}";
+    for secret in ["var.a.key", "upper(var.a.key)", "var.a.pins[0]", "sensitive(\"CANARY\")"] {
+        let text = value(&format!("\"key_name = ${{{secret}}}\""), variable).written();
+        assert_eq!(text, "key_name = ${unknown}", "{secret}");
+    }
+}

@@ -138,6 +138,22 @@ impl Value {
         Self { doubt: self.doubt.or_else(|| doubt.clone()), ..self }
     }
 
+    /// With a gap for each text and number in it, so that no copy of a file can have them. As in a plan, a text of
+    /// several lines stays: it is sensitive for a secret in it, and is needed for the rest.
+    pub fn concealed(&self) -> Self {
+        let data = match &self.data {
+            Data::Text(text) | Data::Encoded { text, .. } if text.content.trim().lines().count() == 1 => {
+                Self::from(UNKNOWN).data
+            }
+            Data::Number(_) => Data::Unknown,
+            Data::List(items) => Data::List(items.iter().map(Self::concealed).collect()),
+            Data::Set(items) => Data::Set(items.iter().map(Self::concealed).collect()),
+            Data::Map(entries) => Self::map(entries.iter().map(|(key, item)| (key, item.concealed()))).data,
+            other => other.clone(),
+        };
+        Self { data, ..self.clone() }
+    }
+
     pub fn placed(self, place: Place) -> Self {
         Self { place: Some(place.into()), ..self }
     }
