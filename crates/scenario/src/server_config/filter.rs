@@ -1,6 +1,7 @@
 //! Decides for each option of a block whether nodes get it, and notes what they do not get.
 
 use serde_json::Value;
+use vaultquake_configcheck::STAND_IN_SECRET;
 use vaultquake_configcheck::options::{self, ForNodes, for_nodes};
 use vaultquake_input::{Attribute, Form, Hcl, typed_stanzas};
 use vaultquake_model::ConfigChangeKind::{LeftOut, Replaced};
@@ -125,10 +126,20 @@ fn direct(text: &str) -> Result<&str, &'static str> {
 /// The headers of responses by status, which have any names.
 fn headers(name: &str, value: &Hcl) -> Result<ConfigOption, &'static str> {
     if !value.is_block() {
-        return Ok(ConfigOption::plain(direct(name)?, plain(value)?));
+        return Ok(ConfigOption::plain(direct(name)?, stand_in(plain(value)?)));
     }
     let options = value.attributes().into_iter().map(|(name, value)| headers(name, value));
     Ok(ConfigOption::block(direct(name)?, Vec::new(), options.collect::<Result<_, _>>()?))
+}
+
+/// The value of a header may be a secret, and `run.json` stores it. Its type stays, because a server refuses a wrong one.
+fn stand_in(value: Value) -> Value {
+    match value {
+        Value::String(_) => STAND_IN_SECRET.into(),
+        Value::Number(_) => Value::from(0),
+        Value::Array(items) => items.into_iter().map(stand_in).collect(),
+        other => other,
+    }
 }
 
 /// Harmless values with which a run would miss something, or measure something untrue.
