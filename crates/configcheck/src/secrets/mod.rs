@@ -1,6 +1,7 @@
 //! Replaces the secrets in a file before it is stored or run, because a program may log what it reads.
 //!
-//! Keys, types and the values that are known to be public stay, so that a mistake in them still fails.
+//! Keys, types and the values that are known to be public stay, so that a mistake in them still fails. All other values
+//! get the same stand-in, because a server compares none with another, and the sandbox's services accept only that one.
 
 mod names;
 #[cfg(test)]
@@ -10,7 +11,7 @@ mod values;
 pub use values::STAND_IN_SECRET;
 
 use crate::EditedFile;
-use names::Secrecy;
+use names::Public;
 use std::ops::Range;
 use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::FileDifference;
@@ -23,45 +24,34 @@ pub fn replace_hcl_secrets(file: &mut EditedFile) {
         return file.replace(whole, FileDifference::decisive(done, "the whole file"));
     }
     file.remove_comments(Spans::find(&file.text).comments);
-    let secrets = FileDifference::minor("Secrets were replaced.", "whether they are valid");
-    let unknown = FileDifference::minor(
-        "The values of headers and of unknown options were replaced, because they may be secrets.",
-        "these values",
-    );
-    for (of_unknown, reason) in [(false, secrets), (true, unknown)] {
-        let Ok(hcl) = Hcl::parse(&file.text) else { return };
-        let strings = Spans::find(&file.text).strings;
-        let mut options = with_secrecy(&hcl, &[]);
-        options.retain(|(_, secrecy)| (*secrecy == Secrecy::Unknown) == of_unknown);
-        let parts = options.into_iter().flat_map(|(option, secrecy)| replacements(option, secrecy, &strings));
-        file.replace(parts.collect(), reason);
-    }
+    let Ok(hcl) = Hcl::parse(&file.text) else { return };
+    let strings = Spans::find(&file.text).strings;
+    let options = classified(&hcl, &[]).into_iter();
+    let parts = options.flat_map(|(option, public)| replacements(option, public, &strings));
+    let done = "Words that may be secrets got stand-ins.";
+    file.replace(parts.collect(), FileDifference::minor(done, "whether they are valid"));
 }
 
 /// The options at any depth. `outer` are the names of the blocks around `block`.
-fn with_secrecy<'h>(block: &'h Hcl, outer: &[String]) -> Vec<(&'h Attribute, Secrecy)> {
+fn classified<'h>(block: &'h Hcl, outer: &[String]) -> Vec<(&'h Attribute, Public)> {
     let is_in_template =
         outer.first().is_some_and(|top| matches!(top.as_str(), "template" | "env_template" | "exec"));
     let mut found = Vec::new();
     for option in block.entries() {
         let name = option.name();
         if !(is_in_template && matches!(name.as_str(), "contents" | "command")) {
-            found.push((option, names::secrecy(outer, &name)));
-            found.extend(with_secrecy(&option.value, &[outer, &[name]].concat()));
+            found.push((option, names::public(outer, &name)));
+            found.extend(classified(&option.value, &[outer, &[name]].concat()));
         }
     }
     found
 }
 
 /// `strings` are all those of the text.
-fn replacements(
-    option: &Attribute,
-    secrecy: Secrecy,
-    strings: &[Range<usize>],
-) -> Vec<(Range<usize>, String)> {
-    let (name, span) = (option.name(), &option.value_span);
+fn replacements(option: &Attribute, public: Public, strings: &[Range<usize>]) -> Vec<(Range<usize>, String)> {
+    let span = &option.value_span;
     let replaced = |(value, span): (&serde_json::Value, &Range<usize>)| {
-        let new = values::without_secrets(&name, secrecy, value);
+        let new = values::without_secrets(public, value);
         (new != *value).then(|| (span.clone(), new.to_string()))
     };
     if let Hcl::Scalar(value) = &option.value {

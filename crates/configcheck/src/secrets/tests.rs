@@ -13,7 +13,13 @@ fn cleaned(text: &str) -> EditedFile {
 }
 
 /// `§` stands for the secret.
-const WITH_SECRET: [(&str, &str); 15] = [
+const WITH_SECRET: [(&str, &str); 21] = [
+    ("something_id", "§"),
+    ("something_name", "/a/§"),
+    ("something_timeout", "§"),
+    ("description", "§"),
+    ("address", "https://kms.example/a?code=§"),
+    ("auto_join", "provider=aws something=§"),
     ("token", "§"),
     ("tokne", "§"),
     ("accountKey", "/§"),
@@ -40,6 +46,7 @@ fn what_is_no_secret_stays_with_its_mistakes() {
         r#"performance_multipler = "1" ui = "yes" max_json_token = 500 tls_disable = ["x"]"#,
         r#"auto_join = "provider=k8s tag_key=a label_selector=\"app=vault,component=server\"""#,
         r#"connection_url = "postgres://db:5432/vault?user=a@b&sslmode=verify-ful""#,
+        r#"path "kv/data/shop/*" { capabilities = ["read", "lst"] max_wrapping_ttl = "1h" }"#,
         r#"api_proxy { use_auto_auth_token = "force" } exit_after_auth = true client_key = "a.key""#,
         "template {\n contents = <<E\n# a\nE\n command = [\"b\"]\n perms = \"0640\"\n}",
     ] {
@@ -52,6 +59,8 @@ fn only_the_secret_of_a_value_is_replaced() {
     for (text, expected) in [
         ("password = \"/a/b\"", "password = \"/stand-in/path\""),
         ("url = \"host=a password=b.key\"", "url = \"host=a password=/stand-in/path\""),
+        ("headers { path = [\"/a/b\", \"1234\"] }", "headers { path = [\"/stand-in/path\", \"§\"] }"),
+        ("address = \"https://a/v1/b?c=d\"", "address = \"https://a/v1/§?c=§\""),
         ("pin = 1234", "pin = \"§\""),
         ("url = \"postgres://a:b@db/v?sslmode=x\"", "url = \"postgres://a:§@db/v?sslmode=x\""),
         ("url = \"postgres://a:b#c@db\"", "url = \"postgres://a:§/@db\""),

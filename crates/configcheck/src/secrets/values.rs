@@ -1,78 +1,91 @@
-//! Takes the secrets out of one value: all of it, or the credentials in a URL, a DSN or a text in JSON.
+//! Keeps what is public of one value, which may be a URL, a DSN or a text in JSON.
 
-use super::names::{Secrecy, names_secret, secrecy};
+use super::names::{Public, public};
 use serde_json::Value;
-use vaultquake_input::Hcl;
+use vaultquake_input::client_path::is_in;
 
 /// The services of the sandbox accept it as a token and as a password.
 pub const STAND_IN_SECRET: &str = "stand-in-secret";
 
 const STAND_IN_PATH: &str = "/stand-in/path";
+/// It marks a part of a template that no file decides.
+const GAP: &str = "${unknown}";
 const FILE_ENDINGS: [&str; 5] = [".pem", ".key", ".crt", ".json", ".p12"];
-/// The path of these URLs is what authorises a request.
-const WEBHOOKS: [&str; 2] = ["circonus_submission_url", "uri"];
+/// The parts of a URL's path that stay. Any other may be what authorises a request.
+const API_SEGMENTS: &str = "v1 ui sys health vault #";
 /// A longer number may be a key.
-const NUMBER_LENGTH_MAX: usize = 10;
+const NUMBER_LENGTH_MAX: usize = 12;
 
-pub fn without_secrets(name: &str, own: Secrecy, value: &Value) -> Value {
+pub fn without_secrets(own: Public, value: &Value) -> Value {
     match value {
-        Value::Number(number) if own == Secrecy::Secret && number.as_u64().is_none_or(|whole| whole > 1) => {
-            STAND_IN_SECRET.into()
-        }
-        Value::String(text) => text_without_secrets(name, own, text).into(),
-        Value::Array(items) => items.iter().map(|item| without_secrets(name, own, item)).collect(),
+        Value::Number(number) if !stays(own, &number.to_string()) => STAND_IN_SECRET.into(),
+        Value::String(text) => text_without_secrets(own, text).into(),
+        Value::Array(items) => items.iter().map(|item| without_secrets(own, item)).collect(),
         Value::Object(entries) => Value::from_iter(entries.iter().map(|(key, value)| {
-            let name = key.to_lowercase();
-            let inner = if own == Secrecy::Public { secrecy(&[], &name) } else { own };
-            (key.clone(), without_secrets(&name, inner, value))
+            let inner = if own == Public::Value { public(&[], &key.to_lowercase()) } else { own };
+            (key.clone(), without_secrets(inner, value))
         })),
         other => other.clone(),
     }
 }
 
-fn text_without_secrets(name: &str, own: Secrecy, text: &str) -> String {
+fn text_without_secrets(own: Public, text: &str) -> String {
     if let Ok(json @ (Value::Array(_) | Value::Object(_))) = serde_json::from_str(text) {
-        let new = without_secrets(name, own, &json);
+        let new = without_secrets(own, &json);
         return if new == json { text.to_owned() } else { new.to_string() };
     }
-    let is_quantity = text.len() <= NUMBER_LENGTH_MAX && Hcl::Scalar(text.into()).seconds().is_some();
-    let is_key = text.contains("PRIVATE KEY") || ["hvs.", "hvb."].iter().any(|start| text.starts_with(start));
-    if own == Secrecy::Secret {
-        return stand_in(name, text).to_owned();
-    }
-    if holds_no_secret(text) || is_path(text) || own == Secrecy::Unknown && is_quantity {
-        return text.to_owned();
-    }
-    if own != Secrecy::Public || is_key {
-        return STAND_IN_SECRET.to_owned();
+    if !stays(own, text) {
+        return stand_in(text).to_owned();
     }
     // Base64 ends in `=`, which would be taken for a parameter.
     if text.contains("-----BEGIN CERTIFICATE") {
         return text.to_owned();
     }
-    let text = without_password(&without_secret_parameters(text));
-    match text.match_indices('/').nth(2).filter(|_| WEBHOOKS.contains(&name)) {
-        Some((path, _)) => format!("{}/{STAND_IN_SECRET}", &text[..path]),
-        None => text,
-    }
+    without_private_path(&without_secret_parameters(&without_password(text)))
 }
 
-/// For the value of an option that takes a secret. Only keys and credentials can be files. Any other value that looks like a
-/// path is a secret or a mistake, so its stand-in is not accepted either.
-fn stand_in<'t>(name: &str, text: &'t str) -> &'t str {
-    let takes_file = ["client_key", "tls_key", "credentials"].iter().any(|ending| name.ends_with(ending));
-    if holds_no_secret(text) || takes_file && is_path(text) {
-        text
-    } else if is_path(text) {
-        STAND_IN_PATH
-    } else {
-        STAND_IN_SECRET
-    }
+fn stays(own: Public, text: &str) -> bool {
+    let is_of_quantity = |letter: char| letter.is_ascii_digit() || "-.numshd".contains(letter);
+    holds_no_secret(text)
+        || match own {
+            // People put a key or a token where its file belongs.
+            Public::Value => !text.contains("PRIVATE KEY") && !vaultquake_input::is_token(text),
+            Public::Path => text != GAP && is_path(&text.replace(GAP, "/a/b")),
+            Public::Quantity => {
+                text == GAP || text.len() <= NUMBER_LENGTH_MAX && text.chars().all(is_of_quantity)
+            }
+            Public::Nothing => false,
+        }
+}
+
+/// A path in place of a token or a password may be a mistake, so its stand-in is not accepted either.
+fn stand_in(text: &str) -> &'static str {
+    if is_path(text) { STAND_IN_PATH } else { STAND_IN_SECRET }
+}
+
+/// For the path of an HTTP URL, and for a query that has no parameters.
+fn without_private_path(url: &str) -> String {
+    let Some((_, rest)) = url.split_once("://").filter(|(scheme, _)| is_in("http https", scheme)) else {
+        return url.to_owned();
+    };
+    let end = url.find('?').filter(|query| url[*query..].contains('=')).unwrap_or(url.len());
+    // The template of an address can have a slash, and a list has further hosts.
+    let ends = ["}}", ",http://", ",https://"].map(|mark| Some(url[..end].rfind(mark)? + mark.len()));
+    let host = ends.into_iter().flatten().fold(url.len() - rest.len(), usize::max);
+    let Some(start) = url[host..end].find(['/', '?', '#']).map(|at| host + at + 1) else {
+        return url.to_owned();
+    };
+    let is_public = |segment: &str| segment.is_empty() || is_in(API_SEGMENTS, segment);
+    let segments = url[start..end].split('/').map(|own| if is_public(own) { own } else { STAND_IN_SECRET });
+    [&url[..start], &Vec::from_iter(segments).join("/"), &url[end..]].concat()
 }
 
 /// It is empty or a switch, or it says where the secret is.
 fn holds_no_secret(text: &str) -> bool {
-    matches!(text, "" | "true" | "false") || text.starts_with("env://") || text.starts_with("file://")
+    text.is_empty()
+        || is_in("true false 0 1", &text.to_lowercase())
+        || text.starts_with("env://")
+        || text.starts_with("file://")
 }
 
 fn is_path(text: &str) -> bool {
@@ -95,8 +108,12 @@ fn without_secret_parameters(text: &str) -> String {
         rest = &rest[start..];
         let value = &rest[..parameter_length(rest, is_url)];
         let name = name.unwrap_or_default().to_lowercase();
-        if names_secret(&name) {
-            kept += stand_in(&name, value);
+        if !stays(public(&[], &name), value.trim_matches(['"', '\''])) {
+            kept += stand_in(value);
+            rest = &rest[value.len()..];
+        } else if name.ends_with("_selector") {
+            // Its labels look like further parameters.
+            kept += value;
             rest = &rest[value.len()..];
         }
     }

@@ -1,0 +1,119 @@
+//! Finds the positions in an nginx.conf that are known to be public.
+
+use super::vocabulary::{Group, NGINX};
+use super::word::{Effect, Position, Word, effect_of_path_regex, position_in_header};
+use vaultquake_input::client_path::{Directive, is_in};
+
+/// The longest key of a `map` that fits the usual `map_hash_bucket_size`.
+pub const MAP_KEY_BYTES_MAX: usize = 46;
+
+/// The directives whose first argument is a name, an address or a path, without a prefix such as `proxy_`.
+const WITH_NAME: &str = "upstream server listen pass bind zone include load_module pid lock_file error_log \
+    access_log log_format root alias working_directory temp_path cache_path client_body_temp_path cache \
+    ssl_certificate ssl_certificate_key ssl_trusted_certificate ssl_client_certificate ssl_crl ssl_dhparam \
+    ssl_password_file ssl_session_ticket_key ssl_stapling_file ssl_session_cache ssl_name ssl_ciphers \
+    ssl_ecdh_curve auth_basic_user_file set_real_ip_from real_ip_header allow deny set_header hide_header \
+    pass_header add_header add_trailer param limit_conn default_type charset source_charset thread_pool";
+/// All their arguments are names.
+const WITH_NAMES: &str = "server_name user resolver ignore_headers index ssl_conf_command gzip_types \
+    charset_types sub_filter_types";
+const NAME_PARAMETERS: &str = "zone keys_zone service";
+const HOST_VARIABLES: &str = "host server_name ssl_server_name ssl_preread_server_name remote_addr";
+const NUMBER_VARIABLES: &str = "server_port remote_port content_length";
+const DISPLAYING: &str = "log_format return error_page try_files sub_filter more_set_headers";
+
+/// `None`: the text has a syntax error.
+pub fn words(text: &str) -> Option<Vec<Word>> {
+    let mut found = Vec::new();
+    add_words(text, &Directive::parse(text).ok()?, &mut found);
+    Some(found)
+}
+
+fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
+    if block.name().ends_with("_lua_block") {
+        let spans = block.descendants().into_iter().flat_map(|inner| inner.word_spans.clone());
+        let (position, effect) = (Position::Text, Effect::Request);
+        return found.extend(spans.map(|span| Word { span, position, effect, value_of: None }));
+    }
+    let is_table = is_in("map geo split_clients types charset_map", block.name());
+    for directive in block.inside() {
+        let (words, mut first) = (Vec::from_iter(directive.words.iter().map(String::as_str)), 0);
+        for (index, span) in directive.word_spans.iter().cloned().enumerate() {
+            // After a forgotten `;`, the words of the next directive must not pass for names.
+            if text[..span.start].trim_end_matches([' ', '\t']).ends_with('\n')
+                && matches!(NGINX.group(words[index]), Some(Group::Setting | Group::Directive))
+            {
+                first = index;
+            }
+            let (before, word) = (&words[first..index], words[index]);
+            let (position, effect) =
+                if is_table { classify_in_table(text, block, before, word) } else { classify(before, word) };
+            let effect = if continues_outer_location(block, directive) { Effect::Result } else { effect };
+            let variable = match before {
+                [_] if is_table => block.words.last().map(String::as_str),
+                ["set", name] => Some(*name),
+                _ => None,
+            };
+            let value_of = variable.map(|name| name.trim_start_matches('$').to_owned());
+            found.push(Word { span, position, effect, value_of });
+        }
+        add_words(text, directive, found);
+    }
+}
+
+/// Such as `/apps` inside `/app`. nginx demands that one begins with the other, and their stand-ins do not.
+fn continues_outer_location(outer: &Directive, inner: &Directive) -> bool {
+    let [start, path] = [outer, inner].map(|own| own.word(own.words.len() - 1));
+    [outer.name(), inner.name()] == ["location"; 2]
+        && !start.ends_with('/')
+        && path.strip_prefix(start).is_some_and(|rest| rest.starts_with(|next| next != '/'))
+}
+
+fn classify(before: &[&str], word: &str) -> (Position, Effect) {
+    use {Effect::*, Position::*};
+    let Some((&directive, arguments)) = before.split_first() else { return (Text, Result) };
+    let prefixed = directive.split_once('_').filter(|(own, _)| is_in("proxy grpc fastcgi uwsgi scgi", own));
+    let name = prefixed.map_or(directive, |(_, name)| name);
+    let parameter = word.split_once('=').map_or("", |(parameter, _)| parameter);
+    let is_setting = NGINX.group(directive) == Some(Group::Setting) || name.ends_with("_zone");
+    match (name, arguments) {
+        // A key can stand in place of its file.
+        ("ssl_certificate" | "ssl_certificate_key", []) if word.contains(':') => (Text, Result),
+        (_, []) if is_in(WITH_NAME, name) => (Name, Request),
+        _ if is_in(WITH_NAMES, name) || is_setting && is_in(NAME_PARAMETERS, parameter) => (Name, Result),
+        ("access_log", [_]) => (Name, Display),
+        _ if is_setting => (Setting, Result),
+        ("set_header", [header]) => (position_in_header(header), Request),
+        ("add_header", [header]) => (position_in_header(header), Display),
+        ("if", [.., variable, operator]) => compared_with(variable, word, operator.contains('~')),
+        ("location", ["~" | "~*"]) | ("rewrite", []) => (Text, effect_of_path_regex(word)),
+        ("location", _) => compared_with("$uri", word, word.starts_with('~')),
+        _ if is_in(DISPLAYING, name) => (Text, Display),
+        _ => (Text, Request),
+    }
+}
+
+fn classify_in_table(text: &str, table: &Directive, before: &[&str], word: &str) -> (Position, Effect) {
+    let is_regex = word.starts_with('~');
+    match (table.name(), before) {
+        ("types" | "charset_map", _) | (_, ["include"]) => (Position::Name, Effect::Result),
+        ("map", []) => match compared_with(table.word(1), word, is_regex) {
+            (Position::Text, effect) if !is_regex => {
+                let may_not_fit = word.len() > MAP_KEY_BYTES_MAX && !text.contains("map_hash_bucket_size");
+                (Position::MapKey, if may_not_fit { Effect::Result } else { effect })
+            }
+            other => other,
+        },
+        (_, []) => (Position::Setting, Effect::Result),
+        _ => (Position::Text, Effect::Request),
+    }
+}
+
+fn compared_with(variable: &str, pattern: &str, is_regex: bool) -> (Position, Effect) {
+    match variable.trim_start_matches(['(', '$']) {
+        "uri" | "request_uri" | "request" if is_regex => (Position::Text, effect_of_path_regex(pattern)),
+        name if is_in(HOST_VARIABLES, name) => (Position::Name, Effect::Match),
+        name if is_in(NUMBER_VARIABLES, name) => (Position::Setting, Effect::Match),
+        name => (name.strip_prefix("http_").map_or(Position::Text, position_in_header), Effect::Match),
+    }
+}

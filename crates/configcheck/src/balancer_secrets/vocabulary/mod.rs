@@ -1,0 +1,53 @@
+//! The words that are public wherever they stand, because a program or a protocol defines them.
+
+use crate::stanza::{is_near_miss, nearest};
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+pub static HAPROXY: LazyLock<Vocabulary> = LazyLock::new(|| Vocabulary::read(include_str!("haproxy.txt")));
+pub static NGINX: LazyLock<Vocabulary> = LazyLock::new(|| Vocabulary::read(include_str!("nginx.txt")));
+
+/// The heading under which a file lists a word.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Group {
+    /// It begins a statement that takes no free text.
+    Setting,
+    /// It is any other directive of nginx.
+    Directive,
+    /// It is a fetch or a converter of HAProxy that returns a number.
+    Number,
+    Word,
+}
+
+/// The words are in lower case.
+pub struct Vocabulary(HashMap<&'static str, Group>);
+
+impl Vocabulary {
+    fn read(own: &'static str) -> Self {
+        let (mut words, mut group) = (HashMap::new(), Group::Word);
+        let lines = own.lines().chain(include_str!("http.txt").lines());
+        for word in lines.filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace) {
+            match word {
+                "[settings]" => group = Group::Setting,
+                "[directives]" => group = Group::Directive,
+                "[numbers]" => group = Group::Number,
+                "[words]" => group = Group::Word,
+                _ => _ = words.entry(word).or_insert(group),
+            }
+        }
+        Self(words)
+    }
+
+    pub fn group(&self, word: &str) -> Option<Group> {
+        self.0.get(&*word.to_lowercase()).copied()
+    }
+
+    /// A misspelt keyword stays, so that the program's error names it. Where only a keyword can stand, it may
+    /// have more than one slip.
+    pub fn is_misspelt(&self, word: &str, must_be_keyword: bool) -> bool {
+        let known = || self.0.keys().copied();
+        word.chars().all(|letter| letter.is_ascii_lowercase() || "-_.".contains(letter))
+            && (known().any(|own| own.len().abs_diff(word.len()) < 2 && is_near_miss(own, word))
+                || must_be_keyword && nearest(word, known()).is_some())
+    }
+}

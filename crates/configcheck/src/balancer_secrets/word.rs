@@ -1,0 +1,72 @@
+//! What the grammar of a balancer tells about one word of its file.
+
+use std::ops::Range;
+use vaultquake_input::client_path::is_in;
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Program {
+    Haproxy,
+    Nginx,
+}
+
+/// What may stay of a word.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Position {
+    /// A name, an address or a file path stays whole.
+    Name,
+    /// Numbers stay, beside all that stays of a text.
+    Setting,
+    /// Only the vocabulary and the punctuation stay. This is the position of which nothing is known.
+    Text,
+    /// A text that must fit into a bucket of nginx's hash tables.
+    MapKey,
+    /// Not even a keyword stays, because people choose passwords such as `admin`.
+    Password,
+    /// Nothing stays, and the stand-in must be hexadecimal too.
+    Hex,
+}
+
+/// What a stand-in in a word can change.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    /// What is logged or shown.
+    Display,
+    /// What a request carries.
+    Request,
+    /// Which requests a rule matches. Those of a drill have neither the word nor its stand-in.
+    Match,
+    /// Whether the program starts, or how it treats the requests and nodes of a drill.
+    Result,
+}
+
+pub struct Word {
+    /// Its bytes in the file, with its quotes.
+    pub span: Range<usize>,
+    pub position: Position,
+    pub effect: Effect,
+    /// The variable whose value it is.
+    pub value_of: Option<String>,
+}
+
+pub fn unquoted(word: &str) -> &str {
+    word.trim_matches(['"', '\''])
+}
+
+pub fn position_in_header(name: &str) -> Position {
+    let name = unquoted(name).to_lowercase().replace('_', "-");
+    if is_in("host x-forwarded-host x-vault-namespace", &name) {
+        Position::Name
+    } else if is_in("content-length x-forwarded-port x-vault-wrap-ttl strict-transport-security", &name) {
+        Position::Setting
+    } else {
+        Position::Text
+    }
+}
+
+/// A regular expression can match a part of any API path, unless it fixes the path's first letters.
+pub fn effect_of_path_regex(regex: &str) -> Effect {
+    let start = unquoted(regex).trim_start_matches(['~', '*']).strip_prefix("^/");
+    let is_anchored =
+        start.is_some_and(|rest| rest.trim_start_matches('(').starts_with(char::is_alphanumeric));
+    if is_anchored { Effect::Match } else { Effect::Result }
+}
