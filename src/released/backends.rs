@@ -50,7 +50,7 @@ macro_rules! clusters {
             pid(node: &NodeId) -> Option<u32>; disk(node: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>>;
             host(node: &NodeId) -> Option<Arc<vaultquake_cluster::hosts::Host>>;
             supervised(node: &NodeId) -> Option<Arc<vaultquake_cluster::hosts::Supervised>>;
-            seals() -> Option<&NodeSeals>; trouble() -> Option<String>; node(id: &NodeId) -> Option<&Node>;
+            raft_peer(node: &NodeId) -> Option<DataDir>; seals() -> Option<&NodeSeals>; trouble() -> Option<String>; node(id: &NodeId) -> Option<&Node>;
         } async {
             signal(node: &NodeId, signal: Signal) -> Done; replace(node: &NodeId, edition: UpgradeSide) -> Done;
             certify(node: &NodeId, validity: Validity) -> Done<String>; start(node: &NodeId) -> Done<String>;
@@ -152,6 +152,14 @@ impl CopiedCluster {
     ) -> Result<T, BootstrapError> {
         self.0.with_kms(work).await
     }
+    pub async fn bring_up(
+        &self,
+        cluster: &Arc<dyn Cluster>,
+        ca_file: Option<&Path>,
+        progress: &dyn Progress,
+    ) -> Result<Credentials, BootstrapError> {
+        self.0.bring_up(cluster, copy::Joining::ByApi { ca_file }, progress).await
+    }
     forward! {
         access() -> Credentials; seal_stanza() -> Option<&str>; kms_open() -> KmsOpen; kms_close_for_good() -> ();
         kms_opening() -> Option<KmsOpening>; blame_kms(facts: &mut CopyFacts) -> (); prove_isolation(ahead_of: &str) -> Result<(), String>;
@@ -162,7 +170,6 @@ impl CopiedCluster {
     forward! { async:
         look_through(cluster: &dyn Cluster, progress: &dyn Progress) -> Result<Inventory, BootstrapError>;
         try_way_back(cluster: &dyn Cluster, progress: &dyn Progress) -> (); is_untouched(cluster: &dyn Cluster) -> bool;
-        bring_up(cluster: &Arc<dyn Cluster>, ca_file: Option<&Path>, progress: &dyn Progress) -> Result<Credentials, BootstrapError>;
         look_again(cluster: &dyn Cluster, prefix: &str, progress: &dyn Progress) -> Result<(), BootstrapError>;
     }
 }

@@ -35,7 +35,7 @@ twin! {
         actions: Vec<ActionRow>, failovers: Vec<Failover>, outages: Vec<Outage>, stale_reads: Vec<StaleReads>,
         rehearsal: Option<Rehearsal>, alerts: Vec<AlertRow>, load: Vec<LoadRow>, budget: Option<Budget>, control: Control,
         phases: Vec<PhaseRow>, overrides: Vec<String>, command: String; invariants: Vec<InvariantRow>
-    };
+    } inner { twin: None } by NewerFields;
 
     #[derive(Clone, Debug, PartialEq)]
     RunInfo = model::RunInfo {
@@ -67,6 +67,20 @@ fn tag(code: &str) -> String {
 /// The code with which a text begins, and the rest.
 fn split_tag(text: &str) -> Option<(&str, &str)> {
     text.strip_prefix(r#"{"code":""#)?.split_once(r#""}"#)
+}
+
+/// The description of a twin is the last of the overrides, as JSON after these words.
+const OF_TWIN: &str = "twin: ";
+
+impl NewerFields for RunResult {
+    fn pack(&mut self, inner: &model::RunResult) {
+        self.overrides.extend(inner.twin.iter().map(|twin| format!("{OF_TWIN}{}", serde_json::json!(twin))));
+    }
+    fn unpack(&self, inner: &mut model::RunResult) {
+        inner.twin =
+            self.overrides.last().and_then(|line| serde_json::from_str(line.strip_prefix(OF_TWIN)?).ok());
+        inner.overrides.pop_if(|_| inner.twin.is_some());
+    }
 }
 
 impl NewerFields for Violation {

@@ -32,6 +32,7 @@ mod sharing;
 mod supervisor;
 mod tools;
 mod tutorial;
+mod twin;
 mod vault;
 
 use group::Group;
@@ -55,6 +56,7 @@ const BESIDE_A_BUILD: Groups = &[
     ("live", live::run_all),
     ("differences", differences::run_all),
     ("hosts", hosts::run_all),
+    ("twin", twin::run_all),
     ("vault", vault::run_all),
     ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),
@@ -77,6 +79,7 @@ const ON_A_CALM_MACHINE: Groups = &[
     ("explore", explore::run_all),
     ("config_service", config_service::run_all),
     ("live", live::run_on_a_calm_machine),
+    ("twin", twin::run_on_a_calm_machine),
     ("vault", vault::run_on_a_calm_machine),
 ];
 

@@ -2,15 +2,13 @@
 
 use crate::options::AssessOptions;
 use std::path::{Path, PathBuf};
-use vaultquake_collect::{
-    Prometheus, REQUESTS_MAX, REQUESTS_PER_SECOND, Target, add_history, collect, read_bundle,
-};
+use vaultquake_collect::{Prometheus, REQUESTS_MAX, REQUESTS_PER_SECOND, Target, add_history, collect};
 use vaultquake_driver::attach::Connection;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::runtime::runtime;
-use vaultquake_input::read_text;
-use vaultquake_intake::running::{RECORD_FILE, Record};
+use vaultquake_driver::twin::files::{named_files, read_record, saved_records};
+use vaultquake_intake::running::Record;
 use vaultquake_model::error::{Context, Result};
 
 /// Also returns the paths that are left for the other files.
@@ -18,7 +16,9 @@ pub fn record(
     options: &AssessOptions,
     console: &Console,
 ) -> Result<(Option<Record>, Vec<PathBuf>), CommandError> {
-    let (mut saved, paths) = saved_records(options).map_err(usage)?;
+    let has_other_source = options.cluster.is_some() || !options.against.is_empty();
+    let named = named_files(&options.paths, options.env.as_deref()).map_err(usage)?;
+    let (mut saved, paths) = saved_records(&options.paths, &named, has_other_source).map_err(usage)?;
     let needs_one = options.prometheus.is_some() || options.collect.is_some();
     match saved.len() + usize::from(options.cluster.is_some()) {
         0 if needs_one => {
@@ -54,29 +54,6 @@ pub fn record(
         added.context("--prometheus").map_err(CommandError::setup)?;
     }
     Ok((Some(record), paths))
-}
-
-fn read_record(path: &Path) -> Option<Result<Record>> {
-    let text = path.is_file().then(|| read_text(path))?.ok().filter(|text| Record::is_one(text))?;
-    Some(Record::parse(path, &text).map_err(Into::into))
-}
-
-/// A record that merely lies in a folder counts only if nothing else says what to compare the files with.
-fn saved_records(options: &AssessOptions) -> Result<(Vec<Record>, Vec<PathBuf>)> {
-    let (mut records, mut others) = (Vec::new(), Vec::new());
-    for path in &options.paths {
-        match read_bundle(path).or_else(|| read_record(path)) {
-            Some(record) => records.push(record?),
-            None => others.push(path.clone()),
-        }
-    }
-    if records.is_empty() && options.cluster.is_none() && options.against.is_empty() {
-        records = others
-            .iter()
-            .filter_map(|folder| read_record(&folder.join(RECORD_FILE)))
-            .collect::<Result<_>>()?;
-    }
-    Ok((records, others))
 }
 
 async fn read_cluster(options: &AssessOptions, console: &Console) -> Result<Record, CommandError> {

@@ -52,6 +52,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     };
     let (mut deployment, ignored) =
         inputs::choose(survey, &options.paths, options.env.as_deref()).map_err(usage)?;
+    inputs::add_named_data(&mut deployment);
     if let Some(accept) = options.accept.as_ref().and_then(|path| path.canonicalize().ok()) {
         deployment.not_understood.retain(|file| file.path.canonicalize().is_ok_and(|path| path != accept));
     }

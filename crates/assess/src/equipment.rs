@@ -1,42 +1,16 @@
-//! What this machine has for the drills: programs, rights, and the server that the files name.
+//! Finds the server that the files name, for the drills.
 
 use crate::options::AssessOptions;
 use std::path::Path;
-use vaultquake_cluster::machine;
 use vaultquake_configcheck::Release;
 use vaultquake_driver::error::CommandError;
-use vaultquake_driver::laboratory::{Laboratory, SearchPath};
+use vaultquake_driver::laboratory::Laboratory;
 use vaultquake_driver::options::{DEFAULT_SERVER, ServerChoice};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_intake::{Fact, Facts, Place};
-use vaultquake_model::{Product, Server, Version};
+use vaultquake_model::{Product, Server};
 
-#[derive(Clone)]
-pub struct Equipment {
-    pub has_haproxy: bool,
-    pub has_nginx: bool,
-    pub has_prometheus: bool,
-    pub is_root: bool,
-    /// Why the user's files cannot run as they are.
-    pub lacks_namespaces: Option<String>,
-    /// Why the power of a disk cannot be cut.
-    pub lacks_loop_disks: Option<String>,
-}
-
-impl Equipment {
-    pub fn of_this_machine() -> Self {
-        let places = SearchPath::of_this_machine();
-        let has = |program| places.find(program).is_some();
-        Self {
-            has_haproxy: has("haproxy"),
-            has_nginx: has("nginx"),
-            has_prometheus: has("prometheus"),
-            is_root: rustix::process::geteuid().is_root(),
-            lacks_namespaces: vaultquake_cluster::hosts::lacks_namespaces(),
-            lacks_loop_disks: machine::lacks_loop_disks(),
-        }
-    }
-}
+pub use vaultquake_driver::twin::{Equipment, runs};
 
 /// The servers to try, as `--server` takes them. The first is the one that the user or the files name.
 pub fn server_candidates(options: &AssessOptions, facts: &Facts) -> Vec<String> {
@@ -91,12 +65,6 @@ pub fn state_server(facts: &mut Facts, product: &str, version: Option<&str>) {
     {
         facts.version = Fact::Stated(version.to_owned(), place);
     }
-}
-
-/// Whether the server has this version, or one of this series.
-pub fn runs(version: &str, server: &Server) -> bool {
-    let is_series = Version::parse(version).is_some_and(|version| version.is_series());
-    server.version == version || is_series && server.version.starts_with(&format!("{version}."))
 }
 
 /// Why results with the server that ran may not be true of the user's. Who has chosen another version wants to test it.

@@ -1,12 +1,10 @@
-//! Chooses one deployment of the user's files, and says what the files that it lacks would add.
+//! Reads one deployment of the user's files, and says what the files that it lacks would add.
 
 use std::path::PathBuf;
-use vaultquake_driver::shell::shell_quote;
-use vaultquake_intake::{Deployment, Edit, IntakeError, Promises, Survey, UnreadFile};
-use vaultquake_model::bail;
+use vaultquake_intake::{Deployment, Edit, Placed, Promises, UnreadFile};
 use vaultquake_model::error::Result;
 
-const NAMES_SHOWN_MAX: usize = 20;
+pub use vaultquake_driver::twin::files::{choose, command_for_sheet, refusal};
 
 /// The deployment with this name or the only one, and the files that are of no known kind.
 pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(Deployment, Vec<PathBuf>)> {
@@ -18,74 +16,28 @@ pub fn edited(own: &Deployment, paths: &[PathBuf], edits: &[Edit]) -> Result<Dep
     Ok(choose(vaultquake_intake::survey_with(paths, edits, own.running.as_ref())?, paths, Some(&own.name))?.0)
 }
 
-/// Where the files describe no cluster, the way out is a sheet that does.
-pub fn refusal(error: &IntakeError, paths: &[PathBuf]) -> String {
-    if !error.lacks_facts() {
-        return error.to_string();
-    }
-    format!(
-        "{error}\nAny deployment can be assessed from a sheet of its facts. Write one, and answer its \
-         questions:\n  {}",
-        command_for_sheet(paths, None)
-    )
-}
-
-/// The command that writes a sheet to where the next assessment of these paths finds it.
-pub fn command_for_sheet(paths: &[PathBuf], name: Option<&str>) -> String {
-    let folder = paths
-        .iter()
-        .find(|path| path.is_dir() && !path.join("index.json").exists())
-        .cloned()
-        .unwrap_or_default();
-    let sheet = name.map_or("vaultquake.yaml".to_owned(), |name| format!("vaultquake-{name}.yaml"));
-    let quoted = |path: &PathBuf| shell_quote(&path.to_string_lossy());
-    let choice = name.map(|name| format!(" --env {}", shell_quote(name))).unwrap_or_default();
-    let paths = String::from_iter(paths.iter().map(|path| format!(" {}", quoted(path))));
-    format!("vaultquake assess{paths}{choice} --plan --write {}", quoted(&folder.join(sheet)))
-}
-
-/// Without a name it is the only deployment that is no example.
-pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(Deployment, Vec<PathBuf>)> {
-    let mut all = survey.deployments;
-    all.sort_by_key(|deployment| deployment.is_example);
-    let chosen = match (name, &all[..]) {
-        (Some(name), _) => all.iter().position(|deployment| deployment.name == name).or_else(|| {
-            let mut called =
-                (0..all.len()).filter(|index| all[*index].aliases.iter().any(|alias| alias == name));
-            called.next().filter(|_| called.next().is_none() && !name.is_empty())
-        }),
-        (None, [first, second, ..]) if first.is_example == second.is_example => None,
-        (None, _) => Some(0),
+/// The snapshot, the keys and the audit logs that `vaultquake.yaml` names count before those that lie among the files.
+pub fn add_named_data(deployment: &mut Deployment) {
+    let mut existing = |named: &[Placed<PathBuf>]| {
+        let (found, missing): (Vec<_>, Vec<_>) = named.iter().partition(|file| file.value.exists());
+        deployment.unread.extend(missing.iter().map(|Placed { place, .. }| UnreadFile {
+            path: place.file.clone(),
+            why: format!(
+                "line {} names a file that is not on this machine; add it, or remove that line",
+                place.line
+            ),
+        }));
+        Some(Vec::from_iter(found.iter().map(|file| file.value.clone()))).filter(|found| !found.is_empty())
     };
-    if let Some(chosen) = chosen {
-        let mut deployment = all.swap_remove(chosen);
-        // Who names a file expects it to count.
-        let is_named =
-            |file: &PathBuf| paths.iter().any(|path| path.strip_prefix(".").unwrap_or(path) == file);
-        let (named, ignored): (Vec<_>, Vec<_>) = survey.ignored.into_iter().partition(is_named);
-        deployment.not_understood.retain(|file| !is_named(&file.path));
-        let why = "it is of no kind that can be assessed; render it if it is a template, or leave it out";
-        deployment.unread.extend(named.into_iter().map(|path| UnreadFile { path, why: why.to_owned() }));
-        for UnreadFile { path, why } in &mut deployment.unread {
-            if let Some(rest) = why.strip_prefix(&format!("{}:", path.display())) {
-                *why =
-                    if rest.starts_with(' ') { rest.trim_start().to_owned() } else { format!("line {rest}") };
-            }
-        }
-        return Ok((deployment, ignored));
+    let named = &deployment.twin;
+    if let Some(snapshots) = existing(named.snapshot.as_slice()) {
+        deployment.snapshots = snapshots;
     }
-    let line = |it: &Deployment| {
-        format!("\n  --env {}    {} at {}", shell_quote(&it.name), it.deployed_by, it.place)
-    };
-    let mut names: String = all.iter().take(NAMES_SHOWN_MAX).map(line).collect();
-    if all.len() > NAMES_SHOWN_MAX {
-        names += &format!("\n  and {} more; name a smaller folder", all.len() - NAMES_SHOWN_MAX);
+    if let Some(mut keys) = existing(named.keys.as_slice()) {
+        deployment.keys = keys.pop();
     }
-    match name {
-        Some(name) => bail!("the files have no deployment `{name}`; choose one of these:{names}"),
-        None => {
-            bail!("the files describe {} deployments, which are never mixed; choose one:{names}", all.len())
-        }
+    if let Some(logs) = existing(&named.audit_logs) {
+        deployment.audit_logs = logs;
     }
 }
 

@@ -21,11 +21,9 @@ use vaultquake_cluster::backend::{ClusterError, last_quoted_line};
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_cluster::services::find_prometheus;
-use vaultquake_model::Placement;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{FaultKind, RunResult, Scenario};
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
-use vaultquake_run::site::choose_placement;
 use vaultquake_scenario::{as_typed, describe_config, overrides, with_faults_drawn};
 
 /// The outcome of one run.
@@ -75,9 +73,7 @@ pub fn execute_run(
         (_, 1) => Some(scenario.clone()),
         (_, _) => Some(format!("{scenario}-{seed}")),
     };
-    let lines = Arc::new(
-        terminal.part(name).hiding_routine(options.copy.snapshot.is_none() && options.cluster.is_none()),
-    );
+    let lines = Arc::new(terminal.part(name).hiding_routine(snapshot.is_none() && options.cluster.is_none()));
     let report = |error: HarnessError| {
         lines.last(|| errln!("vaultquake: {scenario}: {}", error.message));
         RunOutcome::HarnessError(error)
@@ -98,13 +94,7 @@ pub fn execute_run(
     if options.backend == Backend::Attach {
         drawn.keep_documented_nodes();
     }
-    choose_placement(
-        &mut drawn,
-        snapshot.is_none() && matches!(target.backend, BackendChoice::Process { .. }),
-    );
-    if target.server.is_vault() && !planned.scenario.deployment.hosts.listed.is_empty() {
-        vaultquake_run::site::disable_mlock(&mut drawn);
-    }
+    planned.twin.place(&mut drawn, matches!(target.backend, BackendChoice::Process { .. }), &target.server);
     describe_config(&drawn).iter().for_each(|line| lines.line(line));
     let has_hosts = drawn.deployment.hosts.are_used() || drawn.deployment.client_path.has_hosts;
     let mut request =
@@ -149,11 +139,9 @@ pub fn execute_run(
     }
     let records =
         if has_hosts && setup_error.is_some() { FileRecords::read(&folder) } else { FileRecords::default() };
-    if let Some(failure) = records.failure.as_ref().filter(|failure| failure.may_be_ours) {
-        let why = format!("in the sandbox, {}: {}", failure.what, failure.cause);
+    if let Some(placement) = records.fallback() {
         let mut planned = planned.clone();
-        planned.scenario.deployment.hosts.placement =
-            Placement::Rewritten(why.trim_end_matches([':', ' ']).into());
+        planned.scenario.deployment.hosts.placement = placement;
         lines.finish();
         let _ = std::fs::remove_dir_all(folder.root());
         return execute_run(

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Entry, Event, FileDifference, FileFailure, ReplicaState};
+use vaultquake_model::{Entry, Event, FileDifference, FileFailure, Placement, ReplicaState};
 
 #[derive(Default)]
 pub struct FileRecords {
@@ -18,6 +18,13 @@ pub struct FileRecords {
 }
 
 impl FileRecords {
+    /// How the run is repeated, if a file has failed for want of something that production may have.
+    pub(crate) fn fallback(&self) -> Option<Placement> {
+        let failure = self.failure.as_ref().filter(|failure| failure.may_be_ours)?;
+        let why = format!("in the sandbox, {}: {}", failure.what, failure.cause);
+        Some(Placement::Rewritten(why.trim_end_matches([':', ' ']).into()))
+    }
+
     pub(crate) fn read(folder: &RunFolder) -> Self {
         let mut records = Self { folder: folder.root().to_owned(), ..Self::default() };
         let lines = File::open(folder.journal())

@@ -1,6 +1,6 @@
 //! Runs scenario files side by side and without output, for a command that reads their results itself.
 
-use crate::client_programs::find_programs;
+use crate::client_programs::{SearchPath, find_programs};
 use crate::error::CommandError;
 use crate::execute_run::{HarnessError, RunOutcome, execute_run};
 use crate::file_records::FileRecords;
@@ -19,8 +19,6 @@ use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{ChartData, RunResult, Server, bail};
 use vaultquake_run::runner::{ParallelRuns, Stop};
-
-pub use crate::client_programs::SearchPath;
 
 pub struct Laboratory {
     options: RunOptions,

@@ -39,6 +39,8 @@ pub mod shrink;
 pub mod storage;
 pub mod suite;
 pub mod traffic;
+pub mod twin;
+pub mod twin_of_run;
 pub mod unfinished_run;
 pub mod upgrade_versions;
 pub mod validate;

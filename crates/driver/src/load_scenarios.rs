@@ -2,15 +2,17 @@
 
 use crate::error::{CommandError, usage};
 use crate::options::RunOptions;
+use crate::twin::Twin;
 use std::path::PathBuf;
+use std::sync::Arc;
 use vaultquake_judge::verdict::thin_load;
 use vaultquake_model::error::Result;
-use vaultquake_model::{KnownFinding, Scenario, ServerConfig};
+use vaultquake_model::{KnownFinding, Scenario};
 use vaultquake_run::runner::{RunError, check_scenario};
 use vaultquake_scenario::shrink::ScenarioSource;
 use vaultquake_scenario::{
     RuleSet, find_known_findings, find_scenarios, load_known_findings, load_rules, load_scenario_given,
-    read_config, stretch, with_faults_drawn,
+    stretch, with_faults_drawn,
 };
 
 #[derive(Clone)]
@@ -23,6 +25,8 @@ pub struct LoadedScenario {
     pub rules: Option<RuleSet>,
     /// What `--for` has changed.
     pub stretched: Vec<String>,
+    /// The cluster that it runs on.
+    pub twin: Arc<Twin>,
 }
 
 impl LoadedScenario {
@@ -47,19 +51,13 @@ impl LoadedScenario {
         warnings.iter().map(|why| format!("warning: {}: {why}", self.path.display())).collect()
     }
 
-    /// Lets its nodes start with the configuration of `--config`, if there is one.
-    ///
     /// # Errors
-    /// What the scenario needs and the configuration does not have, such as TLS or unseal keys.
-    pub fn use_config(&mut self, config: Option<&ServerConfig>) -> Result<()> {
-        let Some(config) = config else { return Ok(()) };
-        self.scenario =
-            load_scenario_given(&self.path, Some(config), self.rules.as_ref()).map_err(|errors| {
-                let mut problems: Vec<_> =
-                    errors.diagnostics.into_iter().map(|error| error.message).collect();
-                problems.dedup();
-                format!("it does not work with your configuration: {}", problems.join("; "))
-            })?;
+    /// What the scenario needs and the twin does not have, such as TLS or unseal keys.
+    pub fn use_twin(&mut self, twin: &Arc<Twin>) -> Result<()> {
+        if let Some(scenario) = twin.load(&self.path, self.rules.as_ref())? {
+            self.scenario = scenario;
+        }
+        self.twin = twin.clone();
         Ok(())
     }
 }
@@ -67,22 +65,10 @@ impl LoadedScenario {
 /// Applies `--for`.
 pub fn stretch_all(options: &RunOptions, planned: &mut [LoadedScenario]) -> Result<(), CommandError> {
     let Some(length) = options.length else { return Ok(()) };
-    if options.copy.snapshot.is_some() {
-        let why = "the files in its sandbox are not rotated";
-        return Err(usage(format!(
-            "--for does not work with --snapshot: {why}; use `vaultquake blueprint from-snapshot`"
-        )));
-    }
     for LoadedScenario { scenario, stretched, .. } in planned {
         *stretched = stretch(scenario, length).map_err(|why| usage(format!("{}: {why}", scenario.name)))?;
     }
     Ok(())
-}
-
-/// Reads the files of `--config`; `None` if there are none.
-pub fn load_config(paths: &[PathBuf]) -> Result<Option<ServerConfig>, CommandError> {
-    let read = (!paths.is_empty()).then(|| read_config(paths)).transpose();
-    read.map_err(|error| usage(format!("--config: {error}")))
 }
 
 /// # Errors
@@ -114,6 +100,7 @@ pub fn load_scenarios_with(
                 known_findings,
                 rules: rules.clone(),
                 stretched: Vec::new(),
+                twin: Arc::default(),
             }),
             Err(error) => errors.push(error.to_string()),
         }

@@ -87,6 +87,7 @@ mod tests {
         let mut scenario = load_scenario(&path).unwrap();
         scenario.expect = expect.iter().map(|id| id.to_string()).collect();
         LoadedScenario {
+            twin: Default::default(),
             path,
             source: None,
             scenario,

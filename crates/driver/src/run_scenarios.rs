@@ -7,7 +7,7 @@ use crate::execute_run::{RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
-use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios, load_scenarios_with, stretch_all};
+use crate::load_scenarios::{LoadedScenario, load_scenarios, load_scenarios_with, stretch_all};
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
@@ -15,12 +15,14 @@ use crate::rehearse::CheckedSnapshot;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::storage;
 use crate::suite;
+use crate::twin_of_run::{TwinOfRun, show_plan};
 use crate::upgrade_versions::resolve_versions;
 use crate::writable_folders::check_out;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use vaultquake_judge::compare;
-use vaultquake_model::{RunResult, Scenario, SuiteBackend};
+use vaultquake_model::error::Result;
+use vaultquake_model::{RunResult, Scenario, SuiteBackend, bail};
 use vaultquake_report as report;
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, Stop, place_clients_in_pods, pod_command};
 use vaultquake_scenario::estimated_duration;
@@ -50,7 +52,11 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     }
     keep_own_shard(options, &mut planned)?;
     let (first_seed, found) = (first_seed(options)?, planned.len());
-    use_config(options, &mut planned)?;
+    check_options(options, &planned)?;
+    let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
+    let TwinOfRun { ref options, twin, snapshot } = TwinOfRun::read(options, &terminal, &interrupts)?;
+    let flag_or = |short_form| if twin.is_whole() { "--like" } else { short_form };
+    keep_fitting(&mut planned, flag_or("--config"), |planned| planned.use_twin(&twin))?;
     if let Some(file) = &options.accept {
         let accepted = AcceptFile::from_option(Some(file))?.violations;
         planned.iter_mut().for_each(|planned| planned.accept(&accepted));
@@ -59,15 +65,21 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         planned.iter_mut().for_each(|planned| planned.scenario.seed = None);
     }
     stretch_all(options, &mut planned)?;
-    check_options(options, &planned)?;
-    let terminal = Console::new();
     for planned in &mut planned {
         storage::apply(options, &mut planned.scenario, &mut |text| terminal.line(text)).map_err(usage)?;
     }
-    let interrupts = Interrupts::listen()?;
+    let backend =
+        if options.backend == Backend::Docker { SuiteBackend::Docker } else { SuiteBackend::Process };
+    keep_fitting(&mut planned, flag_or("--snapshot"), |planned| {
+        if twin.is_whole() && planned.scenario.replaces_versions() && options.to.is_none() {
+            bail!("it upgrades your cluster; name the next version with --to");
+        }
+        twin.fit(&mut planned.scenario, backend)
+    })?;
+    if options.plan {
+        return Ok(show_plan(planned.iter().map(|planned| (planned, backend == SuiteBackend::Process))));
+    }
     check_out(&options.out).map_err(CommandError::setup)?;
-    let snapshot = CheckedSnapshot::of_run(options, &terminal, &interrupts)?;
-    snapshot.iter().try_for_each(|snapshot| snapshot.fit_all(&mut planned))?;
     let servers = find_requirements(options, &mut planned, &terminal)?;
     // An audit log adds requests of its own.
     for planned in planned.iter().filter(|planned| planned.scenario.deployment.traffic.is_none()) {
@@ -105,15 +117,17 @@ fn keep_own_shard(options: &RunOptions, planned: &mut Vec<LoadedScenario>) -> Re
     Ok(())
 }
 
-/// Applies `--config`, and skips the scenarios that do not work with it.
-fn use_config(options: &RunOptions, planned: &mut Vec<LoadedScenario>) -> Result<(), CommandError> {
-    let config = load_config(&options.config)?;
+/// Skips the scenarios for which `step` fails. `flag` is the option that they do not fit.
+fn keep_fitting(
+    planned: &mut Vec<LoadedScenario>,
+    flag: &str,
+    step: impl Fn(&mut LoadedScenario) -> Result<()>,
+) -> Result<(), CommandError> {
     planned.retain_mut(|planned| {
-        let used = planned.use_config(config.as_ref());
-        used.inspect_err(|why| errln!("skipped {}: {why}", planned.scenario.name)).is_ok()
+        step(planned).inspect_err(|why| errln!("skipped {}: {why}", planned.scenario.name)).is_ok()
     });
     match planned.is_empty() {
-        true => Err(usage("no scenario is left: name another one, or remove --config")),
+        true => Err(usage(format!("no scenario is left: name another one, or remove {flag}"))),
         false => Ok(()),
     }
 }

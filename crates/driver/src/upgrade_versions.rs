@@ -20,7 +20,9 @@ pub fn resolve_versions(
     let from = match &options.from {
         Some(from) => from.clone(),
         // Beside --to, the server under test is the one before the upgrade.
-        None if options.to.is_some() && server != DEFAULT_SERVER => server.clone(),
+        None if options.to.is_some() && (server != DEFAULT_SERVER || options.like.is_given()) => {
+            server.clone()
+        }
         None => version_before(to)?,
     };
     let mut find = |server: &str| {

@@ -10,7 +10,7 @@ use vaultquake_judge::facts::Sizes;
 use vaultquake_judge::verdict::{FolderJudge, Unfinished, harness_failed};
 use vaultquake_model::record::{ReadError, RecordError, RunFolder, RunSource, SavedRun};
 use vaultquake_model::secret_scan::{RunSecrets, Search};
-use vaultquake_model::{ChartData, RunResult};
+use vaultquake_model::{ChartData, RunResult, Verdict};
 use vaultquake_report as report;
 use vaultquake_scenario::shrink;
 
@@ -27,6 +27,8 @@ pub enum ReportError {
 /// Files that are made from a run. Users may share them like the rest of the folder.
 const RENDERED: [&str; 6] =
     ["result.json", "recheck.json", "report.html", "junit.xml", "summary.md", shrink::SCHEDULE];
+
+pub(crate) const REHEARSAL_JSON: &str = "copy.json";
 
 /// Judging is silent for so many seconds, and then says this often how far it is.
 const PROGRESS_EVERY_S: u64 = 5;
@@ -47,6 +49,25 @@ pub(crate) fn read(folder: &RunFolder) -> Result<FolderJudge, ReadError> {
         );
     }
     Ok(judge)
+}
+
+/// A rehearsal judges more than its run under load, and a folder has one verdict.
+fn with_rehearsal(folder: &RunFolder, mut result: RunResult) -> RunResult {
+    #[derive(serde::Deserialize)]
+    struct Sheet {
+        verdict: Verdict,
+        headline: String,
+    }
+    let json = std::fs::read(folder.root().join(REHEARSAL_JSON)).unwrap_or_default();
+    // A sheet is never GO unless its run has passed, so it turns no other verdict into a pass.
+    if let Ok(Sheet { verdict, headline }) = serde_json::from_slice(&json)
+        && ![Verdict::Pass, result.verdict].contains(&verdict)
+    {
+        result.verdict = verdict;
+        result.reasons.insert(0, format!("the whole rehearsal decides (copy.html): {headline}"));
+        result.rehearsal.iter_mut().for_each(|upgrade| upgrade.go = false);
+    }
+    result
 }
 
 fn json_of(result: &RunResult) -> Vec<u8> {
@@ -87,6 +108,7 @@ pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     let _lock = lock_reports(folder);
     let judge = read(folder)?;
     let (run, (result, picture)) = (judge.run(), judge.result_and_picture());
+    let result = with_rehearsal(folder, result);
     folder.write_whole("result.json", &json_of(&result))?;
     shrink::save_schedule(folder, run)?;
     write_reports(folder, &picture, &result)?;
@@ -115,6 +137,7 @@ pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     let saved = std::fs::read(&path).map_err(|source| ReadError::Io { path: path.clone(), source })?;
     let result: RunResult =
         serde_json::from_slice(&saved).map_err(|source| ReadError::NotARun { path: path.clone(), source })?;
+    let result = with_rehearsal(folder, result);
     write_reports(folder, &judge.picture(), &result)?;
     JudgedRun::new(judge.run(), result).without_secrets(folder)
 }
@@ -122,7 +145,7 @@ pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
 /// Judges the folder again and writes `recheck.json`, never `result.json`. In a read-only folder it only judges.
 pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     let judge = read(folder)?;
-    let judged = JudgedRun::new(judge.run(), judge.result());
+    let judged = JudgedRun::new(judge.run(), with_rehearsal(folder, judge.result()));
     match folder.write_whole("recheck.json", &json_of(&judged.result)) {
         Ok(_) => judged.without_secrets(folder),
         Err(error) => Ok(JudgedRun { unsaved: Some(error.to_string()), ..judged }),
@@ -166,8 +189,8 @@ pub(crate) fn write_reports(
 mod tests {
     use super::*;
     use vaultquake_judge::verdict::judge;
+    use vaultquake_model::Event;
     use vaultquake_model::testing::kill_run;
-    use vaultquake_model::{Event, Verdict};
 
     #[test]
     fn a_secret_in_a_report_is_a_failure_of_the_harness() {

@@ -43,6 +43,7 @@ pub struct Deployment {
     pub snapshots: Vec<PathBuf>,
     pub keys: Option<PathBuf>,
     pub promises: Promises,
+    pub twin: TwinSources,
     pub running: Option<crate::running::Record>,
 }
 
@@ -85,6 +86,31 @@ pub struct UnreadFile {
     pub path: PathBuf,
     /// The cause, and a way out.
     pub why: String,
+}
+
+impl UnreadFile {
+    pub(crate) const AFTER_A_CONTRADICTION: &'static str =
+        "; correct one of them, or list this file under `reviewed`";
+
+    /// What this file gives and what overrules it, if that is why it was not used.
+    pub fn contradiction(&self) -> Option<&str> {
+        self.why.strip_suffix(Self::AFTER_A_CONTRADICTION)
+    }
+}
+
+/// What `vaultquake.yaml` says for the twin of its cluster.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TwinSources {
+    pub cluster_name: Option<String>,
+    pub unseal_takes: Option<Span>,
+    /// Further files and folders of the deployment, and its record.
+    pub files: Vec<Placed<PathBuf>>,
+    pub blueprint: Option<Placed<PathBuf>>,
+    pub snapshot: Option<Placed<PathBuf>>,
+    pub keys: Option<Placed<PathBuf>>,
+    pub seal_file: Option<Placed<PathBuf>>,
+    pub plugins: Option<Placed<PathBuf>>,
+    pub audit_logs: Vec<Placed<PathBuf>>,
 }
 
 #[derive(Clone)]

@@ -48,7 +48,7 @@ pub use operation_notes::OperationNotes;
 pub use server_host::{ServerHost, ServerProcess};
 pub use source::{Placed, Source};
 pub use stated::{PromisesFile, is_promises_file, promises_schema, read_promises};
-pub use survey::{IntakeError, Survey, describe, survey, survey_with};
+pub use survey::{IntakeError, Survey, describe, names_files, survey, survey_with};
 use tree::Tree;
 pub use upkeep::{Rotation, RotationEffect, Upkeep};
 pub use vaultquake_configcheck::place::Place;

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_model::record::{RunFolder, RunSource, SavedRun};
 use vaultquake_model::{
-    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts,
-    Role, RunResult, ServerDefect, UpgradeStep, Verdict,
+    Aborted, Cause, ConfigChange, CopyFacts, CopyLoad, CopyStage, CopyStep, Deployment, Event, InvariantId,
+    NodeId, RehearsalFacts, Role, RunResult, ServerConfig, ServerDefect, UpgradeStep, Verdict,
 };
 
 /// The judged run that has upgraded the copy under load.
@@ -35,8 +35,7 @@ pub fn assemble(
     facts.after = facts.after.or(sides.after);
     facts.took_ms = took.as_secs_f64() * 1e3;
     facts.kept.extend(rehearsal.keeps_copy.then(|| kept(folder)));
-    seen.config_changes =
-        job.run.scenario.deployment.config.as_ref().map(|config| config.changes_by_reason());
+    seen.config_changes = config_changes(&job.run.scenario.deployment);
     seen.replaced_seal = job.rewrapped.as_ref().map(|keys| keys.seal.clone());
     seen.kms_opening = copied.kms_opening();
     let read = copied.stop_reading().unwrap_or_default();
@@ -56,6 +55,19 @@ pub fn assemble(
     }
     copied.blame_kms(&mut facts);
     (facts, seen)
+}
+
+fn config_changes(deployment: &Deployment) -> Option<Vec<ConfigChange>> {
+    let mut changes = deployment.config.as_ref()?.changes_by_reason();
+    if deployment.hosts.are_used() {
+        for change in &mut changes {
+            change.why =
+                "only where responses were compared and the way back was tried; the upgrade ran your files"
+                    .into();
+        }
+        changes = ServerConfig { changes, ..ServerConfig::default() }.changes_by_reason();
+    }
+    Some(changes)
 }
 
 fn without_history(folder: &RunFolder) -> Option<SavedRun> {

@@ -17,6 +17,9 @@ pub const SIDES: &str = "sides";
 /// The empty folder in which the file system of the sandbox is put together.
 pub const ROOM: &str = "room";
 
+/// The extension of a snapshot whose keys were wrapped again.
+pub const REWRAPPED: &str = "rewrapped";
+
 /// To be called before anything of the copied cluster is written.
 pub fn expect_copy(folder: &RunFolder) -> Result<(), RecordError> {
     let notice = "This folder holds parts of a copied cluster. `vaultquake clean` removes them.\n";
@@ -33,7 +36,9 @@ pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
     let (mut removed, mut first_error) = (Vec::new(), None);
     // Every folder: besides stores, they hold what clients have read from the copy.
     let mut paths: Vec<_> = fs::read_dir(&private)?.flatten().map(|entry| entry.path()).collect();
-    paths.retain(|path| path.is_dir() || path.ends_with(KMS_SOCKET));
+    paths.retain(|path| {
+        path.is_dir() || path.ends_with(KMS_SOCKET) || path.extension() == Some(REWRAPPED.as_ref())
+    });
     for path in paths.into_iter().chain(folder.snapshots()?) {
         let done = match fs::symlink_metadata(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,

@@ -23,7 +23,7 @@ const KEPT_BYTES: u64 = 64 << 10;
 const PIECE_BYTES: usize = 256 << 10;
 
 /// What a snapshot shows without a key.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct SnapshotSeen {
     /// The size and the digest of the whole file.
     pub bytes: u64,

@@ -28,6 +28,9 @@ pub fn junit(result: &RunResult) -> String {
     ] {
         suite.add_property(Property::new(name, value));
     }
+    for (label, text) in result.twin.iter().flat_map(|twin| twin.lines()) {
+        suite.add_property(Property::new(label.to_lowercase(), text));
+    }
     suite.add_test_case(verdict_case(result, &name));
     for row in result_rows::all_objectives(result).into_iter().map(result_rows::objective) {
         let mut text = result_rows::objective_line(&row);

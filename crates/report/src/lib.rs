@@ -22,6 +22,7 @@ mod styled_labels;
 mod suite;
 mod summary_sentence;
 mod trend;
+mod twin;
 mod upgrade_steps;
 mod violations;
 
@@ -40,3 +41,4 @@ pub use run::{
 };
 pub use suite::{Shards, said, shards_markdown, shards_terminal, suite_markdown, suite_terminal};
 pub use trend::{index, shards_index, trends};
+pub use twin::{twin_lines, twin_terminal};

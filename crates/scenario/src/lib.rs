@@ -18,6 +18,7 @@
 mod attach;
 mod blueprint_file;
 mod builtin;
+mod cluster_spec;
 mod copy_builtin;
 mod detect_server_config;
 mod deviations;
@@ -50,6 +51,7 @@ pub use attach::hooks::fits_into_a_command;
 pub use attach::{attach_file_from_text, load_attach_file};
 pub use blueprint_file::{blueprint_from_text, built_in_blueprints, find_blueprint, load_blueprint};
 pub use builtin::{shipped_files, shipped_name};
+pub use cluster_spec::{ClusterData, ClusterSpec, FailoverTiming, Voters};
 pub use copy_builtin::{Copied, copy_for_blueprint, copy_to_edit};
 pub use deviations::overrides;
 pub use diagnostic::{Diagnostic, FileErrors, ScenarioErrors};

@@ -1,6 +1,7 @@
 //! Turns a scenario file into a checked scenario with all defaults filled in.
 
 use crate::blueprint_file::find_blueprint_at;
+use crate::cluster_spec::{ClusterSpec, fit_blueprint, fit_scenario};
 use crate::diagnostic::{Diagnostic, ScenarioErrors};
 use crate::error_collector::ErrorCollector;
 use crate::misleading_characters::name_in_errors;
@@ -46,15 +47,19 @@ pub fn load_scenario(path: &Path) -> Result<Scenario, ScenarioErrors> {
 /// Like [`load_scenario`], with what the command line puts in place of what the files name. `rules` decide the verdict.
 pub fn load_scenario_given(
     path: &Path,
-    config: Option<&ServerConfig>,
+    cluster: Option<&ClusterSpec>,
     rules: Option<&RuleSet>,
 ) -> Result<Scenario, ScenarioErrors> {
-    resolve(&Source::read(path)?, config, rules)
+    resolve(&Source::read(path)?, cluster, rules)
 }
 
 /// Like [`load_scenario`], with this configuration in place of the one that the file may name.
 pub fn load_scenario_with(path: &Path, config: &ServerConfig) -> Result<Scenario, ScenarioErrors> {
-    load_scenario_given(path, Some(config), None)
+    load_scenario_given(
+        path,
+        Some(&ClusterSpec { config: Some(config.clone()), ..ClusterSpec::default() }),
+        None,
+    )
 }
 
 /// Like [`load_scenario`], from text. `path` is named in errors, and the blueprint's path is relative to it.
@@ -64,10 +69,10 @@ pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioE
 
 fn resolve(
     source: &Source,
-    config: Option<&ServerConfig>,
+    cluster: Option<&ClusterSpec>,
     rules: Option<&RuleSet>,
 ) -> Result<Scenario, ScenarioErrors> {
-    let mut scenario = name_in_errors(source, |source| parse_and_check(source, config, rules))?;
+    let mut scenario = name_in_errors(source, |source| parse_and_check(source, cluster, rules))?;
     if rules.is_some() {
         alert::let_them_decide(&mut scenario);
     }
@@ -77,15 +82,15 @@ fn resolve(
 
 fn parse_and_check(
     source: &Source,
-    config: Option<&ServerConfig>,
+    cluster: Option<&ClusterSpec>,
     rules: Option<&RuleSet>,
 ) -> Result<Scenario, ScenarioErrors> {
     detect_server_config::refuse(source, "scenario", "leader-kill")?;
     refuse_other_kinds(source)?;
-    let raw: RawScenario = yaml::parse(source)?;
+    let mut raw: RawScenario = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
     checker.folder = working_folder(source, &raw);
-    let scenario = check(&mut checker, &raw, config, rules);
+    let scenario = check(&mut checker, &mut raw, cluster, rules);
     checker.finish(scenario)
 }
 
@@ -128,18 +133,21 @@ fn refuse_other_kinds(source: &Source) -> Result<(), Diagnostic> {
 
 fn check(
     checker: &mut ErrorCollector,
-    raw: &RawScenario,
-    config: Option<&ServerConfig>,
+    raw: &mut RawScenario,
+    cluster: Option<&ClusterSpec>,
     rules: Option<&RuleSet>,
 ) -> Option<Scenario> {
     let name = checker.kebab_case(&raw.name, "name");
     let summary = checker.not_blank(&raw.summary, "summary");
     let (mut blueprint, extras) =
         find_blueprint_at(checker, &raw.blueprint).map_err(|errors| checker.absorb(errors)).ok().unzip();
-    let mut extras = extras.unwrap_or_default();
+    if let Some((cluster, blueprint)) = cluster.zip(blueprint.as_mut()) {
+        fit_blueprint(checker, cluster, raw, blueprint);
+    }
+    let (raw, mut extras) = (&*raw, extras.unwrap_or_default());
     let alerts = alert::of_scenario(checker, raw.alerts.as_ref(), rules, blueprint.as_mut(), &mut extras);
     let sealed = seal::put_in_place(checker, raw.seal.as_ref(), blueprint.as_mut());
-    let has_given_config = config.is_some();
+    let config = cluster.and_then(|cluster| cluster.config.as_ref());
     let config = server_config::put_in_place(checker, raw, config, blueprint.as_mut());
     let sealed = sealed.filter(|()| config.is_some());
     let audited = audit::put_in_place(checker, raw.audit.as_ref(), blueprint.as_mut());
@@ -230,8 +238,9 @@ fn check(
     storage::put_in_place(checker, raw, &mut scenario)?;
     server_config::tune(&mut scenario, config?);
     scenario.deployment.hosts = server_config::hosts(checker, raw, scenario.blueprint.nodes)?;
-    if has_given_config {
-        scenario.deployment.hosts.listed.clear();
+    let is_built_in = crate::builtin::shipped_files().any(|(_, text)| *text == *checker.source.text);
+    if let Some(Err(why)) = cluster.map(|cluster| fit_scenario(cluster, &mut scenario, is_built_in)) {
+        checker.error(&raw.name, why.to_string(), "");
     }
     storage::fits(checker, raw, raw_steps(raw), &scenario);
     check_size(checker, raw, &scenario);

@@ -13,8 +13,8 @@ use clap::{ArgAction, Args, Parser, Subcommand};
 use clap_complete::Shell;
 use std::path::PathBuf;
 use vaultquake_driver::options::{
-    AttachInitOptions, CheckOptions, ConformOptions, ConnectionOptions, KubeHookOptions, RehearseOptions,
-    RunOptions, ServerChoice, Shard, ShrinkOptions, SnapshotOptions, path_parser,
+    AttachInitOptions, CheckOptions, ConformOptions, ConnectionOptions, KubeHookOptions, LikeOptions,
+    RehearseOptions, RunOptions, ServerChoice, Shard, ShrinkOptions, SnapshotOptions, path_parser,
 };
 
 /// Tests whether a HashiCorp Vault or OpenBao cluster survives failures, and reports what held.
@@ -139,6 +139,9 @@ pub enum Command {
         /// Run as the process inside
         #[arg(long)]
         inside: bool,
+        /// Run folder whose copy is removed if the command outside is killed
+        #[arg(long, value_name = "DIR")]
+        sweep: Option<PathBuf>,
     },
     /// Starts a server with the configuration on its standard input; started by `check`
     #[command(hide = true)]
@@ -220,10 +223,12 @@ pub struct UpArgs {
     #[arg(long, default_value = "default")]
     pub name: String,
     /// Name of a built-in blueprint, or path of a blueprint file
-    #[arg(long, default_value = "alphapulse")]
+    #[arg(long, default_value = "alphapulse", conflicts_with = "like")]
     pub blueprint: String,
+    #[command(flatten)]
+    pub like: LikeOptions,
     /// Multiplier for Raft's timeouts, 1 to 10 [default: the server's own, 5]
-    #[arg(long, value_parser = clap::value_parser!(u8).range(1..=10))]
+    #[arg(long, value_parser = clap::value_parser!(u8).range(1..=10), conflicts_with = "like")]
     pub performance_multiplier: Option<u8>,
     #[command(flatten)]
     pub server: ServerChoice,
@@ -264,6 +269,9 @@ pub enum BlueprintCommand {
 pub struct FromSnapshotArgs {
     #[command(flatten)]
     pub copy: SnapshotOptions,
+    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or PRODUCT=/path/to/binary
+    #[arg(long, value_name = "SERVER", alias = "server")]
+    pub from: String,
     /// Accept an OpenBao version whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,

@@ -27,7 +27,9 @@ pub fn blueprint(command: BlueprintCommand) -> Exit {
     let free = if out.symlink_metadata().is_ok() { Err(taken(out)) } else { Ok(()) };
     let text = free.and_then(|()| match command {
         BlueprintCommand::FromCluster(args) => from_cluster(args).map(Ok),
-        BlueprintCommand::FromSnapshot(args) => blueprint_of_snapshot(&args.copy, args.allow_unpinned),
+        BlueprintCommand::FromSnapshot(args) => {
+            blueprint_of_snapshot(&args.copy, &args.from, args.allow_unpinned)
+        }
     });
     let written = text.and_then(|text| match text {
         Ok(text) => write(out, &text).map(|()| print_next_steps(out, &text)).map(|()| Exit::Pass),

@@ -43,7 +43,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Shrink(args) => shrink::shrink(&args).unwrap_or_else(CommandError::report),
         Command::Conform(args) => conform::conform(&args),
         Command::Rehearse(args) => rehearse::rehearse(&args),
-        Command::Sandbox { inside } => rehearse::sandbox(inside),
+        Command::Sandbox { inside, sweep } => rehearse::sandbox(inside, sweep.as_deref()),
         Command::Check(args) => check_config::check(&args).unwrap_or_else(CommandError::report),
         Command::CheckSandbox { inside } => check_config::sandbox(inside),
         Command::Validate(args) => validate::validate(&args),

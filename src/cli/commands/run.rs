@@ -15,6 +15,7 @@ pub fn run(args: RunOptions) -> Exit {
         }
     };
     if options.copy.snapshot.is_none()
+        && !options.like.is_given()
         && let Some(keys) = options.copy.keys.take()
     {
         if options.backend != Backend::Kubernetes {
@@ -26,7 +27,7 @@ pub fn run(args: RunOptions) -> Exit {
         }
         options.kube.unseal_keys_file = Some(keys);
     }
-    if let Err(error) = vaultquake_driver::rehearse::check_copy_options(&options) {
+    if let Err(error) = vaultquake_driver::twin_of_run::check_options(&options) {
         return error.report();
     }
     if let Some(why) = vaultquake_driver::storage::conflicting_option(&options) {

@@ -1,6 +1,7 @@
 //! `vaultquake up` and `vaultquake down`.
 
 use crate::cli::args::UpArgs;
+use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::interrupts::Interrupts;
@@ -46,6 +47,19 @@ pub fn up(args: &UpArgs) -> Exit {
 }
 
 fn request(args: &UpArgs, terminal: &TaskConsole) -> Result<UpRequest, Exit> {
+    if args.like.is_given() {
+        let request = UpRequest::of_twin(&args.like, &args.server, &mut |text| terminal.line(text));
+        let request = request.inspect_err(|_| terminal.finish()).map_err(CommandError::report)?;
+        for (label, text) in request.deployment.provenance.iter().flat_map(|twin| twin.lines()) {
+            terminal.line(&format!("{label}: {text}"));
+        }
+        if request.deployment.hosts.are_used() {
+            terminal.line(
+                "the nodes advertise the addresses of your real servers, so let no client follow a redirect",
+            );
+        }
+        return Ok(request);
+    }
     let blueprint = find_blueprint(&args.blueprint).map_err(|errors| {
         errln!("{errors}");
         Exit::Usage

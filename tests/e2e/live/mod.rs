@@ -5,7 +5,7 @@ mod audit;
 mod calendar;
 mod change_gate;
 mod clock;
-mod copied;
+pub mod copied;
 mod copied_clients;
 mod copied_seal;
 mod damage;

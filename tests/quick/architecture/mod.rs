@@ -126,6 +126,18 @@ fn judging_and_reporting_touch_nothing_live() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// A skipped field would be missing in the sandbox, where the run would then differ without a word.
+#[test]
+fn no_field_of_a_scenario_is_always_skipped() {
+    let spec = Vec::from_iter(code().into_iter().filter(|source| source.is_in("model::spec")));
+    assert!(!spec.is_empty());
+    for Source { path, code, .. } in spec {
+        let skips = |line: &str| has_word(line, "skip") || has_word(line, "skip_serializing");
+        let skipped = code.lines().find(|line| line.contains("#[serde(") && skips(line));
+        assert_eq!(skipped, None, "{}: use `is_unstored`", path.display());
+    }
+}
+
 /// Its crate is live, so Cargo does not keep clients and servers away from it.
 #[test]
 fn the_verdict_of_a_rehearsal_uses_only_the_model() {

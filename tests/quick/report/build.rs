@@ -6,6 +6,7 @@ const SOURCE: &str = "AlphaPulse: Deploy Vault HA Cluster";
 
 pub fn base(scenario: &str, summary: &str) -> RunResult {
     RunResult {
+        twin: None,
         version: 1,
         scenario: scenario.into(),
         summary: summary.into(),

@@ -5,10 +5,10 @@
 
 use super::choice::{Choice, Fault, at, healed_after, node, step};
 use super::{Setting, storage, upkeep};
+use vaultquake_driver::twin::timing::{election_s, switch_s};
 use vaultquake_intake::{AuditDevice, Code, Deployment, Event, Route, Unsealer, share_a_folder};
 use vaultquake_model::{
-    Between, ConfigValue, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Storage,
-    Target, Workload,
+    Between, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, Workload,
 };
 
 /// A longer fault would take too much of the time limit.
@@ -42,15 +42,6 @@ pub struct Timing {
 impl Timing {
     pub fn longest<'d>(deployments: impl IntoIterator<Item = &'d Deployment>) -> Self {
         deployments.into_iter().fold(Self::default(), |longest, deployment| {
-            let of_check = match deployment.facts.route.value() {
-                Some(Route::Balanced { check: Some(check), .. }) => {
-                    Some(super::stand_in::switch_time(check).0.as_secs())
-                }
-                Some(Route::Leader) => (deployment.facts.leader_service.as_ref())
-                    .and_then(|service| Some(service.readiness.as_ref()?.drops_after().0.as_secs())),
-                _ => None,
-            };
-            let of_balancer = deployment.balancer.as_ref().map(|it| it.switch_time.0.as_secs());
             let exits_s =
                 deployment.clients.iter().filter_map(|it| Some(it.exits_after.as_ref()?.value.0.as_secs()));
             Self {
@@ -61,7 +52,7 @@ impl Timing {
                 } else {
                     0
                 }),
-                balancer_s: longest.balancer_s.max(of_balancer.or(of_check).unwrap_or(0)),
+                balancer_s: longest.balancer_s.max(switch_s(deployment)),
                 client_patience_s: exits_s
                     .filter(|s| *s <= CLIENT_PATIENCE_MAX_S)
                     .fold(longest.client_patience_s, u64::max),
@@ -108,25 +99,6 @@ fn has_impatient_check(deployment: &Deployment) -> bool {
         _ => deployment.balancer.as_ref().and_then(|balancer| balancer.check_timeout),
     };
     timeout.is_some_and(|timeout| timeout < SLOW_RESPONSE)
-}
-
-pub(super) fn multiplier(deployment: &Deployment) -> u64 {
-    let options = deployment.server.config.stanza("storage");
-    let multiplier = options.iter().rfind(|option| option.name == "performance_multiplier");
-    let multiplier = multiplier.and_then(|option| match &option.value {
-        ConfigValue::Plain(value) => value.as_u64().or_else(|| value.as_str()?.parse().ok()),
-        _ => None,
-    });
-    multiplier.filter(|it| *it > 0).unwrap_or(5)
-}
-
-/// With room for a split vote, or for a lock that has just been renewed.
-pub(super) fn election_s(deployment: &Deployment) -> u64 {
-    match storage(deployment) {
-        Storage::Raft => 5 * multiplier(deployment).min(20),
-        Storage::Postgresql => 22,
-        Storage::Consul => 55,
-    }
 }
 
 pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choice {

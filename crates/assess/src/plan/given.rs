@@ -1,84 +1,10 @@
-//! The user's files in the folder of the drills. They are line for line the given ones, but without secrets.
+//! The hosts of a drill, as its file lists them.
 
-use super::placeholders::StandIns;
-use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_configcheck::{EditedFile, replace_hcl_secrets};
-use vaultquake_intake::{Deployment, Event, ServerHost, Source};
-use vaultquake_model::{ConfigFile, FileDifference, NodeHost};
+use vaultquake_intake::{Deployment, Event};
+use vaultquake_model::NodeHost;
 use vaultquake_scenario::{Node, map};
 
-#[derive(Clone, Copy, PartialEq)]
-pub enum Owner {
-    Server,
-    /// The server on the other side of a change. Its files are here only to be rolled out.
-    NextServer,
-    /// A balancer, an Agent or a Proxy.
-    ClientPath,
-}
-
-#[derive(Clone)]
-pub struct GivenFile {
-    pub owner: Owner,
-    /// Its path in the folder of the drills.
-    pub name: String,
-    pub source: Source,
-    pub edited: EditedFile,
-}
-
-impl GivenFile {
-    pub fn new(owner: Owner, name: String, source: &Source, replace_secrets: fn(&mut EditedFile)) -> Self {
-        let mut edited =
-            EditedFile::new(&ConfigFile { path: name.clone().into(), text: source.text.clone() });
-        replace_secrets(&mut edited);
-        Self { owner, name, source: source.clone(), edited }
-    }
-}
-
-/// A node that has its own files, as the drills get it.
-pub struct GivenHost {
-    pub files: Vec<GivenFile>,
-    host: ServerHost,
-}
-
-impl GivenHost {
-    /// What a rollout can change.
-    pub fn meaning(&self) -> (Vec<&str>, &BTreeMap<String, String>) {
-        let words = self.files.iter().flat_map(|file| file.edited.text.split_whitespace());
-        (words.collect(), &self.host.process.environment)
-    }
-}
-
-pub fn hosts(deployment: &Deployment, owner: Owner) -> Vec<GivenHost> {
-    let prefix = if owner == Owner::NextServer { "next" } else { "server" };
-    let all = &deployment.server.hosts;
-    let given = |(index, mut host): (usize, ServerHost)| {
-        let name = |part| match part {
-            1 => format!("files/{prefix}-{}.hcl", index + 1),
-            _ => format!("files/{prefix}-{}-{part}.hcl", index + 1),
-        };
-        let parts = (1..).zip(&host.configuration);
-        let mut files = Vec::from_iter(
-            parts.map(|(part, source)| GivenFile::new(owner, name(part), source, replace_hcl_secrets)),
-        );
-        let mut stand_ins = StandIns::new(all, index, deployment.facts.node_count());
-        files.iter_mut().for_each(|file| stand_ins.fill_file(&mut file.edited));
-        stand_ins.fill_process(&mut host.process);
-        GivenHost { files, host }
-    };
-    all.iter().cloned().enumerate().map(given).collect()
-}
-
-/// What the drills do not follow of the units, containers and pods. Each has all its lines.
-pub fn process_differences(hosts: &[GivenHost]) -> Vec<FileDifference> {
-    let mut all = BTreeMap::<_, BTreeSet<usize>>::new();
-    for mut difference in hosts.iter().flat_map(|given| given.host.process.differences.clone()) {
-        let lines = std::mem::take(&mut difference.lines);
-        all.entry(difference).or_default().extend(lines);
-    }
-    all.into_iter()
-        .map(|(difference, lines)| FileDifference { lines: Vec::from_iter(lines), ..difference })
-        .collect()
-}
+pub use vaultquake_driver::twin::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
 
 /// The key `server` of a drill.
 pub fn server_key(
@@ -95,16 +21,14 @@ pub fn server_key(
     };
     for index in 0..present.len().max(next.len()).min(deployment.facts.node_count().into()) {
         let own = present.get(index);
-        let ServerHost { names, shared_names, process, .. } = own.unwrap_or(&present[0]).host.clone();
+        let host = own.unwrap_or(&present[0]).node_host();
         let host = NodeHost {
-            names: own.map(|_| names).unwrap_or_default(),
-            shared_names,
+            names: own.map(|_| host.names).unwrap_or_default(),
             config: named(own.map(|own| &own.files)),
             next_config: named(next.get(index).map(|next| &next.files)),
-            next_environment: next.get(index).map(|next| next.host.process.environment.clone()),
-            environment: process.environment,
-            supervisor: super::upkeep::supervisor(event, deployment, process.supervisor),
-            is_guessed: process.is_guessed,
+            next_environment: next.get(index).map(|next| next.node_host().environment),
+            supervisor: super::upkeep::supervisor(event, deployment, host.supervisor),
+            ..host
         };
         hosts.push(Node::quoted(&host.to_entry()));
     }

@@ -5,10 +5,8 @@ mod choice;
 mod client;
 mod faults;
 mod given;
-mod placeholders;
 mod route;
 mod running;
-mod stand_in;
 mod text;
 mod typos;
 mod untried;
@@ -30,7 +28,7 @@ use std::path::Path;
 use vaultquake_driver::traffic::Rates;
 use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{ConfigValue, FileDifference, Span, Storage};
+use vaultquake_model::{FileDifference, Span, Storage};
 
 /// The id of the balancer in the scenarios.
 pub const BALANCER: &str = "balancer";
@@ -227,11 +225,7 @@ pub fn file_name(event: Event) -> String {
 
 /// The storage on which the nodes of the drills run.
 pub fn storage(deployment: &Deployment) -> Storage {
-    let named = deployment.server.config.options.iter().find_map(|option| match &option.value {
-        ConfigValue::Block { labels, .. } if option.is("storage") => Storage::from_name(labels.first()?),
-        _ => None,
-    });
-    named.unwrap_or_default()
+    deployment.server.config.storage()
 }
 
 #[cfg(test)]

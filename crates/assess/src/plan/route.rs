@@ -1,14 +1,13 @@
 //! The way of the clients' requests in a drill: the user's balancer and clients, and stand-ins for what
 //! cannot run here.
 
-use super::given::{GivenFile, Owner};
-use super::{BALANCER, stand_in};
+use super::BALANCER;
+use super::given::GivenFile;
 use crate::equipment::Equipment;
 use serde_json::json;
-use vaultquake_configcheck::{replace_haproxy_secrets, replace_nginx_secrets};
-use vaultquake_input::client_path::{BalancerAddresses, ConfigError, balancer_config};
-use vaultquake_intake::{Balancer, BalancerProgram, Client, Code, Deployment, HealthCheck, Route};
-use vaultquake_model::{self as model, BalancerKind, ConfigFile};
+use vaultquake_driver::twin::{Entrance, following_the_leader};
+use vaultquake_intake::{Client, Deployment};
+use vaultquake_model as model;
 use vaultquake_scenario::{Node, map};
 
 /// Each client is a process in every drill.
@@ -37,7 +36,7 @@ impl<'d> ClientRoute<'d> {
         let nodes = deployment.facts.node_count();
         let needs_address = |client: &Client| nodes > 1 && !client.is_pinned_to_node;
         if route.balancer.is_none() && equipment.has_haproxy && deployment.clients.iter().any(needs_address) {
-            route.add_stand_in(stand_in::following_the_leader(nodes));
+            route.add_stand_in(following_the_leader(nodes));
             route.assumptions.push("Agents and Proxies reach a new leader within a second.".to_owned());
         }
         for client in &deployment.clients {
@@ -57,98 +56,27 @@ impl<'d> ClientRoute<'d> {
     }
 
     fn add_entrance(&mut self, deployment: &Deployment, equipment: &Equipment) {
-        let nodes = deployment.facts.node_count();
-        let has = |code| deployment.findings.iter().any(|finding| finding.code == code);
-        let never_passes = has(Code::BalancerCheckNeverPasses);
-        // A rewritten file gets a check that fits, and so does the stand-in of a readiness probe.
-        let would_repair =
-            never_passes && equipment.lacks_namespaces.is_some() || has(Code::ProbeNeverPasses);
-        match deployment.facts.route.value() {
-            Some(
-                Route::Program(_)
-                | Route::Balanced { check: Some(HealthCheck { fails_open: false, .. }), .. },
-            ) if would_repair => {
-                let gap =
-                    "The balancer was not tested, because its health check cannot pass. Correct that first.";
-                self.gaps.push(gap.to_owned());
+        match Entrance::of(deployment, equipment) {
+            Entrance::Direct => {}
+            Entrance::AssumedService => {
+                self.assumptions.push("The service of the leader follows a new one at once.".to_owned())
             }
-            Some(Route::Program(program)) => self.add_program(*program, deployment, equipment),
-            Some(Route::Balanced { name, check }) if nodes > 1 || check.is_some() => {
-                let rule = if check.is_some() {
-                    "has the same health check"
-                } else {
-                    "sends requests to every node"
-                };
-                // Otherwise its protocol fits, is a guess, or is that of another listener.
-                let text = stand_in::balancing(nodes, check.as_ref(), never_passes);
-                self.add_balanced(name, rule, text, equipment);
+            Entrance::Untested(gap) => self.gaps.push(gap),
+            Entrance::Own { name, file, kind } => {
+                self.add_balancer(
+                    &name.to_lowercase(),
+                    &file.name,
+                    kind.file().and_then(|(_, section)| section),
+                );
+                self.given.push(*file);
+                self.enter_through(name);
             }
-            Some(Route::Leader) if nodes > 1 => match &deployment.facts.leader_service {
-                Some(service) => {
-                    let rule = "follows what each node last said of its role";
-                    self.add_balanced(
-                        "the leader's service",
-                        rule,
-                        stand_in::leader_service(nodes, service),
-                        equipment,
-                    );
-                }
-                None => {
-                    self.assumptions.push("The service of the leader follows a new one at once.".to_owned())
-                }
-            },
-            _ => {}
+            Entrance::StandIn { name, rule, text } => {
+                self.add_stand_in(text);
+                self.enter_through(&name);
+                self.assumptions.push(format!("An HAProxy that {rule} stands in for {name}."));
+            }
         }
-    }
-
-    fn add_program(&mut self, program: BalancerProgram, deployment: &Deployment, equipment: &Equipment) {
-        let (name, file, is_installed) = match program {
-            BalancerProgram::Haproxy => ("HAProxy", "haproxy.cfg", equipment.has_haproxy),
-            BalancerProgram::Nginx => ("nginx", "nginx.conf", equipment.has_nginx),
-        };
-        let command = name.to_lowercase();
-        let Some(balancer) = &deployment.balancer else {
-            return self.gaps.push(format!(
-                "{name} was not tested, because no usable {file} is among the files. Add it, or describe its \
-                 health check as `route` in vaultquake.yaml."
-            ));
-        };
-        if !is_installed {
-            let file = balancer.source.file.display();
-            return self.gaps.push(format!("{file} was not tested, because `{command}` is not installed."));
-        }
-        if let Some(lack) = &equipment.lacks_namespaces
-            && let Some(ConfigError { line, why, .. }) = rewriting_error(balancer)
-        {
-            let place = balancer.source.place(line);
-            return self
-                .gaps
-                .push(format!("{name} was not tested. {place}: {why} without hosts, and {lack}."));
-        }
-        let mut source = balancer.source.clone();
-        // HAProxy demands a final line end, which a text may lose when we render or unwrap it.
-        if !source.text.ends_with('\n')
-            && (!source.is_editable || source.file.extension().is_none_or(|ending| ending != "cfg"))
-        {
-            source.text.push('\n');
-        }
-        let replace_secrets =
-            if program == BalancerProgram::Nginx { replace_nginx_secrets } else { replace_haproxy_secrets };
-        self.given.push(GivenFile::new(Owner::ClientPath, format!("files/{file}"), &source, replace_secrets));
-        self.add_balancer(&command, file, balancer.section.as_deref());
-        self.enter_through(name);
-    }
-
-    fn add_balanced(&mut self, name: &str, rule: &str, text: String, equipment: &Equipment) {
-        if !equipment.has_haproxy {
-            return self.gaps.push(format!(
-                "The route through {name} was not tested, because `haproxy`, which stands in for it, is not \
-                 installed."
-            ));
-        }
-        self.add_stand_in(text);
-        self.enter_through(name);
-        self.assumptions.push(format!("An HAProxy that {rule} stands in for {name}."));
     }
 
     fn enter_through(&mut self, name: &str) {
@@ -157,12 +85,12 @@ impl<'d> ClientRoute<'d> {
     }
 
     fn add_stand_in(&mut self, text: String) {
-        self.add_balancer("haproxy", "stand-in.cfg", None);
+        self.add_balancer("haproxy", "files/stand-in.cfg", None);
         self.files.push(("files/stand-in.cfg".to_owned(), text));
     }
 
     fn add_balancer(&mut self, program: &str, file: &str, section: Option<&str>) {
-        let entry = map! { "id" => BALANCER, "program" => program, "config" => format!("files/{file}") };
+        let entry = map! { "id" => BALANCER, "program" => program, "config" => file };
         self.balancer = Some(entry.with("section", Node::quoted(&json!(section))));
     }
 
@@ -179,16 +107,6 @@ impl<'d> ClientRoute<'d> {
             )
         }));
     }
-}
-
-fn rewriting_error(balancer: &Balancer) -> Option<ConfigError> {
-    let (config, section) =
-        (ConfigFile { path: "".into(), text: balancer.source.text.clone() }, balancer.section.clone());
-    let kind = match balancer.program {
-        BalancerProgram::Haproxy => BalancerKind::HaproxyConfig { config, section },
-        BalancerProgram::Nginx => BalancerKind::NginxConfig { config, section },
-    };
-    balancer_config(&kind, &BalancerAddresses { is_lenient: true, ..Default::default() }).err()
 }
 
 #[cfg(test)]

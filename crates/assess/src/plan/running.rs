@@ -3,13 +3,13 @@
 //! They have its storage, timers and autopilot, and none of the user's files. So a filled store fits every later assessment.
 
 use super::choice::{Fault, at, healed_after, node, step};
-use super::faults::{election_s, multiplier};
 use super::text::{BLUEPRINT, Writer, head, load, timeline};
 use super::{Drill, file_name, storage};
 use crate::events::describe;
 use crate::sizes::Trial;
 use crate::words::{capitalised, listed};
 use std::collections::BTreeMap;
+use vaultquake_driver::twin::timing::{election_s, multiplier};
 use vaultquake_intake::Event;
 use vaultquake_intake::running::Record;
 use vaultquake_model::{

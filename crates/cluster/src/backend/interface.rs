@@ -292,6 +292,12 @@ pub trait Cluster: Send + Sync {
         None
     }
 
+    /// The store of a node, with the id and the address by which Raft knows the node. A user's files have their own.
+    #[doc(hidden)]
+    fn raft_peer(&self, node: &NodeId) -> Option<DataDir> {
+        self.store(node)
+    }
+
     /// The host in the sandbox on which a node runs.
     #[doc(hidden)]
     fn host(&self, _node: &NodeId) -> Option<Arc<crate::hosts::Host>> {

@@ -10,6 +10,9 @@ use vaultquake_model::{NodeId, Role};
 /// Lock-free, because the load reads it for every request.
 pub struct ClusterView {
     ids: Vec<NodeId>,
+    /// The ids by which Raft knows these nodes.
+    raft_ids: Vec<NodeId>,
+    unseal_takes_ms: AtomicU64,
     roles: Vec<AtomicU8>,
     ready: Vec<AtomicBool>,
     presences: Vec<AtomicU8>,
@@ -25,6 +28,7 @@ pub struct ClusterView {
     has_quota: AtomicBool,
     is_long_run: AtomicBool,
     is_crowded: AtomicBool,
+    is_of_twin: AtomicBool,
     /// The lowest and the highest offset that a clock has had.
     clock_offsets_s: [AtomicI64; 2],
 }
@@ -69,9 +73,51 @@ impl ClusterView {
             has_quota: AtomicBool::new(false),
             is_long_run: AtomicBool::new(false),
             is_crowded: AtomicBool::new(false),
+            is_of_twin: AtomicBool::new(false),
             clock_offsets_s: Default::default(),
+            unseal_takes_ms: AtomicU64::new(0),
+            raft_ids: ids.clone(),
             ids,
         }
+    }
+
+    #[doc(hidden)]
+    pub fn with_raft_ids(self, raft_ids: Vec<NodeId>) -> Self {
+        Self { raft_ids, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn raft_ids(&self) -> &[NodeId] {
+        &self.raft_ids
+    }
+
+    /// The id of the node that Raft knows by this one. An unknown member keeps its own.
+    #[doc(hidden)]
+    pub fn id_of_member(&self, member: &str) -> NodeId {
+        let index = self.raft_ids.iter().position(|id| id.as_str() == member);
+        index.map_or_else(|| NodeId::new(member), |index| self.ids[index].clone())
+    }
+
+    #[doc(hidden)]
+    pub fn note_twin(&self) {
+        self.is_of_twin.store(true, Ordering::Relaxed);
+    }
+
+    /// A twin has the nodes and the data of production on one machine, so observers must cost it little.
+    #[doc(hidden)]
+    pub fn is_of_twin(&self) -> bool {
+        self.is_of_twin.load(Ordering::Relaxed)
+    }
+
+    /// How long a node that has started stays sealed, until its key holders are there.
+    #[doc(hidden)]
+    pub fn unseal_takes(&self) -> Duration {
+        Duration::from_millis(self.unseal_takes_ms.load(Ordering::Relaxed))
+    }
+
+    #[doc(hidden)]
+    pub fn set_unseal_takes(&self, time: Duration) {
+        self.unseal_takes_ms.store(time.as_millis() as u64, Ordering::Relaxed);
     }
 
     #[doc(hidden)]

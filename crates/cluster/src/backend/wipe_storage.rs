@@ -52,6 +52,12 @@ impl DataDir {
         self.data.join("raft/peers.json")
     }
 
+    /// Where a server keeps its id, unless its configuration has one.
+    #[doc(hidden)]
+    pub fn node_id_file(&self) -> PathBuf {
+        self.data.join("node-id")
+    }
+
     pub fn write_recovery_file(&self, peers: &[DataDir]) -> io::Result<()> {
         let peer = |peer: &DataDir| json!({ "id": peer.node, "address": peer.raft_addr, "non_voter": false });
         let peers: Vec<_> = peers.iter().map(peer).collect();

@@ -125,10 +125,14 @@ impl HostFiles {
     pub fn install(&self, program: &Path) -> io::Result<PathBuf> {
         let path = Path::new(PROGRAMS).join(program.file_name().unwrap_or_default());
         self.bind_read_only(&program.canonicalize()?, &path);
+        self.install_libraries(program).map(|()| path)
+    }
+
+    pub fn install_libraries(&self, program: &Path) -> io::Result<()> {
         for (name, library) in linked_files(program).map_err(io::Error::other)? {
             self.bind_read_only(&library, format!("/{name}"));
         }
-        Ok(path)
+        Ok(())
     }
 
     /// Adds a command, given by its name or its path, that runs `script` with the builtins of a shell.

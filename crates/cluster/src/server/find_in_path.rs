@@ -33,7 +33,7 @@ pub(super) fn is_program(path: &Path) -> bool {
 }
 
 /// Runs `<path> version` and reads the product and version from its output.
-pub(super) fn query_version(spec: &str, path: &Path) -> Result<(Product, String), ServerError> {
+pub fn query_version(spec: &str, path: &Path) -> Result<(Product, String), ServerError> {
     let finished = run(Command::new(path).arg("version").envs(NO_CALLS_OUT), VERSION_WITHIN, &mut |_| {})
         .map_err(|error| ServerError::NotAProgram {
             spec: spec.to_owned(),

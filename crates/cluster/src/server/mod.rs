@@ -24,6 +24,7 @@ mod wheel;
 pub use binary::{Origin, ServerBinary};
 pub use cache::{cache_folder, saved_stores_folder, sha256_of};
 pub use error::ServerError;
+pub use find_in_path::query_version;
 pub use find_in_path::{NO_CALLS_OUT, find_in_path, read_version};
 pub use list_versions::{Listed, list};
 pub use options::{ProvisionOptions, VaultReleases};

@@ -6,9 +6,9 @@
 use super::stand_ins::{Alphabet, Piece, STAND_IN};
 use super::vocabulary::{Group, HAPROXY, NGINX};
 use super::word::{Effect, Position, Program, Word, unquoted};
+use core::net::IpAddr;
 use regex_lite::Regex;
 use std::collections::HashSet;
-use std::net::IpAddr;
 use std::ops::Range;
 use std::sync::LazyLock;
 use vaultquake_input::client_path::is_in;

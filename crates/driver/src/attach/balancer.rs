@@ -2,7 +2,7 @@
 
 use super::connection::Connection;
 use super::discover::DiscoveredNode;
-use vaultquake_model::{AttachFile, Load, LoadOptions, Rate, RatePlan, Route, Scenario, Workload};
+use vaultquake_model::{AttachFile, Load, Rate, RatePlan, Route, Scenario, Workload};
 
 /// The most that is added for reads, and for writes. It decides a 99th percentile in 10 s.
 const ADDED_RATE_MAX: f64 = 50.0;
@@ -25,7 +25,7 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
         return None;
     }
     let through = |load: &Load| Load {
-        route: Route::Service(Route::BALANCER.to_owned()),
+        route: Route::balancer(),
         rate: RatePlan::Constant(Rate(load.rate.highest().min(ADDED_RATE_MAX))),
         ..load.clone()
     };
@@ -39,10 +39,8 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
     let mut names = Vec::new();
     for original in reads.into_iter().chain(writes) {
         let (load, added) = (scenario.load.len(), through(&scenario.load[original]));
-        let options = scenario.load_options(original).map(|options| LoadOptions { load, ..options.clone() });
-        scenario.deployment.load.extend(options);
         let rate = Rate(added.rate.highest());
-        scenario.load.push(added);
+        scenario.add_load_like(original, added);
         names.push(format!("{} at {rate}", scenario.load_name(load)));
     }
     scenario.hold_faults_for_slow_observers();

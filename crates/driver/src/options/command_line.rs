@@ -42,7 +42,10 @@ fn push_option(arg: &Arg, options: &Value, words: &mut Vec<String>) {
         Some(Value::Array(values)) => values.iter().map(text).collect(),
         Some(value) => vec![text(value)],
     };
-    if arg.get_default_values() == values {
+    // A twin has another default server.
+    let is_of_twin =
+        arg.get_id() == "server" && field(options, "like").is_some_and(|paths| paths.get(0).is_some());
+    if arg.get_default_values() == values && !is_of_twin {
         return;
     }
     for value in values {

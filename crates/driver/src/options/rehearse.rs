@@ -1,7 +1,7 @@
 //! The options of commands that restore a snapshot.
 
 use super::command_line::secret;
-use super::path_parser;
+use super::{LikeOptions, path_parser};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
@@ -23,9 +23,6 @@ pub struct SnapshotOptions {
     pub seal: Option<PathBuf>,
     #[command(flatten)]
     pub more_keys: MoreKeyOptions,
-    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or PRODUCT=/path/to/binary
-    #[arg(long, value_name = "SERVER", alias = "server")]
-    pub from: String,
     /// Folder with the external plugins of your cluster, its `plugin_directory`
     #[arg(value_parser = path_parser(), long, value_name = "DIR")]
     pub plugins: Option<PathBuf>,
@@ -35,45 +32,69 @@ pub struct SnapshotOptions {
 #[derive(Args, Clone, Default, Serialize)]
 pub struct MoreKeyOptions {
     /// Open a snapshot of any auto-unseal seal with this shell command, which decrypts its input with the key of your KMS
-    #[arg(long, value_name = "COMMAND", requires = "snapshot", conflicts_with = "seal")]
+    #[arg(long, value_name = "COMMAND", conflicts_with = "seal")]
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     #[serde(serialize_with = "secret")]
     pub unwrap: Option<String>,
     /// File with the key shares of an OpenBao namespace that has its own seal. May be repeated
-    #[arg(long, value_name = "NAMESPACE=FILE", requires = "snapshot")]
+    #[arg(long, value_name = "NAMESPACE=FILE")]
     pub namespace_keys: Vec<String>,
 }
 
-/// The same for `run`, where it is optional.
+/// The same for `run` and `rehearse`, where `vaultquake.yaml` can name the files.
 #[derive(Args, Clone, Default, Serialize)]
 pub struct CopyOptions {
     /// Run on a copy of this Raft snapshot of your cluster, in a sandbox without a network
-    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "keys")]
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
-    /// For --snapshot and Kubernetes: file with the unseal or recovery keys, such as the saved output of `operator init`
+    /// For --snapshot, and for `run` on Kubernetes: file with the unseal or recovery keys, such as the saved output of `operator init`
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub keys: Option<PathBuf>,
     /// For --snapshot: file with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your
     /// KMS
-    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "snapshot")]
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub seal: Option<PathBuf>,
     #[command(flatten)]
     pub more_keys: MoreKeyOptions,
     /// For --snapshot: folder with the external plugins of your cluster, its `plugin_directory`
-    #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "snapshot")]
+    #[arg(value_parser = path_parser(), long, value_name = "DIR")]
     pub plugins: Option<PathBuf>,
-    /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the scenario's load
-    #[arg(value_parser = path_parser(), long = "audit-log", alias = "traffic", value_name = "LOG")]
-    pub traffic: Vec<PathBuf>,
-    /// For --audit-log: 2 sends the requests of a minute in 30 s [default: 1]
-    #[arg(value_parser = crate::traffic::parse_speed, long, value_name = "FACTOR", requires = "traffic")]
-    pub speed: Option<f64>,
+}
+
+impl CopyOptions {
+    /// Refuses an option that lacks another.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        let given = [
+            ("--keys", self.keys.is_some()),
+            ("--seal", self.seal.is_some()),
+            ("--unwrap", self.more_keys.unwrap.is_some()),
+            ("--namespace-keys", !self.more_keys.namespace_keys.is_empty()),
+            ("--plugins", self.plugins.is_some()),
+        ];
+        match (&self.snapshot, given.into_iter().find(|(_, is_given)| *is_given)) {
+            (None, Some((flag, _))) => Err(format!("{flag} needs --snapshot FILE")),
+            (Some(_), _) if self.keys.is_none() => {
+                Err("a snapshot needs the unseal or recovery keys of its cluster: add --keys FILE".into())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn files(&self) -> Option<SnapshotOptions> {
+        let Self { snapshot, keys, seal, more_keys, plugins } = self.clone();
+        Some(SnapshotOptions { snapshot: snapshot?, keys: keys?, seal, more_keys, plugins })
+    }
 }
 
 #[derive(Args, Clone, Serialize)]
 pub struct RehearseOptions {
     #[command(flatten)]
-    pub copy: SnapshotOptions,
+    pub like: LikeOptions,
+    #[command(flatten)]
+    pub copy: CopyOptions,
+    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or PRODUCT=/path/to/binary
+    #[arg(long, value_name = "SERVER", alias = "server", required_unless_present = "like")]
+    pub from: Option<String>,
     /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,

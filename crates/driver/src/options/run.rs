@@ -1,7 +1,9 @@
 //! The options of `run` and `shrink`.
 
-use super::{Backend, CopyOptions, DEFAULT_SERVER, KubeOptions, Shard, backend_parser, path_parser};
-use clap::builder::{PossibleValuesParser, TypedValueParser};
+use super::{
+    Backend, CopyOptions, DEFAULT_SERVER, KubeOptions, LikeOptions, Shard, backend_parser, path_parser,
+};
+use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Command, FromArgMatches};
 use serde::Serialize;
 use std::path::PathBuf;
@@ -21,6 +23,11 @@ pub struct RunOptions {
     /// Attach file that describes the cluster [default: VAULT_ADDR, VAULT_TOKEN and so on, for runs without faults]
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
+    #[command(flatten)]
+    pub like: LikeOptions,
+    /// For --like: show what the twin is made of, and which scenarios fit it; start nothing
+    #[arg(long, requires = "like")]
+    pub plan: bool,
     /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
@@ -31,6 +38,12 @@ pub struct RunOptions {
     pub server: ServerChoice,
     #[command(flatten)]
     pub copy: CopyOptions,
+    /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the scenario's load
+    #[arg(value_parser = path_parser(), long = "audit-log", alias = "traffic", value_name = "LOG")]
+    pub traffic: Vec<PathBuf>,
+    /// For --audit-log: 2 sends the requests of a minute in 30 s [default: 1]
+    #[arg(value_parser = crate::traffic::parse_speed, long, value_name = "FACTOR")]
+    pub speed: Option<f64>,
     /// Storage of the nodes; a PostgreSQL or Consul is started for the run [default: the scenario's, or raft]
     #[arg(long, value_name = "KIND", value_parser = storage_parser())]
     pub storage: Option<Storage>,
@@ -95,12 +108,19 @@ fn storage_parser() -> impl TypedValueParser<Value = Storage> {
 #[derive(Args, Clone, Serialize)]
 pub struct ServerChoice {
     /// Server to test: PRODUCT@VERSION (openbao or vault), PRODUCT for the program on PATH,
-    /// PRODUCT=/path/to/binary, or image:REF on the docker backend
-    #[arg(long, default_value = DEFAULT_SERVER)]
+    /// PRODUCT=/path/to/binary, or image:REF on the docker backend. A twin has that of its cluster
+    #[arg(long, default_value = DEFAULT_SERVER, default_value_if("like", ArgPredicate::IsPresent, ""))]
     pub server: String,
     /// Accept an OpenBao version whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,
+}
+
+impl ServerChoice {
+    /// `None` if it is left to the twin.
+    pub fn typed(&self) -> Option<String> {
+        Some(self.server.clone()).filter(|server| !server.is_empty())
+    }
 }
 
 #[derive(Args)]

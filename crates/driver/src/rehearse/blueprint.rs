@@ -25,11 +25,12 @@ const RUNS: &str = "reports";
 /// The text of the blueprint, or the exit code with which the sandbox ended without one.
 pub fn blueprint_of_snapshot(
     options: &SnapshotOptions,
+    server: &str,
     allow_unpinned: bool,
 ) -> Result<Result<String, Exit>, CommandError> {
     let runs = Path::new(RUNS);
     let opened = CheckedSnapshot::check(options, None, runs)?;
-    let (from, _) = opened.runs_now(&options.from, allow_unpinned)?;
+    let (from, _) = opened.runs_now(server, allow_unpinned)?;
     // Only its settings of the servers are used.
     let paths = find_named(&["steady/read-latency".into()]).map_err(CommandError::setup)?;
     let mut scenario = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0).scenario;

@@ -30,7 +30,7 @@ pub(super) fn write_calendar(sandbox: &Sandbox, plan: &LookAhead, stop: &Stop) -
     // After a Ctrl-C, a thread may still be reading a long log.
     runtime.shutdown_background();
     lines.finish();
-    let calendar = match facts {
+    let mut calendar = match facts {
         None => return Ok(Exit::Interrupted),
         Some(Err(error)) if matches!(error.find(), Some(BootstrapError::WrongKeys(_))) => {
             errln!("vaultquake: the keys do not open the snapshot: {error}");
@@ -38,6 +38,7 @@ pub(super) fn write_calendar(sandbox: &Sandbox, plan: &LookAhead, stop: &Stop) -
         }
         Some(facts) => judge_calendar(facts?, &plan.accepted),
     };
+    calendar.twin = sandbox.provenance();
     outln!("{}", report::calendar_terminal(&calendar, wants_colour()));
     for (name, text) in [
         ("calendar.json", serde_json::to_string_pretty(&calendar)? + "\n"),

@@ -4,16 +4,23 @@ use super::restore::{self, plan_drill, report_broken};
 use super::sandbox_launcher::CheckedSnapshot;
 use super::storage_migration;
 use crate::accept_file::AcceptFile;
+use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
+use crate::file_records::FileRecords;
+use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::{RehearseOptions, SnapshotOptions, command_line};
+use crate::twin::{Sources, Twin, TwinFlags};
+use std::sync::Arc;
 use vaultquake_cluster::machine::process_clock;
-use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, ServerConfig, Span};
+use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, Span, SuiteBackend};
 use vaultquake_rehearsal::calendar::listener_files;
 use vaultquake_rehearsal::preflight::{self, SAVE};
 use vaultquake_rehearsal::sandbox::{Installed, LookAhead, Rehearsal, RunPlan, Task};
 use vaultquake_scenario::{describe_config, find_named, fit_config_to_copy};
+
+const NO_SNAPSHOT: &str = "a rehearsal needs the data of your cluster: add --snapshot FILE --keys FILE, or name both in \
+                           the vaultquake.yaml of --like. `vaultquake run upgrade/rolling` needs none";
 
 pub fn rehearse(options: &RehearseOptions) -> Exit {
     prepare_and_run(options).unwrap_or_else(CommandError::report)
@@ -27,32 +34,53 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         )));
     }
     let accepted = AcceptFile::from_option(options.accept.as_deref())?;
-    let audit_logs = preflight::audit_logs(&options.audit_log).map_err(usage)?;
-    let config = load_config(&options.config)?;
+    let sources = Sources::read(TwinFlags {
+        like: options.like.clone(),
+        config: options.config.clone(),
+        server: options.from.clone(),
+        copy: options.copy.clone(),
+        audit_logs: options.audit_log.clone(),
+    })?;
+    let sources = sources.with_named_data()?;
+    let files = sources.flags.copy.files().ok_or_else(|| usage(NO_SNAPSHOT))?;
+    let audit_logs = preflight::audit_logs(&sources.flags.audit_logs).map_err(usage)?;
     let has_commands = options.change.is_some() || !options.check.is_empty();
     let folder_of_commands = has_commands.then(std::env::current_dir).transpose();
     let folder_of_commands =
         folder_of_commands.map_err(|error| usage(format!("cannot find the current folder: {error}")))?;
     let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
-    let drill = options.restore.then(|| plan_drill(options, &audit_logs)).transpose()?;
+    let drill = options
+        .restore
+        .then(|| plan_drill(options, &files, sources.rto_and_rpo(), &audit_logs))
+        .transpose()?;
     let snapshot = match &drill {
-        Some(drill) if drill.backups.contents().is_none() => return report_broken(options, drill, seed),
+        Some(drill) if drill.backups.contents().is_none() => {
+            let server = sources.describe(None, None)?.spec.server.or(options.from.clone());
+            return report_broken(options, &server.unwrap_or_default(), drill, seed);
+        }
         Some(drill) => drill.backups.newest.path.clone(),
-        None => options.copy.snapshot.clone(),
+        None => files.snapshot.clone(),
     };
-    let store = options.migrate.then(|| storage_migration::read_store(options)).transpose()?;
+    let store =
+        options.migrate.then(|| storage_migration::read_store(options, &files.snapshot)).transpose()?;
     let old_storage = store.as_ref().map(|store| store.kind);
-    let opened =
-        CheckedSnapshot::check(&SnapshotOptions { snapshot, ..options.copy.clone() }, store, &options.out)?;
-    let (from, from_notes) = opened.runs_now(&options.copy.from, options.allow_unpinned)?;
+    let opened = CheckedSnapshot::check(&SnapshotOptions { snapshot, ..files }, store, &options.out)?;
+    let twin = sources.describe(Some(&opened.seen), None)?;
+    let (from, from_notes) =
+        opened.runs_now(twin.spec.server.as_deref().unwrap_or_default(), options.allow_unpinned)?;
     let (to, to_notes) = match &options.to {
         Some(to) => opened.installed(to, options.allow_unpinned)?,
         None => (from.clone(), Vec::new()),
     };
-    let LoadedScenario { mut scenario, known_findings, .. } =
-        planned(&from, &to, opened.seen.bytes, config.as_ref())?;
-    let of_config = describe_config(&scenario);
-    of_config.iter().for_each(|line| opened.terminal.line(line));
+    let is_upgrade = from.server != to.server && !options.migrate;
+    let twin = Arc::new(if is_upgrade { twin } else { twin.without_surroundings() });
+    let LoadedScenario { mut scenario, known_findings, .. } = planned(&from, &to, opened.seen.bytes, &twin)?;
+    if !is_upgrade {
+        // No load runs, so no limit counts.
+        scenario.expect.clear();
+        scenario.deployment.provenance = twin.provenance(&scenario, &from.server);
+        describe_config(&scenario).iter().for_each(|line| opened.terminal.line(line));
+    }
     if from.server == to.server {
         scenario.name = if options.change.is_some() { "change" } else { "same-version" }.to_owned();
     }
@@ -65,10 +93,15 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         Task::Restore(Box::new(drill))
     } else if let Some(days) = options.ahead {
         scenario.name = "calendar".to_owned();
+        let config = twin.spec.config.as_ref();
         Task::Calendar(Box::new(LookAhead {
             until: jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * i64::from(days.0)),
             audit_logs,
-            listeners: config.map(|config| listener_files(&config.paths)).transpose().map_err(usage)?,
+            listeners: config
+                .filter(|config| !config.paths.is_empty())
+                .map(|config| listener_files(&config.paths))
+                .transpose()
+                .map_err(usage)?,
             fixed_clock: process_clock::unsupported(),
             accepted: accepted.endings,
             keeps_copy: options.keep,
@@ -87,12 +120,42 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
             out: options.out.clone(),
         }))
     };
-    let overrides = [from_notes, to_notes, of_config].concat();
+    let overrides = [from_notes, to_notes].concat();
     let command =
         command_line::for_shell("rehearse", &RehearseOptions { seed: Some(seed), ..options.clone() });
     let run =
         RunPlan { to: Some(to), known_findings, seed, overrides, command, ..RunPlan::new(from, scenario) };
-    opened.run_in_sandbox(&options.out, run, task).map(|(exit, _)| exit)
+    match task {
+        Task::Rehearse(rehearsal) if is_upgrade => upgrade(&opened, &twin, run, &rehearsal),
+        task => opened.run_in_sandbox(&options.out, run, task).map(|(exit, _)| exit),
+    }
+}
+
+/// As a run does, it begins again with rewritten files if hosts lack what the user's files need.
+fn upgrade(
+    opened: &CheckedSnapshot,
+    twin: &Twin,
+    mut run: RunPlan,
+    rehearsal: &Rehearsal,
+) -> Result<Exit, CommandError> {
+    let mut placed = run.clone();
+    find_programs(&mut placed.scenario, Some(&run.from.binary), &SearchPath::of_this_machine())
+        .map_err(CommandError::setup)?;
+    twin.place(&mut placed.scenario, true, &run.from.server);
+    let (of_config, has_hosts) =
+        (describe_config(&placed.scenario), placed.scenario.deployment.hosts.are_used());
+    of_config.iter().for_each(|line| opened.terminal.line(line));
+    placed.overrides.extend(of_config);
+    let (exit, folder) =
+        opened.run_in_sandbox(&rehearsal.out, placed, Task::Rehearse(rehearsal.clone().into()))?;
+    match FileRecords::read(&folder).fallback().filter(|_| has_hosts && exit == Exit::Trouble) {
+        Some(placement) => {
+            let _ = std::fs::remove_dir_all(folder.root());
+            run.scenario.deployment.hosts.placement = placement;
+            upgrade(opened, twin, run, rehearsal)
+        }
+        None => Ok(exit),
+    }
 }
 
 /// The ordinary rehearsal, without what cannot be judged on a copy.
@@ -100,23 +163,25 @@ fn planned(
     from: &Installed,
     to: &Installed,
     bytes: u64,
-    config: Option<&ServerConfig>,
+    twin: &Arc<Twin>,
 ) -> Result<LoadedScenario, CommandError> {
     let name =
         if from.server.product == to.server.product { "upgrade/rolling" } else { "migration/nodes-in-turn" };
     let paths = find_named(&[name.into()]).map_err(CommandError::setup)?;
     let mut planned = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0);
-    let used = planned.use_config(config).and_then(|()| fit_config_to_copy(&mut planned.scenario));
-    used.map_err(|why| usage(format!("--config: {why}")))?;
+    let used = planned.use_twin(twin).and_then(|()| fit_config_to_copy(&mut planned.scenario));
+    let used = used.and_then(|()| twin.check_start(&planned.scenario, SuiteBackend::Process));
+    used.map_err(|why| usage(format!("{}: {why}", if twin.is_whole() { "--like" } else { "--config" })))?;
     let scenario = &mut planned.scenario;
     // The copy brings its own audit devices.
     scenario.blueprint.audit.clear();
-    // The inventories compare what the copy holds, and `node-agreement` would query every node for every path of it. The
-    // promise behind `failover.mttr` is that of another cluster.
-    scenario.expect.retain(|id| {
-        ![InvariantId::NodeAgreement.name(), ObjectiveId::FailoverMttr.name()].contains(&id.as_str())
-    });
-    let patience = patience(bytes);
+    // The inventories compare what the copy holds, and `node-agreement` would query every node for every path of it.
+    scenario.expect.retain(|id| id != InvariantId::NodeAgreement.name());
+    if twin.spec.promised_failover.is_none() {
+        // The promise behind it is that of another cluster.
+        scenario.expect.retain(|id| id != ObjectiveId::FailoverMttr.name());
+    }
+    let patience = patience(bytes).max(scenario.recovery.within);
     scenario.recovery.within = patience;
     scenario.abort_when = Some(AbortWhen { outage: Span(patience.0 + patience.0 / 2) });
     Ok(planned)

@@ -2,7 +2,7 @@
 //!
 //! The command checks everything that can be checked without a server. Then it starts itself again in a sandbox
 //! without a network, where the copy is restored and used. The keys go there through a pipe. When the
-//! pipe closes, the sandbox ends, so nothing goes on after this command was killed.
+//! pipe closes, the sandbox ends and its copy is removed, so nothing is left after this command was killed.
 //!
 //! This module has their options, output and exit codes. The steps are in [`vaultquake_rehearsal`].
 
@@ -10,11 +10,9 @@ mod accepted_differences;
 mod blueprint;
 mod calendar;
 mod command;
-mod logged_traffic;
 mod restore;
 mod sandbox_entrypoint;
 mod sandbox_launcher;
-mod scenario_fit;
 mod scenario_run;
 mod seal;
 mod storage_migration;
@@ -24,4 +22,3 @@ pub use blueprint::blueprint_of_snapshot;
 pub use command::rehearse;
 pub use sandbox_entrypoint::sandbox;
 pub use sandbox_launcher::CheckedSnapshot;
-pub use scenario_fit::check_copy_options;

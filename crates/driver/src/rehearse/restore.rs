@@ -4,7 +4,7 @@ use super::sandbox_launcher::install;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
-use crate::options::RehearseOptions;
+use crate::options::{RehearseOptions, SnapshotOptions};
 use crate::progress_output::Console;
 use crate::runtime::runtime;
 use crate::writable_folders::check_out;
@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use vaultquake_cluster::machine::{FileLock, process_clock};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{RESTORE_HTML, RESTORE_JSON, Verdict};
+use vaultquake_model::{Provenance, RESTORE_HTML, RESTORE_JSON, Span, Verdict};
 use vaultquake_rehearsal::backups::{Backups, LoggedWrites};
 use vaultquake_rehearsal::preflight;
 use vaultquake_rehearsal::restore_drill::{DrillFacts, RUNBOOK, judge_restore, restore_drill, runbook};
@@ -24,15 +24,17 @@ use vaultquake_run::runner::Stop;
 /// In the name of the run folder.
 pub(super) const NAME: &str = "restore";
 
-/// Reads everything that needs no server.
+/// Reads everything that needs no server. The team's promises count where no flag has a limit.
 pub(super) fn plan_drill(
     options: &RehearseOptions,
+    files: &SnapshotOptions,
+    [rto, rpo]: [Option<Span>; 2],
     audit_logs: &[PathBuf],
 ) -> Result<RestoreDrill, CommandError> {
     let (began_at, terminal) = (Timestamp::now(), Console::new());
     let progress = |text: &str| terminal.line(text);
-    preflight::keys(&options.copy.keys).map_err(usage)?;
-    let backups = Backups::read(&options.copy.snapshot, &progress).map_err(usage)?;
+    preflight::keys(&files.keys).map_err(usage)?;
+    let backups = Backups::read(&files.snapshot, &progress).map_err(usage)?;
     let logged_writes = match audit_logs {
         [] => None,
         logs => LoggedWrites::read(logs, &progress).map_err(usage)?,
@@ -42,8 +44,8 @@ pub(super) fn plan_drill(
         backups,
         has_audit_log: !audit_logs.is_empty(),
         logged_writes,
-        rto: options.rto,
-        rpo: options.rpo,
+        rto: options.rto.or(rto),
+        rpo: options.rpo.or(rpo),
         began_at,
         fixed_clock: process_clock::unsupported(),
         keeps_copy: options.keep,
@@ -54,13 +56,16 @@ pub(super) fn plan_drill(
 /// For a snapshot that is not whole, and so needs no sandbox to fail.
 pub(super) fn report_broken(
     options: &RehearseOptions,
+    server: &str,
     plan: &RestoreDrill,
     seed: u64,
 ) -> Result<Exit, CommandError> {
-    let (server, _) = install(&options.copy.from, options.allow_unpinned, &Console::new())?;
+    let (server, _) = install(server, options.allow_unpinned, &Console::new())?;
     check_out(&plan.out).map_err(CommandError::setup)?;
     let folder = RunFolder::create(&plan.out, plan.began_at, NAME, seed).map_err(CommandError::setup)?;
-    write_report(plan, &DrillFacts::default(), &server, &folder).map(Exit::from).map_err(CommandError::setup)
+    write_report(plan, &DrillFacts::default(), &server, None, &folder)
+        .map(Exit::from)
+        .map_err(CommandError::setup)
 }
 
 /// The part inside the sandbox.
@@ -85,7 +90,7 @@ pub(super) fn drill(sandbox: &Sandbox, plan: &RestoreDrill, stop: &Stop) -> Resu
         }
         Some(Ok(facts)) => facts,
     };
-    let verdict = write_report(plan, &facts, &sandbox.job.run.from, &sandbox.folder)?;
+    let verdict = write_report(plan, &facts, &sandbox.job.run.from, sandbox.provenance(), &sandbox.folder)?;
     sandbox.check_for_leaks()?;
     Ok(if facts.not_restored.is_some() && verdict != Verdict::Fail { Exit::Trouble } else { verdict.into() })
 }
@@ -94,14 +99,16 @@ fn write_report(
     plan: &RestoreDrill,
     facts: &DrillFacts,
     server: &Installed,
+    twin: Option<Provenance>,
     folder: &RunFolder,
 ) -> Result<Verdict> {
-    let judged = judge_restore(
+    let mut judged = judge_restore(
         plan,
         facts,
         server.in_words(),
         Timestamp::now().duration_since(plan.began_at).as_millis_f64(),
     );
+    judged.twin = twin;
     outln!("{}", report::restore_terminal(&judged, wants_colour()));
     crate::frontend::print_json(&judged);
     for (name, text) in [

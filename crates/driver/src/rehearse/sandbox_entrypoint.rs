@@ -10,28 +10,39 @@ use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::shell::verbosity_flag;
 use std::io;
+use std::path::Path;
 use std::process::Command;
 use vaultquake_cluster::sandbox::enter;
 use vaultquake_model::error::{Context, Result};
+use vaultquake_model::record::RunFolder;
+use vaultquake_rehearsal::leftovers::remove_copy;
 use vaultquake_rehearsal::sandbox::{Job, STOP, Sandbox, Task};
 use vaultquake_run::runner::{Stop, StopReason};
 
+/// The exit code of the process inside when the command outside is gone.
+const ABANDONED: i32 = 129;
 const NO_JOB: &str = "`sandbox` is started by `vaultquake rehearse` and `run --snapshot`, not by people";
 
 /// The hidden subcommand `sandbox`. Without `inside` it only leaves the machine's namespaces and starts itself again.
-pub fn sandbox(inside: bool) -> Exit {
-    let ended = if inside { run_job() } else { enter_and_wait() };
+pub fn sandbox(inside: bool, sweep: Option<&Path>) -> Exit {
+    let ended = if inside { run_job() } else { enter_and_wait(sweep) };
     ended.unwrap_or_else(|why| {
         errln!("vaultquake: {why}");
         Exit::Trouble
     })
 }
 
-fn enter_and_wait() -> Result<Exit> {
+/// `sweep` is the run folder whose copy nobody else would remove, if the command outside is killed.
+fn enter_and_wait(sweep: Option<&Path>) -> Result<Exit> {
     let exe = vaultquake_cluster::machine::own_program().context("cannot find this program")?;
     let mut command = Command::new(exe);
     command.args(["sandbox", "--inside"]).args(verbosity_flag());
     let status = enter(command)?;
+    if let Some(folder) = sweep.filter(|_| status.code() == Some(ABANDONED)) {
+        remove_copy(&RunFolder::at(folder))
+            .context("parts of the copied cluster are left; run `vaultquake clean`")?;
+        return Ok(Exit::Interrupted);
+    }
     let exit = status.code().and_then(Exit::of_code);
     exit.ok_or_else(|| format!("the sandbox broke down: {status}").into())
 }
@@ -63,6 +74,6 @@ fn listen(stop: Stop) {
                 stop.ask(StopReason::Interrupted("a signal".to_owned()));
             }
         }
-        std::process::exit(i32::from(Exit::Interrupted.code()));
+        std::process::exit(ABANDONED);
     });
 }

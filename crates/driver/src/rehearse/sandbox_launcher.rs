@@ -6,7 +6,7 @@ use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::{output, print_json};
 use crate::interrupts::Interrupts;
-use crate::options::{RunOptions, ServerChoice, SnapshotOptions};
+use crate::options::{ServerChoice, SnapshotOptions};
 use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, as_process};
 use crate::shell::verbosity_flag;
@@ -21,7 +21,7 @@ use vaultquake_cluster::machine::{ChildProcess, describe, own_program};
 use vaultquake_cluster::sandbox::{LocalKms, keep_no_dumps};
 use vaultquake_model::error::Context;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{MIGRATION_JSON, RESTORE_JSON, SnapshotFacts, TrafficSource};
+use vaultquake_model::{MIGRATION_JSON, RESTORE_JSON, SnapshotFacts};
 use vaultquake_rehearsal::copy::NamespaceKeys;
 use vaultquake_rehearsal::leftovers::{expect_copy, remove_copy};
 use vaultquake_rehearsal::old_store::OldStore;
@@ -37,8 +37,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub struct CheckedSnapshot {
     pub seen: SnapshotSeen,
     pub terminal: Arc<Console>,
-    /// The audit logs whose requests each run sends.
-    pub(super) traffic: Option<TrafficSource>,
     snapshot: PathBuf,
     plugins: Option<PathBuf>,
     unseal_keys: Vec<String>,
@@ -63,29 +61,7 @@ impl CheckedSnapshot {
         Self::check_with(options, store.as_ref(), out, Console::new(), Interrupts::listen()?)
     }
 
-    /// The snapshot that `run` was given, if any.
-    pub fn of_run(
-        options: &RunOptions,
-        terminal: &Arc<Console>,
-        interrupts: &Arc<Interrupts>,
-    ) -> Result<Option<Self>, CommandError> {
-        let copy = options.copy.clone();
-        let Some((snapshot, keys)) = copy.snapshot.zip(copy.keys) else { return Ok(None) };
-        let from = options.server.server.clone();
-        let files = SnapshotOptions {
-            snapshot,
-            keys,
-            seal: copy.seal,
-            more_keys: copy.more_keys,
-            from,
-            plugins: copy.plugins,
-        };
-        let traffic = super::logged_traffic::source(options)?;
-        let checked = Self::check_with(&files, None, &options.out, terminal.clone(), interrupts.clone())?;
-        Ok(Some(Self { traffic, ..checked }))
-    }
-
-    fn check_with(
+    pub(crate) fn check_with(
         options: &SnapshotOptions,
         store: Option<&OldStore>,
         out: &Path,
@@ -118,7 +94,6 @@ impl CheckedSnapshot {
         Ok(Self {
             seen,
             terminal,
-            traffic: None,
             snapshot,
             plugins,
             unseal_keys,
@@ -130,11 +105,6 @@ impl CheckedSnapshot {
             namespace_keys,
             interrupts,
         })
-    }
-
-    /// Whether the nodes of the copy unseal themselves.
-    pub(super) fn has_auto_unseal(&self) -> bool {
-        self.has_relay() || self.unwrapped.is_some()
     }
 
     pub(super) fn has_relay(&self) -> bool {
@@ -173,7 +143,7 @@ impl CheckedSnapshot {
 
     /// Does the task on a copy, as a whole command. Also returns the run folder, which stays.
     pub(super) fn run_in_sandbox(
-        self,
+        &self,
         out: &Path,
         run: RunPlan,
         task: Task,
@@ -274,11 +244,15 @@ fn run_job(job: &Job, seal: Option<AutoSeal>, stop: &Stop) -> Result<Exit, Comma
     let mut command = Command::new(exe);
     let text = if output().is_json { std::io::stderr().into() } else { Stdio::inherit() };
     command.arg("sandbox").args(verbosity_flag()).stdout(text).stderr(Stdio::inherit());
+    if !job.task.keeps_copy() {
+        command.arg("--sweep").arg(&job.folder);
+    }
     for name in seal.iter().flat_map(|seal| &seal.secret_variables) {
         command.env_remove(name);
     }
     tracing::info!("starting the sandbox");
-    let mut child = ChildProcess::spawn_fed(command, reader.into(), Signal::KILL).map_err(failed)?;
+    // It outlives us only to remove the copy: everything inside ends when the pipe closes.
+    let mut child = ChildProcess::spawn_fed(command, reader.into(), Signal::CONT).map_err(failed)?;
     let mut line = serde_json::to_vec(job).expect("model types serialise");
     line.push(b'\n');
     // If the program inside has already ended, its exit code says why.

@@ -11,6 +11,7 @@ use std::time::Instant;
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
+use vaultquake_rehearsal::preflight::other_version;
 use vaultquake_rehearsal::sandbox::{Installed, RunPlan, Sandbox, Task};
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
 
@@ -29,7 +30,39 @@ enum End {
 }
 
 impl CheckedSnapshot {
-    /// Runs the request on a copy, and removes the copy. Its scenario must have been [fitted](Self::fit).
+    /// Adds what reports must say about the copy.
+    fn describe(&self, request: &mut RunRequest) {
+        let (scenario, seen) = (&request.scenario, &self.seen);
+        let taken = seen.taken_at.map(|at| format!(" from {}", at.strftime("%F %R UTC"))).unwrap_or_default();
+        let opening = if self.has_relay() { " but the key of --seal" } else { "" };
+        request.overrides.push(format!(
+            "the cluster is the copy of a snapshot of {:.1} MiB{taken}, with its seal, audit devices and \
+             quotas; it could reach nothing{opening}, so databases, clouds and identity providers were not \
+             tested",
+            seen.bytes as f64 / 1_048_576.0
+        ));
+        let speed = scenario.deployment.traffic.as_ref().map(|traffic| traffic.speed);
+        request.overrides.extend(
+            speed.map(|it| format!("the requests of an audit log are added to the load, at speed {it}")),
+        );
+        let nodes = scenario.blueprint.nodes;
+        let other_size = seen
+            .voters
+            .filter(|voters| *voters != nodes && scenario.deployment.twin.is_none())
+            .map(|voters| {
+                format!(
+                    "the copy has {nodes} voters, and the cluster of the snapshot has {voters}; `nodes` in a \
+                 scenario sets the number"
+                )
+            });
+        let option = if request.upgraded_to.is_some() { "--from" } else { "--server" };
+        for remark in other_version(seen, &request.server.version, option).into_iter().chain(other_size) {
+            self.terminal.line(&remark);
+            request.overrides.push(remark);
+        }
+    }
+
+    /// Runs the request on a copy, and removes the copy. Its scenario must have been [fitted](crate::twin::Twin::fit).
     pub fn run_scenario(
         &self,
         mut request: RunRequest,

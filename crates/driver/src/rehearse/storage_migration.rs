@@ -7,6 +7,7 @@ use crate::frontend::{errln, outln, wants_colour};
 use crate::options::RehearseOptions;
 use crate::progress_output::Console;
 use crate::runtime::runtime;
+use std::path::Path;
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::machine::FileLock;
 use vaultquake_cluster::server::ProvisionOptions;
@@ -21,8 +22,7 @@ use vaultquake_run::runner::Stop;
 
 const HTML: &str = "migration.html";
 
-pub(super) fn read_store(options: &RehearseOptions) -> Result<OldStore, CommandError> {
-    let path = &options.copy.snapshot;
+pub(super) fn read_store(options: &RehearseOptions, path: &Path) -> Result<OldStore, CommandError> {
     let store =
         OldStore::read(path).map_err(|why| usage(format!("--snapshot: {}: {why}", path.display())))?;
     let out = std::path::absolute(&options.out).map_err(CommandError::setup)?;

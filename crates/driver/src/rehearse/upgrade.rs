@@ -3,10 +3,11 @@
 use super::accepted_differences::{self, ACCEPT};
 use super::scenario_run::request;
 use crate::exit::Exit;
+use crate::file_records::FileRecords;
 use crate::frontend::{outln, wants_colour};
 use crate::progress_output::Console;
 use crate::runtime::{run_blocking, runtime};
-use crate::write_reports::judge_and_report;
+use crate::write_reports::{REHEARSAL_JSON, judge_and_report};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
@@ -21,7 +22,6 @@ use vaultquake_rehearsal::verdict::judge_rehearsal;
 use vaultquake_report as report;
 use vaultquake_run::runner::{Progress, Stop, StopReason};
 
-const JSON: &str = "copy.json";
 const HTML: &str = "copy.html";
 const MARKDOWN: &str = "copy.md";
 
@@ -38,14 +38,28 @@ pub fn upgrade(sandbox: &Sandbox, rehearsal: &Rehearsal, stop: &Stop) -> Result<
         (None, None)
     };
     lines.finish();
+    let deployment = &sandbox.job.run.scenario.deployment;
+    if failure.is_some()
+        && deployment.hosts.are_used()
+        && FileRecords::read(&sandbox.folder).fallback().is_some()
+    {
+        // The command outside begins again.
+        return Ok(Exit::Trouble);
+    }
+    let has_run = run.is_some();
     let interrupted = match stop.reason() {
         Some(StopReason::Interrupted(signal)) => Some(format!("{signal} interrupted the rehearsal")),
         _ => None,
     };
     let failure = failure.or_else(|| interrupted.clone());
     let (facts, seen) = facts::assemble(sandbox, rehearsal, sides, run, failure, began.elapsed());
-    let sheet = judge_rehearsal(&facts, &seen, &rehearsal.accepted, rehearsal.hide_paths);
+    let mut sheet = judge_rehearsal(&facts, &seen, &rehearsal.accepted, rehearsal.hide_paths);
+    sheet.twin = sandbox.provenance().filter(|_| !rehearsal.hide_paths);
     write_sheet(&sheet, &sandbox.folder, &rehearsal.out)?;
+    if has_run {
+        // Its reports take the verdict of the sheet.
+        judge_and_report(&sandbox.folder)?;
+    }
     sandbox.check_for_leaks()?;
     Ok(match facts.broken_off.map(|end| end.by) {
         _ if interrupted.is_some() => Exit::Interrupted,
@@ -94,7 +108,7 @@ fn upgrade_under_load(
 fn write_sheet(sheet: &RehearsalReport, folder: &RunFolder, out: &Path) -> Result<()> {
     let json = serde_json::to_string_pretty(sheet)? + "\n";
     let written = folder
-        .write_whole(JSON, json.as_bytes())
+        .write_whole(REHEARSAL_JSON, json.as_bytes())
         .and_then(|_| folder.write_whole(MARKDOWN, report::rehearsal_markdown(sheet).as_bytes()))
         .and_then(|_| folder.write_whole(HTML, report::rehearsal_html(sheet).as_bytes()));
     outln!("{}", report::rehearsal_terminal(sheet, wants_colour()));

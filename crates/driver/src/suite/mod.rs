@@ -15,17 +15,22 @@ use crate::accept_file::AcceptFile;
 use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::errln;
-use crate::load_scenarios::{LoadedScenario, load_config};
+use crate::interrupts::Interrupts;
+use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions, Shard};
+use crate::progress_output::Console;
+use crate::twin::Twin;
+use crate::twin_of_run::{TwinOfRun, show_plan};
 use crate::writable_folders::check_out;
-use plan::{Night, Plan, expand_suite_with};
+use plan::{Night, Plan, SuiteEntry, expand_suite_with};
 use runner::SuiteRunner;
 use std::fmt::Write;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
 use vaultquake_model::error::Result;
-use vaultquake_model::{LeftOut, LeftOutFor, Span, counted};
+use vaultquake_model::{LeftOut, LeftOutFor, Span, SuiteBackend, bail, counted};
 use vaultquake_scenario::is_suite;
 
 /// Runs the suite that the command line names. `None` if it names no suite.
@@ -40,15 +45,15 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     if let Some(why) = conflicting_option(options) {
         return refused(&why);
     }
-    if let Err(error) = options.server.server.parse::<ServerSpec>() {
+    if let Err(error) = options.server.server.parse::<ServerSpec>()
+        && (options.server.typed().is_some() || !options.like.is_given())
+    {
         return refused(&format!("--server: {error}"));
     }
     Some(
         match expand_suite_with(path, Night::new(options.seed, options.date), &options.rules, options.shard) {
             Ok(plan) => match check_out(&options.out) {
-                Ok(()) => with_config(plan, options)
-                    .and_then(|plan| SuiteRunner::run(plan, options))
-                    .unwrap_or_else(CommandError::report),
+                Ok(()) => run_plan(plan, options).unwrap_or_else(CommandError::report),
                 Err(why) => {
                     errln!("vaultquake: {why}");
                     Exit::Trouble
@@ -62,25 +67,42 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     )
 }
 
-/// Applies `--accept` and `--config`, and leaves out the scenarios that do not work with that configuration.
-fn with_config(mut plan: Plan, options: &RunOptions) -> Result<Plan, CommandError> {
-    let config = load_config(&options.config)?;
+fn run_plan(mut plan: Plan, options: &RunOptions) -> Result<Exit, CommandError> {
     if let Some(file) = &options.accept {
         let accepted = AcceptFile::from_option(Some(file))?.violations;
         plan.tonight.iter_mut().for_each(|entry| entry.planned.accept(&accepted));
     }
+    let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
+    let TwinOfRun { options, twin, snapshot } = TwinOfRun::read(options, &terminal, &interrupts)?;
     plan.tonight.retain_mut(|entry| {
-        let Err(why) = entry.planned.use_config(config.as_ref()) else { return true };
+        let Err(why) = put_on_twin(entry, &twin) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
-            plan.left_out.push(LeftOut {
-                item: entry.item.clone(),
-                reason: LeftOutFor::Unsupported,
-                why: why.into(),
-            });
+            let reason = LeftOutFor::Unsupported;
+            terminal.line(&format!("not run: {}: {}: {why}", entry.item, reason.words()));
+            plan.left_out.push(LeftOut { item: entry.item.clone(), reason, why: why.into() });
         }
         false
     });
-    Ok(plan)
+    if options.plan {
+        return Ok(show_plan(
+            plan.tonight.iter().map(|entry| (&entry.planned, entry.item.backend == SuiteBackend::Process)),
+        ));
+    }
+    SuiteRunner::run(plan, &options, snapshot, terminal, &interrupts)
+}
+
+fn put_on_twin(SuiteEntry { item, planned, .. }: &mut SuiteEntry, twin: &Arc<Twin>) -> Result<()> {
+    if let Some(own) = twin.spec.server.as_ref().filter(|_| twin.is_whole()) {
+        let named = item.upgrade.as_ref().map(|pair| &pair.from).or(item.server.as_ref());
+        if let Some(named) = named.filter(|named| *named != own) {
+            bail!("the suite runs it on {named}, and your cluster runs {own}");
+        }
+        if planned.scenario.replaces_versions() && item.upgrade.is_none() {
+            bail!("it upgrades your cluster; its group can name the next version in `upgrades`");
+        }
+    }
+    planned.use_twin(twin)?;
+    twin.fit(&mut planned.scenario, item.backend)
 }
 
 /// Options that would contradict the suite file.

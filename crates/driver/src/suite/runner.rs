@@ -71,14 +71,17 @@ enum Ready<'s> {
 }
 
 impl<'a> SuiteRunner<'a> {
-    pub fn run(plan: Plan, options: &'a RunOptions) -> Result<Exit, CommandError> {
-        let terminal = Console::new();
-        let interrupts = Interrupts::listen()?;
-        let snapshot = CheckedSnapshot::of_run(options, &terminal, &interrupts)?;
+    pub fn run(
+        plan: Plan,
+        options: &'a RunOptions,
+        snapshot: Option<CheckedSnapshot>,
+        terminal: Arc<Console>,
+        interrupts: &Interrupts,
+    ) -> Result<Exit, CommandError> {
         let _lock = terminal.lock_machine()?;
         let (mut runner, tonight) = SuiteRunner::begin(plan, options, terminal);
         runner.snapshot = snapshot;
-        runner.run_all(tonight, &interrupts).map_err(CommandError::setup)?;
+        runner.run_all(tonight, interrupts).map_err(CommandError::setup)?;
         Ok(runner.end())
     }
 
@@ -167,11 +170,6 @@ impl<'a> SuiteRunner<'a> {
         }
         if let Some(server) = &entry.item.server {
             options.server.server = server.clone();
-        }
-        if let Some(Err(why)) =
-            self.snapshot.as_ref().map(|snapshot| snapshot.fit(&mut entry.planned.scenario, options.backend))
-        {
-            return self.leave_out(&entry.item, LeftOutFor::Unsupported, why.into());
         }
         let began = Instant::now();
         let (terminal, search_path) = (self.terminal.clone(), &self.search_path);

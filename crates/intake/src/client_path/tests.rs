@@ -36,6 +36,7 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
     let (paths, options, changes, seal, has_seal_plugin, untested_storage) = Default::default();
     Deployment {
         running: None,
+        twin: Default::default(),
         name: String::new(),
         files: Vec::new(),
         unread: Vec::new(),

@@ -3,13 +3,14 @@
 mod entry;
 mod facts;
 mod schema;
+mod sources;
 #[cfg(test)]
 mod tests;
 
 pub use schema::promises_schema;
 
 use crate::tree::normalised;
-use crate::{Event, Facts, Promises};
+use crate::{Event, Facts, Promises, TwinSources};
 use entry::{Entry, unknown_word};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -18,7 +19,7 @@ use vaultquake_configcheck::nearest;
 use vaultquake_input::{InputError, line_and_message, read_text};
 use vaultquake_model::fits_glob;
 
-const KEYS: [&str; 21] = [
+const KEYS: [&str; 31] = [
     "kind",
     "slo",
     "failover",
@@ -40,6 +41,16 @@ const KEYS: [&str; 21] = [
     "monitoring",
     "safeguards",
     "reviewed",
+    "cluster_name",
+    "unseal_takes",
+    "files",
+    "record",
+    "blueprint",
+    "snapshot",
+    "keys",
+    "seal_file",
+    "plugins",
+    "audit_log",
 ];
 
 /// The promises of a team, and the facts that override its other files.
@@ -47,6 +58,7 @@ const KEYS: [&str; 21] = [
 pub struct PromisesFile {
     pub promises: Promises,
     pub facts: Facts,
+    pub twin: TwinSources,
     /// The files of one server, in the order in which it reads them.
     pub configuration_files: Vec<PathBuf>,
     /// Absolute paths of files and folders, in which `*` stands for any characters.
@@ -68,6 +80,7 @@ impl PromisesFile {
                 events_per_month: other.events_per_month,
             },
             facts: self.facts.or(shared.facts),
+            twin: self.twin.or(shared.twin),
             configuration_files: if self.configuration_files.is_empty() {
                 shared.configuration_files
             } else {
@@ -79,7 +92,11 @@ impl PromisesFile {
 
     /// Whether it can be assessed without any other file.
     pub(crate) fn describes_cluster(&self) -> bool {
-        self.facts.storage.is_known() || !self.configuration_files.is_empty()
+        self.facts.storage.is_known()
+            || !self.configuration_files.is_empty()
+            || self.twin.snapshot.is_some()
+            || self.twin.blueprint.is_some()
+            || !self.twin.files.is_empty()
     }
 
     /// Whether the user says that this file changes no fact.
@@ -150,6 +167,7 @@ pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputEr
             events_per_month: file.optional("events_per_month", rates)?.unwrap_or_default(),
         },
         facts: facts::facts(file)?,
+        twin: TwinSources::read(file)?,
         configuration_files: file.optional("config", facts::configuration_files)?.unwrap_or_default(),
         reviewed: file.optional("reviewed", reviewed)?.unwrap_or_default(),
     })

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 pub fn promises_schema() -> Value {
     let time = json!({ "type": "string" });
+    let text = json!({ "type": "string" });
     let flag = json!({ "type": "boolean" });
     let count = json!({ "type": "integer", "minimum": COUNTS.start(), "maximum": COUNTS.end() });
     let paths = json!({ "type": ["string", "array"], "items": { "type": "string" } });
@@ -53,6 +54,16 @@ pub fn promises_schema() -> Value {
         "monitoring": key(&monitoring, "What pages somebody for an outage."),
         "safeguards": key(&safeguards, "What keeps a rare event from becoming a total loss."),
         "reviewed": key(&paths, "Files that were not understood, and change no fact. `*` is a wildcard."),
+        "cluster_name": key(&text, "The name of the cluster in the results of its twin."),
+        "unseal_takes": key(&time, "How long a server that has started waits for its key shares, such as `15s`."),
+        "files": key(&paths, "Further files and folders of the deployment."),
+        "record": key(&text, "The file that `assess --collect` has written."),
+        "blueprint": key(&text, "The blueprint file with the engines, policies and objectives of the twin."),
+        "snapshot": key(&text, "The file of a Raft snapshot."),
+        "keys": key(&text, "The file with the unseal or recovery keys of that snapshot."),
+        "seal_file": key(&text, "The file with the `seal` stanza. It allows a twin to use that key of your KMS."),
+        "plugins": key(&text, "The folder with the external plugins."),
+        "audit_log": key(&paths, "Audit logs, or folders of them."),
     }));
     schema["$schema"] = "https://json-schema.org/draft/2020-12/schema".into();
     schema["title"] = "Vaultquake deployment".into();

@@ -73,6 +73,7 @@ fn with_facts(
     let mut deployment = begin(name, deployed, facts, &nodes);
     deployment.aliases = choices(&site).into();
     deployment.promises = stated.promises.clone();
+    deployment.twin = stated.twin.clone();
 
     let trusts_loose = is_plain && doubt.is_none() && !files.iter().any(|file| file.is_foreign());
     let shown =
@@ -170,6 +171,7 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
         snapshots: Vec::new(),
         keys: None,
         promises: Default::default(),
+        twin: Default::default(),
         running: None,
     }
 }

@@ -109,6 +109,17 @@ pub fn describe(path: &Path, text: &str) -> Option<vaultquake_model::error::Resu
     })
 }
 
+/// Whether a `vaultquake.yaml` among the files names further ones. It is much quicker than a survey.
+pub fn names_files(paths: &[PathBuf]) -> bool {
+    let is_sheet = |path: &Path| {
+        vaultquake_input::read_text(path).is_ok_and(|text| crate::stated::is_promises_file(path, &text))
+    };
+    let walked = walk::walk(paths).unwrap_or_default();
+    let mut sheets =
+        walked.iter().filter(|path| content::has_ending(path, "yaml yml json") && is_sheet(path));
+    sheets.any(|path| crate::stated::read_promises(path).is_ok_and(|sheet| !sheet.twin.files.is_empty()))
+}
+
 /// Reads the files and folders as they would be with `edits`.
 ///
 /// # Errors

@@ -70,10 +70,10 @@ pub fn contradicted(stated: &Facts, found: &Facts) -> Vec<UnreadFile> {
     let file = |(own, found): (SheetRow, SheetRow)| {
         let place = found.place?;
         let why = format!(
-            "line {} gives `{}`, and {} states `{}`; correct one of them, or list this file under `reviewed`",
+            "line {} gives `{}`, and {} states `{}`",
             place.line, found.statement?, own.place?, own.statement?
         );
-        Some(UnreadFile { path: place.file, why })
+        Some(UnreadFile { path: place.file, why: why + UnreadFile::AFTER_A_CONTRADICTION })
     };
     corrections(stated, found).filter_map(file).collect()
 }

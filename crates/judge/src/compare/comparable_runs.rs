@@ -76,6 +76,7 @@ fn what_it_does(info: &RunInfo) -> String {
     // The blueprint already has the scenario's values. `overrides` shows what they replaced.
     scenario.replaced = Replaced::default();
     scenario.deployment.borrows_blueprint = false;
+    scenario.deployment.provenance = None;
     let blueprint = &mut scenario.blueprint;
     blueprint.summary.clear();
     blueprint.source.clear();

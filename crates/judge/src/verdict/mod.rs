@@ -162,6 +162,7 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     let info = &facts.run.info;
     RunResult {
         version: RESULT_VERSION,
+        twin: info.scenario.deployment.provenance.clone(),
         scenario: info.scenario.name.clone(),
         summary: info.scenario.summary.clone(),
         backend: info.backend.clone(),

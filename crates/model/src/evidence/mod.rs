@@ -17,4 +17,3 @@ pub(crate) mod settings_change;
 pub(crate) mod traffic;
 pub(crate) mod upgrade;
 pub(crate) mod usage;
-pub(crate) mod user_files;

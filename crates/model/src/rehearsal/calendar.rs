@@ -12,6 +12,8 @@ pub const CALENDAR_VERSION: u32 = 1;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Calendar {
     pub version: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub twin: Option<crate::Provenance>,
     /// Only a pass is GO.
     pub verdict: Verdict,
     pub headline: String,

@@ -1,6 +1,8 @@
 //! The whole upgrade report of a rehearsal: what the copy holds, and what its clients get.
 
-use crate::{ChangeReport, CheckRun, Effect, KmsOpening, LogShare, Rehearsed, ResponseSeen, UpgradeReport};
+use crate::{
+    ChangeReport, CheckRun, Effect, KmsOpening, LogShare, Provenance, Rehearsed, ResponseSeen, UpgradeReport,
+};
 use serde::{Deserialize, Serialize};
 
 /// The content of `copy.json`.
@@ -22,6 +24,8 @@ pub struct RehearsalReport {
     /// The number of differences that may hit a client, and that the rehearsal could not decide.
     #[serde(default)]
     pub undecided: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub twin: Option<Provenance>,
     /// The entries of `--accept` that would settle the findings, each with what it is about.
     #[serde(skip)]
     pub to_accept: Vec<(Accepted, String)>,
@@ -37,6 +41,7 @@ impl From<UpgradeReport> for RehearsalReport {
             kms_opening: None,
             change: None,
             undecided: 0,
+            twin: None,
             to_accept: Vec::new(),
         }
     }

@@ -14,6 +14,8 @@ pub const RESTORE_HTML: &str = "restore.html";
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RestoreReport {
     pub version: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub twin: Option<crate::Provenance>,
     /// The worst of the checks.
     pub verdict: Verdict,
     pub headline: String,

@@ -11,6 +11,8 @@ pub const MIGRATION_JSON: &str = "migration.json";
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MigrationReport {
     pub version: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub twin: Option<crate::Provenance>,
     /// The worst of the checks. Only a pass is GO.
     pub verdict: Verdict,
     pub headline: String,

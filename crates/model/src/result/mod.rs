@@ -8,7 +8,9 @@ pub(crate) mod incident;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
 
-use crate::{AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict};
+use crate::{
+    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers, Target, Verdict,
+};
 use serde::{Deserialize, Serialize};
 
 /// The id of the row that counts the requests of the load that a quota refused.
@@ -60,6 +62,9 @@ pub struct RunResult {
     pub phases: Vec<PhaseRow>,
     pub overrides: Vec<String>,
     pub command: String,
+    /// Present when the run was on a twin of the user's cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub twin: Option<Provenance>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

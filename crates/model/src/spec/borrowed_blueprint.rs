@@ -3,6 +3,12 @@
 use crate::{Deployment, Deviation, Objective, Scenario};
 
 #[doc(hidden)]
+impl Objective {
+    /// The source of a limit that the user has not promised.
+    pub const DEFAULT_SOURCE: &'static str = "the scenario's default";
+}
+
+#[doc(hidden)]
 impl Scenario {
     /// Call it after the scenario has got a configuration, a snapshot or rules.
     pub fn note_own_files(&mut self) {
@@ -25,7 +31,7 @@ impl Scenario {
 
     /// Where the limit of an objective comes from.
     pub fn source_of_limit<'o>(&self, objective: &'o Objective) -> &'o str {
-        if self.is_borrowed(&objective.id) { "the scenario's default" } else { &objective.source }
+        if self.is_borrowed(&objective.id) { Objective::DEFAULT_SOURCE } else { &objective.source }
     }
 
     /// The blueprint's differences from its document, without those about what the user's files decide.

@@ -2,7 +2,10 @@
 //!
 //! It is stored in `run.json` and must hold no secret.
 
-use crate::{ClientPath, Fill, LoadOptions, Membership, NodeHosts, RuleExtras, ServerConfig, Span, Storage};
+use crate::{
+    ClientPath, FileDifference, Fill, LoadOptions, Membership, NodeHosts, Provenance, RuleExtras,
+    ServerConfig, Span, Storage,
+};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -45,6 +48,25 @@ pub struct Deployment {
     /// A built-in blueprint only sets the cluster up for the user's files. Its promises are those of somebody else.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub borrows_blueprint: bool,
+    /// Present when `--like` describes the cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub twin: Option<TwinSettings>,
+    /// Present when the command line gives the cluster anything of the user's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub provenance: Option<Provenance>,
+}
+
+/// What a twin has, and no scenario file can say.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TwinSettings {
+    /// How long a node that has started waits for its key shares. `None` if it unseals itself.
+    pub unseal_takes: Option<Span>,
+    /// Whether the scenario's balancer is that of the cluster.
+    pub has_balancer: bool,
+    /// Those that are known before the run, which writes them to its journal.
+    #[serde(skip_serializing_if = "crate::is_unstored")]
+    pub differences: Vec<FileDifference>,
 }
 
 impl Deployment {

@@ -17,6 +17,7 @@ pub(crate) mod objective;
 pub(crate) mod phase;
 pub(crate) mod program;
 pub(crate) mod promql;
+pub(crate) mod provenance;
 pub(crate) mod random_faults;
 pub(crate) mod request;
 pub(crate) mod route;

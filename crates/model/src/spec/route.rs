@@ -28,6 +28,11 @@ impl Route {
     /// The id of the service that clients use for everything. Scenarios that name no service send requests through it too.
     pub const BALANCER: &'static str = "balancer";
 
+    #[doc(hidden)]
+    pub fn balancer() -> Self {
+        Self::Service(Self::BALANCER.to_owned())
+    }
+
     /// The route that a word of a scenario names; `None` if no cluster can have it.
     pub fn named(word: &str) -> Option<Self> {
         let is_node = word.strip_prefix('n').is_some_and(|number| {

@@ -200,6 +200,14 @@ impl Scenario {
         self.deployment.load.iter().find(|options| options.load == load)
     }
 
+    /// Adds a line that has the options of the one at `original`.
+    pub fn add_load_like(&mut self, original: usize, added: Load) {
+        let load = self.load.len();
+        let options = self.load_options(original).map(|options| LoadOptions { load, ..options.clone() });
+        self.deployment.load.extend(options);
+        self.load.push(added);
+    }
+
     /// The lines that describe a request of their own.
     pub fn requests(&self) -> impl Iterator<Item = (&Load, &RequestSpec)> {
         let options = self.deployment.load.iter();

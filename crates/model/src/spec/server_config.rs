@@ -1,7 +1,7 @@
 //! The user's server configuration as nodes get it. It is stored in `run.json`, so it holds only options that are known
 //! to be harmless, and of all others only the names.
 
-use crate::SealKind;
+use crate::{SealKind, Storage};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fmt;
@@ -104,9 +104,28 @@ impl ServerConfig {
         }
     }
 
+    /// The storage on which nodes run.
+    pub fn storage(&self) -> Storage {
+        let named = self.options.iter().find_map(|option| match &option.value {
+            ConfigValue::Block { labels, .. } if option.is("storage") => Storage::from_name(labels.first()?),
+            _ => None,
+        });
+        named.unwrap_or_default()
+    }
+
     /// The options of the stanza with this name.
     pub fn stanza(&self, name: &str) -> &[ConfigOption] {
         self.options.iter().find(|option| option.is(name)).map(ConfigOption::options).unwrap_or_default()
+    }
+
+    /// Hosts ignore the call that locks memory, but other nodes would fail at it.
+    pub fn disable_mlock(&mut self) {
+        let wanted = ConfigOption::plain("disable_mlock", true);
+        if !self.options.contains(&wanted) {
+            self.note(ConfigChangeKind::Replaced, &wanted.name, "many nodes share this machine's memory");
+            self.options.retain(|option| !option.is(&wanted.name));
+            self.options.push(wanted);
+        }
     }
 
     pub fn note(&mut self, kind: ConfigChangeKind, option: impl Into<String>, why: impl Into<String>) {

@@ -65,7 +65,7 @@ pub fn judge_calendar(
     let verdicts = entries.iter().map(|entry| entry.verdict).chain(gaps.iter().map(|gap| gap.verdict));
     let verdict = Verdict::worst(verdicts.chain((!scope.examined.is_empty()).then_some(Verdict::Pass)));
     let headline = wording::headline(&scope, &entries, &gaps);
-    Calendar { version: CALENDAR_VERSION, verdict, headline, scope, entries, routine, gaps }
+    Calendar { twin: None, version: CALENDAR_VERSION, verdict, headline, scope, entries, routine, gaps }
 }
 
 /// Each ending comes with the reason for which it is accepted.

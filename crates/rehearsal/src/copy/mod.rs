@@ -26,7 +26,7 @@ mod secret_scan;
 mod truncate_audit;
 
 pub use background_reader::ReadSoFar;
-pub use cluster::{CopiedCluster, CopyPlan, SingleNode};
+pub use cluster::{CopiedCluster, CopyPlan, Joining, Joins, SingleNode};
 pub use generate_root::make_root_token;
 pub use namespaces::NamespaceKeys;
 

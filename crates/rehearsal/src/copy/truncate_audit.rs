@@ -8,14 +8,19 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use vaultquake_client::Client;
+use vaultquake_cluster::backend::Cluster;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const BYTES_MAX: u64 = 64 << 20;
 
 /// Empties long files from now on, until the program ends. Nobody reads them.
-pub async fn keep_audit_short(operator: &Client) {
+pub async fn keep_audit_short(operator: &Client, cluster: &dyn Cluster) {
     let Ok(devices) = operator.get("sys/audit").await else { return };
-    let files = files_of(&devices.body["data"]);
+    let named = files_of(&devices.body["data"]);
+    let mut files = named.clone();
+    for host in cluster.nodes().iter().filter_map(|node| cluster.host(&node.id)) {
+        files.extend(named.iter().map(|file| host.files.outside(file)));
+    }
     tokio::spawn(async move {
         loop {
             tokio::time::sleep(LOOK_EVERY).await;

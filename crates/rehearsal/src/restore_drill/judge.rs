@@ -27,6 +27,7 @@ pub fn judge_restore(
     let unreadable = problems.iter().filter(|it| it.verdict == Verdict::Fail).map(|it| it.count).sum();
     let previous = backups.previous.as_ref().map(|(file, _)| file.path.clone());
     let mut report = RestoreReport {
+        twin: None,
         version: RESTORE_VERSION,
         verdict: Verdict::Inconclusive,
         headline: String::new(),

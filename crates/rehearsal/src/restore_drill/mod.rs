@@ -24,7 +24,7 @@ pub use facts::{DrillFacts, NotRestored, UNREAD_KEYS};
 pub use judge::judge_restore;
 pub use runbook::{RUNBOOK, runbook};
 
-use crate::copy::{SingleNode, first_end, prepare_nodes, try_each_share};
+use crate::copy::{Joining, SingleNode, first_end, prepare_nodes, try_each_share};
 use crate::leftovers::SIDES;
 use crate::replay::{Server, disable_audit};
 use crate::sandbox::{RestoreDrill, Sandbox};
@@ -146,7 +146,7 @@ async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Serve
     progress.step(&format!("restore it again, into {VOTERS} voters, and time that"), Duration::ZERO);
     let took = refusal::unless_refused(&cluster, async {
         let began = Instant::now();
-        let formed = copied.form(&cluster, cluster.ca_file(), &steps).await?;
+        let formed = copied.form(&cluster, Joining::ByApi { ca_file: cluster.ca_file() }, &steps).await?;
         for node in cluster.nodes() {
             let client = Client::new(&node.endpoint)?.with_token(&formed.access.root_token);
             let what = format!("{} serves a request with a token", node.id);

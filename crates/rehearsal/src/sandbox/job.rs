@@ -36,7 +36,7 @@ pub struct Job {
 }
 
 /// What is decided outside about the run on the copy.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct RunPlan {
     /// What the cluster of the snapshot runs.
     pub from: Installed,
@@ -90,7 +90,7 @@ impl Task {
     }
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Rehearsal {
     pub change: Option<String>,
     pub gate: Gate,

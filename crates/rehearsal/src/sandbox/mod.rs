@@ -14,9 +14,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, set_up_rootfs_with};
 use vaultquake_cluster::services::Installation;
-use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Provenance, bail};
 
 /// Where the sandbox shows the store of a migration. At its own path, an audit device of the copy might write into it.
 pub(crate) const OLD_STORE: &str = "/old-store";
@@ -72,6 +72,10 @@ impl Sandbox {
         copied.add_keys(MoreKeys { rewrapped, namespaces, private: folder.private() });
         copied.prove_isolation("everything else")?;
         Ok(Self { job, folder, copied })
+    }
+
+    pub fn provenance(&self) -> Option<Provenance> {
+        self.job.run.scenario.deployment.provenance.clone()
     }
 
     /// Fails if a key or the token of the copy is in a file that can be shared.

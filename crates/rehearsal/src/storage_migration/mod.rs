@@ -53,6 +53,7 @@ pub async fn rehearse_migration(
     drop(storage);
 
     let mut report = MigrationReport {
+        twin: sandbox.provenance(),
         version: MIGRATION_VERSION,
         verdict: Verdict::Inconclusive,
         headline: String::new(),

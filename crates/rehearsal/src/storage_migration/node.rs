@@ -134,7 +134,7 @@ impl<'m> MigratedNode<'m> {
         self.root_token.replace(Some(token));
         copied.unseal_namespaces(&operator).await?;
         lift_quotas(&operator).await?;
-        keep_audit_short(&operator).await;
+        keep_audit_short(&operator, &self.cluster).await;
         Ok((copied.inventory("read its mounts, policies and secrets", &operator, self.progress).await?, took))
     }
 

@@ -9,6 +9,7 @@ use crate::document::Style::{Muted, Strong};
 use crate::document::{self, Block, Format, Layout, Span, Table, Text, banner, each, group, row};
 use crate::junit::{case, written};
 use crate::number_format::{count, counted, duration};
+use crate::twin::twin_lines;
 use quick_junit::{Report, TestSuite};
 use vaultquake_model::{Calendar, CalendarEntry, CalendarScope, EndingProof, Verdict, utc_date};
 
@@ -18,14 +19,25 @@ const TERMINAL_ROWS_MAX: usize = 40;
 pub fn calendar_html(calendar: &Calendar) -> String {
     let (word, title) = (word(calendar.verdict), title(&calendar.scope));
     let head = banner(calendar.verdict, word, (&title).into(), Lead.text(&calendar.headline));
-    let page = group![head, about(&calendar.scope), time_line(calendar), body(calendar, Format::Html)];
+    let page = group![
+        head,
+        about(&calendar.scope),
+        time_line(calendar),
+        twin_lines(calendar.twin.as_ref()),
+        body(calendar, Format::Html)
+    ];
     document::html::render(&format!("{word}: {title}"), &page)
 }
 
 pub fn calendar_markdown(calendar: &Calendar) -> String {
     let (word, headline) = (format!("{}:", word(calendar.verdict)), Strong.text(&calendar.headline));
     let head = banner(calendar.verdict, &word, title(&calendar.scope).into(), Lead.text(headline));
-    let text = group![head, body(calendar, Format::Markdown), about(&calendar.scope)];
+    let text = group![
+        head,
+        twin_lines(calendar.twin.as_ref()),
+        body(calendar, Format::Markdown),
+        about(&calendar.scope)
+    ];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
 }
 
@@ -33,7 +45,10 @@ pub fn calendar_markdown(calendar: &Calendar) -> String {
 pub fn calendar_terminal(calendar: &Calendar, colour: bool) -> String {
     let title = Strong.text(title(&calendar.scope));
     let head = banner(calendar.verdict, word(calendar.verdict), title, Lead.text(&calendar.headline));
-    document::terminal::render(&group![head, body(calendar, Format::Terminal)], colour)
+    document::terminal::render(
+        &group![head, twin_lines(calendar.twin.as_ref()), body(calendar, Format::Terminal)],
+        colour,
+    )
 }
 
 /// One test case for the verdict, and one for each date and each gap that decides.

@@ -18,6 +18,7 @@ pub use storage_migration::{migration_html, migration_junit, migration_markdown,
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::Style::Strong;
 use crate::document::{self, Block, Format, banner, each, group, list};
+use crate::twin::twin_lines;
 use topic::{TIME, word};
 use vaultquake_model::{RehearsalReport, Rehearsed, UpgradeReport, Verdict};
 
@@ -53,7 +54,10 @@ pub fn rehearsal_terminal(whole: &RehearsalReport, colour: bool) -> String {
 }
 
 fn body(whole: &RehearsalReport, format: Format) -> Block {
-    each(sections::sections(whole), |topic| topic.section(format).into())
+    group![
+        twin_lines(whole.twin.as_ref()),
+        each(sections::sections(whole), |topic| topic.section(format).into())
+    ]
 }
 
 /// The report of a rehearsal without clients, as a page.

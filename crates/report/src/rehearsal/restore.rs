@@ -8,6 +8,7 @@ use crate::document::Style::Strong;
 use crate::document::{self, Block, Format, Layout, Table, banner, each, group, list, row};
 use crate::junit::{case, written};
 use crate::number_format::{bytes, count, duration};
+use crate::twin::twin_lines;
 use quick_junit::{Report, TestSuite};
 use vaultquake_model::{RestoreCheck, RestoreReport, RestoreStep, Verdict};
 
@@ -21,14 +22,14 @@ pub fn restore_html(report: &RestoreReport) -> String {
     let head = banner(report.verdict, word, (&title).into(), Lead.text(&report.headline));
     document::html::render(
         &format!("{word}: {title}"),
-        &group![head, about(report), body(report, Format::Html)],
+        &group![head, about(report), twin_lines(report.twin.as_ref()), body(report, Format::Html)],
     )
 }
 
 pub fn restore_markdown(report: &RestoreReport) -> String {
     let (word, headline) = (format!("{}:", word(report.verdict)), Strong.text(&report.headline));
     let head = banner(report.verdict, &word, title(report).into(), Lead.text(headline));
-    let text = group![head, body(report, Format::Markdown), about(report)];
+    let text = group![head, twin_lines(report.twin.as_ref()), body(report, Format::Markdown), about(report)];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
 }
 
@@ -36,7 +37,10 @@ pub fn restore_markdown(report: &RestoreReport) -> String {
 pub fn restore_terminal(report: &RestoreReport, colour: bool) -> String {
     let head =
         banner(report.verdict, word(report.verdict), Strong.text(title(report)), Lead.text(&report.headline));
-    document::terminal::render(&group![head, body(report, Format::Terminal)], colour)
+    document::terminal::render(
+        &group![head, twin_lines(report.twin.as_ref()), body(report, Format::Terminal)],
+        colour,
+    )
 }
 
 pub fn restore_junit(report: &RestoreReport) -> String {

@@ -5,6 +5,7 @@ use super::topic::{TIME, word};
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::SectionKind::Main;
 use crate::document::{self, Block, banner, group, list};
+use crate::twin::twin_lines;
 use vaultquake_model::MigrationReport;
 
 const NOT_TESTED: [&str; 3] = [
@@ -42,6 +43,7 @@ fn dated_sheet(report: &MigrationReport) -> Block {
 fn sheet(report: &MigrationReport) -> Block {
     group![
         banner(report.verdict, word(report.verdict), title(report).into(), Lead.text(&report.headline)),
+        twin_lines(report.twin.as_ref()),
         checks_by_verdict(&report.checks),
         report.way_out.as_ref().map(|text| Main.titled("Another order", Normal.text(text))),
         report.downtime_ms.map(|_| Main.titled("Downtime", steps_table(&report.steps))),

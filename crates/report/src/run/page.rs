@@ -8,6 +8,7 @@ use crate::document::Style::{Code, Limit, Measured, Muted, Note, Plain, Strong, 
 use crate::document::{self, Block, Layout, Row, Span, Table, Text, banner, each, group, more, row};
 use crate::number_format::{count, counted, latency, moment};
 use crate::styled_labels::{badge, title_with_id};
+use crate::twin::twin_lines;
 use crate::violations::{Kind, headline, kinds};
 use crate::{labels, notable, result_rows, summary_sentence};
 use vaultquake_model::{ChartData, FaultKind, FileDifference, InvariantRow, Outcome, RunResult};
@@ -72,6 +73,7 @@ fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference],
     let page = group![
         banner(result.verdict, word, Plain.text(&result.scenario), head),
         sections::facts(result),
+        twin_lines(result.twin.as_ref()),
         sections::upgrade(result, usize::MAX),
         sections::alerts(result, detail.rows, usize::MAX),
         Main.titled(

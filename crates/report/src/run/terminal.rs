@@ -8,6 +8,7 @@ use crate::document::terminal::{COLUMNS, fit, render};
 use crate::document::{Block, Row, Table, Text, banner, each, group, indented, list, more, row};
 use crate::number_format::{count, counted, duration};
 use crate::styled_labels::badge_style;
+use crate::twin::twin_lines;
 use crate::{alerts, labels, notable, result_rows, summary_sentence, upgrade_steps, violations};
 use unicode_width::UnicodeWidthStr;
 use vaultquake_model::{
@@ -76,6 +77,7 @@ fn head(result: &RunResult) -> Block {
         list(notable::reasons(&reasons, LINES_MAX).map(|reason| Strong.text(reason))),
         more(reasons.len(), LINES_MAX, "reasons in the report"),
         upgrade(result),
+        result.twin.as_ref().map(|twin| group![Block::Gap, twin_lines(Some(twin))]),
     ];
     banner(result.verdict, labels::verdict_word(result.verdict), title, head)
 }

@@ -433,8 +433,9 @@ impl FaultContext {
             return self.come_back(node).await;
         }
         let started = self.start_unless_running(node).await?;
+        let waited = self.wait_for_key_holders().await;
         let unsealed = self.unseal(node).await?;
-        Ok(format!("{started}; {unsealed}"))
+        Ok(format!("{started}; {waited}{unsealed}"))
     }
 
     async fn start_unless_running(&self, node: &NodeId) -> Result<String, FaultError> {

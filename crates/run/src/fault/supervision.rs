@@ -4,6 +4,7 @@ use super::{FaultContext, FaultError};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::ClusterError;
+use vaultquake_cluster::machine::poll_until;
 use vaultquake_model::{Event, NodeId, RecoveryFailure};
 
 impl FaultContext {
@@ -14,6 +15,17 @@ impl FaultContext {
                 .map_err(|error| ClusterError::Failed(format!("cannot empty a folder of {node}: {error}")))?;
         }
         self.cluster.start(node).await
+    }
+
+    /// Leaves a node that has just started sealed for as long as the team needs. Returns the evidence, if any.
+    pub(super) async fn wait_for_key_holders(&self) -> String {
+        let (began, takes) = (Instant::now(), self.view.unseal_takes());
+        if takes.is_zero() {
+            return String::new();
+        }
+        // A run that is stopped waits for nobody.
+        poll_until(takes, || self.view.unseal_takes().is_zero()).await;
+        format!("left sealed for {:.0} s; ", began.elapsed().as_secs_f64())
     }
 
     /// Waits for as long as the policy of a node that has exited says. `starts` count from `began`.

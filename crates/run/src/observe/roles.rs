@@ -24,6 +24,8 @@ const CROWDED_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::fro
 const DEADLINE: Duration = Duration::from_millis(250);
 /// The same for a patient view. On a busy machine even healthy nodes respond late.
 const PATIENT_DEADLINE: Duration = Duration::from_secs(5);
+/// The interval and the deadline on a twin. Each missed deadline costs a leader that is already slow a TLS handshake.
+const OF_TWIN: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 const BATCH_EVERY: Duration = Duration::from_secs(1);
 /// The interval of the polls that count against a quota. It shares no beat with the refills of the quota.
 const QUOTA_EVERY: Duration = Duration::from_millis(1_130);
@@ -81,15 +83,16 @@ struct Leader {
 }
 
 pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<ClusterView>, journal: Journal) {
+    let (every, deadline) = if view.is_of_twin() { OF_TWIN } else { (EVERY, DEADLINE) };
     // The nodes are polled at different moments, because simultaneous polls would affect the load.
-    let offset = EVERY * index as u32 / view.ids().len().max(1) as u32;
-    let mut ticks = interval_at((Instant::now() + offset).into(), EVERY);
+    let offset = every * index as u32 / view.ids().len().max(1) as u32;
+    let mut ticks = interval_at((Instant::now() + offset).into(), every);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut last: Option<(Role, f64)> = None;
     let mut samples = Vec::new();
     let mut sampled_ms = 0.0;
     let mut batch_began = Instant::now();
-    let deadline = if view.is_patient() { PATIENT_DEADLINE } else { DEADLINE };
+    let deadline = if view.is_patient() { PATIENT_DEADLINE } else { deadline };
     let mut poller = Poller { client, deadline, leader_due: Instant::now(), is_health_limited: false };
     loop {
         ticks.tick().await;

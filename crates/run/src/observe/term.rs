@@ -36,6 +36,17 @@ struct Server {
 }
 
 impl State {
+    /// With the ids of the run in place of those of the user's files.
+    fn renamed(self, view: &ClusterView) -> Self {
+        let id = |member: String| view.id_of_member(&member).0;
+        Self {
+            failure_tolerance: self.failure_tolerance,
+            leader: id(self.leader),
+            servers: self.servers.into_iter().map(|(member, server)| (id(member), server)).collect(),
+            voters: self.voters.into_iter().map(id).collect(),
+        }
+    }
+
     /// `None` from an autopilot that has only just started.
     fn voters(&self) -> Option<Event> {
         self.servers.get(&self.leader)?;
@@ -104,6 +115,7 @@ pub async fn watch(clients: Vec<LoadClient>, view: Arc<ClusterView>, token: Stri
             continue;
         };
         let Ok(Body { data }) = serde_json::from_slice(&response.body) else { continue };
+        let data = data.renamed(&view);
         for (node, is_member) in members.update(&data) {
             let node = NodeId(node);
             if let Some(dead) = view.index_of(&node).filter(|index| view.presence(*index) == Presence::Dead) {

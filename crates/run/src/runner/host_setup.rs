@@ -13,6 +13,9 @@ use vaultquake_cluster::machine::lacks_loop_disks;
 use vaultquake_model::error::Result;
 use vaultquake_model::{FaultKind, FileDifference, Placement, Scenario, Server};
 
+/// In the sandbox of a copy. Hosts have its audit files, which name the paths and clients of production.
+const IN_MEMORY: &str = "/run";
+
 pub(super) async fn place(
     cluster: &mut ProcessCluster,
     scenario: &Scenario,
@@ -36,7 +39,8 @@ pub(super) async fn place(
         }));
     }
     let placing = async {
-        let site = Site::start(private, cluster.ca(), account.clone())?.into();
+        let folder = if services.copied.is_some() { Path::new(IN_MEMORY) } else { private };
+        let site = Site::start(folder, cluster.ca(), account.clone())?.into();
         let nodes =
             HostedNodes::place(cluster, site, scenario, services, &small_disks, server.is_vault()).await?;
         crate::client_path::name_balanced_hosts(&nodes, scenario)?;

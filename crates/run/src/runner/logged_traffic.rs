@@ -10,7 +10,7 @@ use vaultquake_cluster::backend::Node;
 use vaultquake_load::{LoadEngine, LoadPlan, Rhythm};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    Arrivals, Connections, Event, Load, LoadOptions, Rate, RatePlan, RunInfo, Scenario, TrafficSource,
+    Arrivals, Connections, Event, Load, LoadOptions, Rate, RatePlan, Route, RunInfo, Scenario, TrafficSource,
     Workload,
 };
 use vaultquake_rehearsal::replay::{Playlist, Reach, Server};
@@ -85,12 +85,14 @@ pub(super) fn add_loads(
     Ok(())
 }
 
-/// It takes the route of the scenario's first load of the same kind, or else of its first load.
+/// It goes through the balancer of all clients. Without one, it takes the route of the scenario's first load of the same kind, or
+/// else of its first load.
 fn load(workload: Workload, average: Rate, others: &[Load]) -> Load {
     let alike = others.iter().find(|other| other.workload.counts_as() == workload.counts_as());
+    let balanced = others.iter().find(|other| other.route == Route::balancer());
     Load {
         workload,
-        route: alike.unwrap_or(&others[0]).route.clone(),
+        route: balanced.or(alike).unwrap_or(&others[0]).route.clone(),
         rate: RatePlan::Constant(Rate((average.0 * 1e3).ceil() / 1e3)),
         arrivals: Arrivals::Poisson,
         connections: Connections::Kept,

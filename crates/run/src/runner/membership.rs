@@ -48,7 +48,13 @@ pub(super) fn check_storage(scenario: &Scenario) -> Result<(), RunError> {
 /// The view in which the nodes that join later are not there yet.
 pub(super) fn first_view(scenario: &Scenario, cluster: &dyn Cluster) -> ClusterView {
     let view = ClusterView::new(cluster.nodes().iter().map(|node| node.id.clone()).collect());
-    for index in (0..view.ids().len()).filter(|_| scenario.changes_members()) {
+    if !scenario.changes_members() {
+        return view;
+    }
+    let raft_id = |id: &NodeId| cluster.raft_peer(id).map_or_else(|| id.clone(), |peer| peer.node);
+    let raft_ids = view.ids().iter().map(raft_id).collect();
+    let view = view.with_raft_ids(raft_ids);
+    for index in 0..view.ids().len() {
         let is_founder = index < cluster.founders().len();
         view.set_presence(index, if is_founder { Presence::Running } else { Presence::Spare });
     }
@@ -89,7 +95,8 @@ pub(super) async fn wait_until_whole(
     wait_until("every running node is a healthy voter", within, EVERY, || async {
         let state =
             operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
-        lacking(&state.body["data"], &faults.view.running(), dead).map_or(Ok(()), Err)
+        let running = Vec::from_iter(faults.view.those(Presence::Running, faults.view.raft_ids()).cloned());
+        lacking(&state.body["data"], &running, dead).map_or(Ok(()), Err)
     })
     .await
 }

@@ -100,6 +100,7 @@ async fn set_up_and_run(
     let run_id = random_run_id();
     check_client_path(scenario, &request.backend)?;
     let account = Account::default();
+    account.note(scenario.deployment.twin.iter().flat_map(|twin| twin.differences.clone()));
     let prepared =
         Testbed::prepare_with(&request.backend, &request.server, scenario, folder, &run_id, &account).await;
     let mut testbed = prepared.inspect_err(|_| account.write_to(journal))?;

@@ -2,12 +2,12 @@
 
 use super::attached_testbed::Attached;
 use super::backend_choice::BackendChoice;
-use super::disk_setup::{self, own_disks};
+use super::disk_setup::own_disks;
 use super::host_setup;
 use super::run_error::setup_failed;
 use super::seal_setup::SealSetup;
-use super::storage_setup::{self, Nodes};
-use super::{Progress, RunError, membership, other_cluster};
+use super::storage_setup;
+use super::{Progress, RunError, backend_limits, copy_setup, membership, other_cluster};
 use crate::fault::{OtherCluster, link_needs};
 use crate::journalled_steps::JournalledSteps;
 use crate::site::{Account, HostedNodes, Services};
@@ -29,12 +29,10 @@ use vaultquake_model::record::{Journal, RecordError, RunFolder};
 use vaultquake_model::{
     Blueprint, Deployment, Event, FaultKind, Scenario, Seal, SealKind, Server, ServerTuning, Workload,
 };
-use vaultquake_rehearsal::copy::CopiedCluster;
+use vaultquake_rehearsal::copy::{CopiedCluster, SingleNode};
 
 /// The time to find the leader of a cluster that nothing has disturbed.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
-/// The same for the copy of another cluster, which may be large. No client waits for it.
-const COPY_LED_WITHIN: Duration = Duration::from_secs(5 * 60);
 
 /// Holds the reserved ports for as long as the cluster may need them.
 #[derive(Clone)]
@@ -53,6 +51,8 @@ pub struct Testbed {
     attached: Option<Arc<Attached>>,
     /// Present when the cluster is a copy of another one.
     pub(super) copied: Option<Arc<CopiedCluster>>,
+    /// Present when the nodes of that copy are on hosts.
+    seed: Option<Arc<SingleNode>>,
     /// Present when the scenario restores it into this one.
     pub(super) other_cluster: Option<Arc<OtherCluster>>,
     docker: Option<Arc<DockerCluster>>,
@@ -88,10 +88,7 @@ impl Testbed {
         run_id: &str,
         account: &Account,
     ) -> Result<Self, RunError> {
-        storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
-        disk_setup::refuse_unsupported(scenario, choice.nodes())?;
-        refuse_on_other_backends(scenario, choice.nodes())?;
-        membership::check_storage(scenario)?;
+        backend_limits::refuse_unsupported(scenario, server, choice.nodes())?;
         let audit_by_api = server.is_vault();
         let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
         match choice {
@@ -156,6 +153,7 @@ impl Testbed {
             account: Account::default(),
             attached: None,
             copied: None,
+            seed: None,
             other_cluster: None,
             docker: None,
             saved: None,
@@ -243,19 +241,25 @@ impl Testbed {
             }
         };
         let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
-        let mut hosted = None;
+        let (mut hosted, mut seed) = (None, None);
         if has_hosts {
             let collector =
                 collector.as_ref().map(|collector| (Ipv4Addr::LOCALHOST, collector.port()).into());
             if let Some((kms, kind)) = kms.as_ref().zip(scenario.deployment.hosts.seal_token()) {
                 kms.announce_token(kind);
             }
-            let services = Services::new(kms.clone(), access, collector, server, binary, &private);
+            let mut services = Services::new(kms.clone(), access, collector, server, binary, &private);
+            if let Some(copied) = copied {
+                services.copied = Some(copied.clone());
+                let prepared = copy_setup::prepare_seed(copied, (binary, server), scenario, &private);
+                seed = Some(prepared.map_err(setup_failed)?.into());
+            }
             let placed = host_setup::place(&mut cluster, scenario, server, services, &private, account).await;
             hosted = Some(placed.map_err(setup_failed)?.into());
         }
         Ok(Self {
             hosted,
+            seed,
             account: account.clone(),
             kms,
             collector,
@@ -303,6 +307,9 @@ impl Testbed {
             (None, None) => return Err(RunError::SetUp("no PostgreSQL was looked for".to_owned())),
         };
         bootstrap::Progress::step(&steps, &step, began.elapsed());
+        if let Some(hosted) = &self.hosted {
+            hosted.share_service(database.address()).map_err(setup_failed)?;
+        }
         let database = Arc::new(database);
         let leader = active_node(self.cluster.founders(), LEADER_WITHIN).await?;
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
@@ -314,7 +321,7 @@ impl Testbed {
         Ok((access, Some(database)))
     }
 
-    async fn bring_cluster_up(
+    pub(super) async fn bring_cluster_up(
         &self,
         scenario: &Scenario,
         journal: &Journal,
@@ -342,7 +349,10 @@ impl Testbed {
                 let options = StartOptions { on_formed: Some(&on_formed), ..StartOptions::default() };
                 copied.with_kms(launch::start(self.cluster.as_ref(), &empty, options, steps)).await?
             }
-            Some(copied) => self.start_copy(copied, &on_formed, steps).await?,
+            Some(copied) => {
+                let on_hosts = self.hosted.as_deref().zip(self.seed.as_deref());
+                copy_setup::start(copied, &self.cluster, on_hosts, &on_formed, steps).await?
+            }
             None => {
                 let host = self.docker.as_ref().map_or(Ipv4Addr::LOCALHOST, |docker| docker.gateway());
                 let collector =
@@ -372,25 +382,6 @@ impl Testbed {
             access.initial_root = std::mem::replace(&mut access.root_token, token);
         }
         Ok(access)
-    }
-
-    /// The client is the leader's, with a root token.
-    async fn start_copy(
-        &self,
-        copied: &CopiedCluster,
-        on_formed: &(dyn Fn(&Formed) + Sync),
-        steps: &dyn bootstrap::Progress,
-    ) -> Result<(Credentials, Client), RunError> {
-        let access = if copied.is_rehearsal() {
-            copied.bring_up(&self.cluster, self.ca_file.as_deref(), steps).await?
-        } else {
-            let formed = copied.form(self.cluster.as_ref(), self.ca_file.as_deref(), steps).await?;
-            on_formed(&formed);
-            formed.access
-        };
-        let leader = active_node(self.cluster.founders(), COPY_LED_WITHIN).await?;
-        let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
-        Ok((access, operator))
     }
 
     pub(super) fn is_rehearsal(&self) -> bool {
@@ -493,25 +484,6 @@ impl Testbed {
             None => Ok(()),
         }
     }
-}
-
-fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), RunError> {
-    host_setup::refuse_unsupported(scenario)?;
-    let backend = match nodes {
-        Nodes::Processes | Nodes::Copies => return Ok(()),
-        Nodes::Containers => "docker",
-        Nodes::Attached => "attach",
-    };
-    let fault =
-        [FaultKind::MigrateSeal, FaultKind::ForceRestore].into_iter().find(|kind| scenario.has_fault(*kind));
-    let what = match fault {
-        Some(fault) => format!("`{fault}` needs nodes that are processes; use --backend process"),
-        None if backend == "attach" && scenario.has_workload(Workload::DatabaseStaticCreds) => {
-            "a static role would leave its user in your database; use --backend process".to_owned()
-        }
-        None => return Ok(()),
-    };
-    Err(RunError::Unsupported { backend, what })
 }
 
 /// The servers run in folders of their own, where a relative path would have another meaning.

@@ -144,6 +144,15 @@ impl Run<'_> {
         if testbed.is_rehearsal() {
             view.use_long_timeouts();
         }
+        if let Some(twin) = &request.scenario.deployment.twin {
+            view.note_twin();
+            view.set_unseal_takes(twin.unseal_takes.unwrap_or_default().0);
+            let (view, stop) = (view.clone(), self.stop.clone());
+            tokio::spawn(async move {
+                stop.asked().await;
+                view.set_unseal_takes(Duration::ZERO);
+            });
+        }
         if request.siblings.is_crowded() {
             view.note_crowded();
         }

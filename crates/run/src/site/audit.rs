@@ -5,6 +5,7 @@
 
 use super::config::{NodeConfig, address};
 use super::surroundings::Site;
+use serde_json::Value;
 use std::net::SocketAddr;
 use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
@@ -45,9 +46,16 @@ impl Audit<'_> {
         Ok(())
     }
 
-    pub fn provide(&self, host: &Arc<Host>, config: &NodeConfig) -> Result<AuditSetup> {
-        let mut declared = self.declared(config);
-        for Declared { kind, target, .. } in &declared {
+    /// For the devices that a snapshot brings, as `sys/audit` lists them.
+    pub fn provide_stored(&self, host: &Arc<Host>, devices: &Value) -> Result<()> {
+        let stored = devices.as_object().into_iter().flatten().filter_map(|(_, device)| {
+            Declared::new(device["type"].as_str()?, |key| Some(device["options"][key].as_str()?.to_owned()))
+        });
+        self.receive(host, &Vec::from_iter(stored))
+    }
+
+    fn receive(&self, host: &Arc<Host>, devices: &[Declared]) -> Result<()> {
+        for Declared { kind, target, .. } in devices {
             match (kind.as_str(), address(target), self.collector) {
                 ("file", ..) => host.files.create_parent(target)?,
                 ("syslog", ..) => discard_syslog(host)?,
@@ -64,6 +72,12 @@ impl Audit<'_> {
                 _ => bail!("the sandbox has no receiver for one of its audit devices"),
             }
         }
+        Ok(())
+    }
+
+    pub fn provide(&self, host: &Arc<Host>, config: &NodeConfig) -> Result<AuditSetup> {
+        let mut declared = self.declared(config);
+        self.receive(host, &declared)?;
         if let Some((collector, at)) = self.collector.and_then(|own| Some((own, address(&own.to_string())?)))
         {
             self.site.forward(host, &at, collector)?;
@@ -86,17 +100,11 @@ impl Audit<'_> {
 
     fn declared(&self, config: &NodeConfig) -> Vec<Declared> {
         let stanzas = config.stanzas("audit").into_iter().filter(|_| !self.is_by_api);
-        let devices = stanzas.map(|stanza| {
-            let text = |key| stanza.body.get("options")?.get(key)?.text();
-            let is_tcp = text("socket_type").is_none_or(|kind| kind == "tcp");
-            let target =
-                text("file_path").or(text("path")).or(text("address").filter(|_| is_tcp)).unwrap_or_default();
-            Declared { is_plain: text("prefix").is_none(), target, kind: stanza.kind }
-        });
-        let is_no_file = |target: &str| {
-            matches!(target.trim_start_matches("/dev/"), "stdout" | "stderr" | "discard" | "null")
-        };
-        devices.filter(|device| !is_no_file(&device.target)).collect()
+        stanzas
+            .filter_map(|stanza| {
+                Declared::new(&stanza.kind, |key| stanza.body.get("options")?.get(key)?.text())
+            })
+            .collect()
     }
 }
 
@@ -106,6 +114,20 @@ struct Declared {
     target: String,
     /// Whether each line is only JSON.
     is_plain: bool,
+}
+
+impl Declared {
+    /// `None` if it needs no receiver.
+    fn new(kind: &str, option: impl Fn(&str) -> Option<String>) -> Option<Self> {
+        let is_tcp = option("socket_type").is_none_or(|kind| kind == "tcp");
+        let target = option("file_path")
+            .or(option("path"))
+            .or(option("address").filter(|_| is_tcp))
+            .unwrap_or_default();
+        let is_no_file =
+            matches!(target.trim_start_matches("/dev/"), "stdout" | "stderr" | "discard" | "null");
+        (!is_no_file).then(|| Self { is_plain: option("prefix").is_none(), target, kind: kind.to_owned() })
+    }
 }
 
 fn discard_syslog(host: &Arc<Host>) -> Result<()> {

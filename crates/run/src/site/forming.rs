@@ -11,6 +11,7 @@ use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials};
 use vaultquake_cluster::bootstrap::{self, BootstrapError, Formed, Progress, QuickStart, unseal};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{FileDifference, Seal, exit_reason};
+use vaultquake_rehearsal::copy::Joins;
 
 /// A node tries every two seconds.
 const JOINS_WITHIN: Duration = Duration::from_secs(25);
@@ -21,6 +22,8 @@ const EVERY: Duration = Duration::from_millis(200);
 struct Forming<'f> {
     hosted: &'f HostedNodes,
     cluster: &'f dyn Cluster,
+    /// The time that a node may need beyond the usual one, to get and to read a large store.
+    for_data: Duration,
 }
 
 /// With `is_measured`, the first election takes as long as the files say.
@@ -31,15 +34,32 @@ pub async fn form(
     is_measured: bool,
     progress: &dyn Progress,
 ) -> Result<Formed> {
-    let forming = Forming { hosted, cluster };
+    let forming = Forming { hosted, cluster, for_data: Duration::ZERO };
     if cluster.storage().is_some() {
         return forming.share_storage(seal, progress).await;
     }
     let formed = forming.initialise(seal, is_measured, progress).await;
-    let formed = formed.map_err(|error| forming.failed(0, "does not begin to serve", error))?;
-    let (began, count) = (Instant::now(), cluster.nodes().len());
-    let (forming, access) = (&forming, &formed.access);
-    let joins = (1..count).map(|index| async move {
+    let formed = formed.map_err(|error| first_node_failed(hosted, cluster, error))?;
+    let began = Instant::now();
+    let joins = join_others(hosted, cluster, &formed.access, Duration::ZERO).await?;
+    progress.step(&format!("join {} nodes as voters", joins.len()), began.elapsed());
+    Ok(Formed { joins, ready_at: Instant::now(), ..formed })
+}
+
+/// Records that the first node does not work with its files.
+pub fn first_node_failed(hosted: &HostedNodes, cluster: &dyn Cluster, error: BootstrapError) -> Error {
+    Forming { hosted, cluster, for_data: Duration::ZERO }.failed(0, "does not begin to serve", error)
+}
+
+/// Starts all nodes but the first, which must lead, and waits until they vote.
+pub async fn join_others(
+    hosted: &HostedNodes,
+    cluster: &dyn Cluster,
+    access: &Credentials,
+    for_data: Duration,
+) -> Result<Joins> {
+    let (began, forming) = (Instant::now(), &Forming { hosted, cluster, for_data });
+    let joins = (1..cluster.nodes().len()).map(|index| async move {
         let what = format!("cannot join the cluster while {} leads", hosted.nodes[0].process.host.name);
         match forming.join(index, access).await {
             // Without an error in a log, the list of members tells more.
@@ -49,9 +69,7 @@ pub async fn form(
     });
     try_join_all(joins).await?;
     forming.wait_for_voters(access).await?;
-    progress.step(&format!("join {} nodes as voters", count - 1), began.elapsed());
-    let joins = cluster.nodes()[1..].iter().map(|node| (node.id.clone(), began, Instant::now())).collect();
-    Ok(Formed { joins, ready_at: Instant::now(), ..formed })
+    Ok(cluster.nodes()[1..].iter().map(|node| (node.id.clone(), began, Instant::now())).collect())
 }
 
 impl Forming<'_> {
@@ -108,7 +126,7 @@ impl Forming<'_> {
                 || async { client.post("sys/storage/raft/join", body.clone()).await.map_err(String::from) };
             wait_until("it is allowed to join", JOINS_WITHIN, EVERY, request).await?;
         }
-        unseal(&client, access, JOINS_WITHIN).await
+        unseal(&client, access, JOINS_WITHIN + self.for_data).await
     }
 
     /// Nodes that share their storage need not join. The others start once the first one leads.
@@ -167,7 +185,9 @@ impl Forming<'_> {
         let operator = clients[0].with_token(&access.root_token);
         // The leader hears from a follower once the follower has looked for it, which this request makes it do.
         futures_util::future::join_all(clients.iter().map(|client| client.get("sys/leader"))).await;
-        let Err(error) = bootstrap::wait_for_redundancy(&operator, count, VOTERS_WITHIN).await else {
+        let Err(error) =
+            bootstrap::wait_for_redundancy(&operator, count, VOTERS_WITHIN + self.for_data).await
+        else {
             return Ok(());
         };
         let Ok(state) = operator.get("sys/storage/raft/autopilot/state").await else {

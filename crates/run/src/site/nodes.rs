@@ -2,7 +2,7 @@
 
 use super::audit::Audit;
 use super::certificates::{certificate_paths, provide};
-use super::config::{NodeConfig, host_name};
+use super::config::{NodeConfig, address, host_name};
 use super::layout::{Layout, NodeLayout};
 use super::services::Services;
 use super::surroundings::Site;
@@ -79,7 +79,10 @@ impl HostedNodes {
             for disk in small_disks {
                 folder.disks.push((*disk, placed.site.network.mount_small_disk(&folder.on(*disk))?.into()));
             }
-            placed.audit().mount(&host, &config, &folder.on(Disk::Audit))?;
+            // The audit files of a copy stay in the memory of its sandbox, like all else of the host.
+            if placed.services.copied.is_none() {
+                placed.audit().mount(&host, &config, &folder.on(Disk::Audit))?;
+            }
             if let Some(path) = store_path(&config) {
                 host.files.bind(&folder.on(Disk::Data), path);
             }
@@ -125,6 +128,19 @@ impl HostedNodes {
         Ok(())
     }
 
+    /// Gives the audit devices of a snapshot their folders and receivers.
+    pub fn provide_stored_audit(&self, devices: &serde_json::Value) -> Result<()> {
+        let provided =
+            self.nodes.iter().try_for_each(|node| self.audit().provide_stored(&node.process.host, devices));
+        provided.map_err(|why| self.site.account.cannot_host(self.nodes[0].config.path(), &why))
+    }
+
+    /// Lets each node reach a service of the run at the address that it has on this machine's loopback.
+    pub fn share_service(&self, service: SocketAddr) -> Result<()> {
+        let at = address(&service.to_string()).ok_or("a service has no address")?;
+        self.nodes.iter().try_for_each(|node| self.site.forward(&node.process.host, &at, service))
+    }
+
     fn audit(&self) -> Audit<'_> {
         let (devices, collector) = (&self.audit_devices, self.services.collector);
         Audit { site: &self.site, devices, collector, is_by_api: self.is_vault }
@@ -163,9 +179,12 @@ impl HostedNodes {
             self.site.install(host, &path, file)?;
             configs.push(path);
         }
-        if !audit.added.is_empty() {
-            configs.push(folder.join("audit.hcl"));
-            host.files.write(folder.join("audit.hcl"), audit.added)?;
+        let seal = self.services.copied.as_ref().and_then(|copied| copied.seal_stanza()).unwrap_or_default();
+        for (name, added) in [("audit.hcl", &*audit.added), ("seal.hcl", seal)] {
+            if !added.is_empty() {
+                configs.push(folder.join(name));
+                host.files.write(folder.join(name), added)?;
+            }
         }
         let listener = config.api_listener().ok_or("no listener serves clients")?;
         let at = listener.address().ok_or("its listener has no address")?;
@@ -179,6 +198,8 @@ impl HostedNodes {
             client: if is_local { host.clone() } else { self.front.clone() },
             api: SocketAddr::new(address, at.port.unwrap_or(8200)),
             expects_proxy: listener.text("proxy_protocol_behavior").is_some(),
+            raft_id: config.node_id(),
+            raft_addr: raft_addr(host, config).unwrap_or_default(),
         };
         Ok((launch, audit.files))
     }
@@ -250,6 +271,17 @@ fn expected_by(config: &NodeConfig) -> BTreeSet<String> {
     expected.extend(config.texts("leader_tls_servername"));
     expected.extend(FOLDERS.iter().flat_map(|key| config.texts(key)));
     expected
+}
+
+/// As the node advertises it.
+fn raft_addr(host: &Host, config: &NodeConfig) -> Option<String> {
+    let at = address(&config.cluster_addr()?)?;
+    let port = at.port.unwrap_or(8201);
+    Some(match at.host.parse::<IpAddr>() {
+        _ if at.is_unspecified() => SocketAddr::new(host.address, port).to_string(),
+        Ok(address) => SocketAddr::new(address, port).to_string(),
+        Err(_) => format!("{}:{port}", at.host),
+    })
 }
 
 fn store_path(config: &NodeConfig) -> Option<String> {

@@ -8,7 +8,7 @@ use vaultquake_cluster::netns::find_nft;
 use vaultquake_input::client_path::users_file;
 use vaultquake_input::read_server_config_texts;
 use vaultquake_model::error::Result;
-use vaultquake_model::{ConfigFile, FaultKind, NodeHost, Placement, Scenario, bail};
+use vaultquake_model::{ConfigFile, FaultKind, InvariantId, NodeHost, Placement, Scenario, bail};
 
 /// These faults write a node's configuration or certificate, or know the nodes by Vaultquake's ids.
 const NEED_REWRITING: [FaultKind; 9] = {
@@ -76,13 +76,20 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
         bail!("Vaultquake cannot start {storage}");
     }
     refuse_migration(&scenario.deployment.hosts.listed)?;
+    let deployment = &scenario.deployment;
+    // A copy reaches no such service in any case.
     let reaches_out =
-        scenario.uses_a_database() || !scenario.actions.is_empty() || scenario.requests().next().is_some();
+        !deployment.from_snapshot && !scenario.actions.is_empty() || scenario.requests().next().is_some();
+    // A twin is filled in each run, which is slower.
+    let has_saved_store = deployment.fill.is_some() && deployment.twin.is_none();
     for (applies, why) in [
         (scenario.blueprint.seal.kind != config.seal_kind(), "the scenario names another seal"),
         (scenario.server.trailing_logs.is_some(), "the scenario shortens Raft's log"),
-        (scenario.deployment.fill.is_some(), "the filled store has Vaultquake's addresses"),
-        (scenario.changes_members(), "the scenario follows the members by Vaultquake's ids"),
+        (has_saved_store, "the filled store has Vaultquake's addresses"),
+        (
+            deployment.from_snapshot && scenario.expects(InvariantId::SnapshotEqual.name()),
+            "the snapshot of a copy is restored with options that your files lack",
+        ),
         (scenario.stretched_to().is_some(), "a long run rotates only the files that it has chosen"),
         (reaches_out, "the scenario's requests may need services outside the sandbox"),
         (scenario.runs_programs(), "the scenario's programs could follow a redirect to your real servers"),

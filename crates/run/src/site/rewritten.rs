@@ -8,9 +8,7 @@ use std::path::Path;
 use vaultquake_cluster::backend::node_config;
 use vaultquake_input::Hcl;
 use vaultquake_input::client_path::{Directive, is_in, users_file};
-use vaultquake_model::{
-    BalancerKind, ConfigChangeKind, ConfigFile, ConfigOption, FileDifference, Placement, Scenario,
-};
+use vaultquake_model::{BalancerKind, ConfigFile, FileDifference, Placement, Scenario};
 
 const HAPROXY_SECTIONS: &str = "global defaults frontend backend listen resolvers userlist peers";
 
@@ -21,19 +19,6 @@ struct Statement {
     /// The only part that may be shown.
     keyword: String,
     value: String,
-}
-
-/// For Vault in a drill. Hosts ignore the call that locks memory, but rewritten nodes would fail at it.
-pub fn disable_mlock(scenario: &mut Scenario) {
-    let (deployment, wanted) = (&mut scenario.deployment, ConfigOption::plain("disable_mlock", true));
-    if let Some(config) = &mut deployment.config
-        && !deployment.hosts.are_used()
-        && !config.options.contains(&wanted)
-    {
-        config.note(ConfigChangeKind::Replaced, &wanted.name, "many nodes share this machine's memory");
-        config.options.retain(|option| !option.is(&wanted.name));
-        config.options.push(wanted);
-    }
 }
 
 /// Reads the programs' files from the run's private folder, so it is called after they have started.

@@ -7,7 +7,7 @@ use crate::validate::seal;
 use vaultquake_input::Hcl;
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Overruled, Replaced};
 use vaultquake_model::error::Result;
-use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig, Storage};
+use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig};
 
 /// Returns the configuration that is `given`, or else the one that the scenario names, and gives the blueprint its TLS and
 /// its seal. Outer `None`: an error was found.
@@ -45,11 +45,7 @@ fn fit_blueprint(config: &mut ServerConfig, names_a_seal: bool, blueprint: &mut 
 pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
     let Some(mut config) = config else { return };
     const DECIDES: &str = "your configuration decides, also where it leaves the default";
-    let storage = config.options.iter().find_map(|option| match &option.value {
-        ConfigValue::Block { labels, .. } if option.is("storage") => Storage::from_name(labels.first()?),
-        _ => None,
-    });
-    let storage = storage.unwrap_or_default();
+    let storage = config.storage();
     // Unlike all other names, those of the storage's options must be in lower case.
     let multiplier = kept(config.stanza("storage"), |option| option.name == "performance_multiplier");
     let multiplier = multiplier.text().and_then(|value| value.parse().ok()).filter(|_| storage.is_raft());

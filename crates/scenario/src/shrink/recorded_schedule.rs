@@ -67,6 +67,8 @@ pub(super) fn has_schedule(scenario: &Scenario) -> bool {
     let is_gated = |step: &Step| !step.when.is_due() && step.times == 1 && step.target != Target::Each;
     // A timeline has a limited number of steps, and a scenario a limited length.
     (1..=STEPS_MAX).contains(&scenario.timeline.len())
+        // No scenario file can name a twin, so a schedule would run on another cluster.
+        && scenario.deployment.twin.is_none()
         && scenario.timeline.iter().all(is_gated)
         && scenario.stretched_to().is_none_or(|length| length <= Span::from_secs(3600))
 }

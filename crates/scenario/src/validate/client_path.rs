@@ -115,9 +115,14 @@ fn balancer(
     if let Some(((config, _), error)) = kind.file().zip(error) {
         report(checker, config, error);
     }
+    Some(balancer_of(id?, kind))
+}
+
+pub(crate) fn balancer_of(id: String, kind: BalancerKind) -> Balancer {
+    let name = if kind.is_nginx() { "nginx" } else { "haproxy" };
     let command = vec![name.to_owned(), "-v".to_owned()];
     let requires = Some(Requirement { command, get: format!("install it (Debian: apt install {name})") });
-    Some(Balancer { id: id?, kind, program: Program { requires, ..running(vec![name.to_owned()]) } })
+    Balancer { id, kind, program: Program { requires, ..running(vec![name.to_owned()]) } }
 }
 
 fn nginx(checker: &mut ErrorCollector, raw: &RawBalancer) -> Option<BalancerKind> {

@@ -294,6 +294,14 @@ impl Cluster for ProcessCluster {
         Some(self.slot(id).ok()?.1.folder.store(id)).filter(|_| self.storage.is_none())
     }
 
+    fn raft_peer(&self, id: &NodeId) -> Option<DataDir> {
+        let store = self.store(id)?;
+        Some(match &self.slot(id).ok()?.1.hosted {
+            Some(hosted) => hosted.raft_peer(store),
+            None => store,
+        })
+    }
+
     fn storage(&self) -> Option<&dyn SharedStorage> {
         self.storage.as_deref()
     }

@@ -1,5 +1,6 @@
 //! A node that runs on a host of the sandbox, with the user's own files.
 
+use crate::backend::DataDir;
 use crate::backend::licence::{Licence, licence};
 use crate::hosts::{Host, Relay, Supervised};
 use std::collections::BTreeMap;
@@ -9,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use tokio::io::AsyncWriteExt;
-use vaultquake_model::Supervisor;
+use vaultquake_model::{NodeId, Supervisor};
 
 const LICENCE: &str = "/.sandbox/licence";
 
@@ -32,12 +33,22 @@ pub struct Launch {
     pub api: SocketAddr,
     /// Whether the listener expects the header of the PROXY protocol.
     pub expects_proxy: bool,
+    /// `None` if the server chooses one.
+    pub raft_id: Option<String>,
+    /// As `host:port`.
+    pub raft_addr: String,
 }
 
 impl HostedNode {
     pub fn new(host: Arc<Host>, launch: Launch, supervisor: Supervisor) -> Self {
         let supervised = Supervised::new(host.clone(), supervisor).into();
         Self { host, supervised, launch: launch.into(), relay: Mutex::default() }
+    }
+
+    pub(super) fn raft_peer(&self, store: DataDir) -> DataDir {
+        let Launch { raft_id, raft_addr, .. } = self.launch.lock().unwrap().clone();
+        let id = raft_id.or_else(|| std::fs::read_to_string(store.node_id_file()).ok());
+        DataDir { node: id.map_or(store.node, NodeId), raft_addr, data: store.data }
     }
 
     pub(super) fn command(&self, binary: &Path, log: &Path) -> io::Result<Command> {

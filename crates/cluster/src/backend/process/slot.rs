@@ -84,6 +84,7 @@ impl Slot {
         let mut guard = self.process.lock().unwrap();
         let process = guard.as_mut().filter(|_| !self.exit_expected.load(Ordering::Relaxed))?;
         let status = process.ended()?;
+        self.hosted.as_ref().inspect(|hosted| hosted.close_port());
         let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();
         let how = format!("process {} ended with {}", process.pid(), describe(status));
         Some(UnexpectedExit::of_code(how, code))

@@ -136,7 +136,8 @@ impl Database {
     }
 
     /// Where a database that we started listens.
-    pub(super) fn address(&self) -> SocketAddr {
+    #[doc(hidden)]
+    pub fn address(&self) -> SocketAddr {
         SocketAddr::from((Ipv4Addr::LOCALHOST, self.operator.get_ports()[0]))
     }
 

@@ -2,9 +2,8 @@
 
 use super::UpFolder;
 use std::path::{Path, PathBuf};
-use vaultquake_cluster::backend::Node;
-use vaultquake_cluster::backend::node_config::audit_file;
-use vaultquake_model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
+use vaultquake_cluster::backend::{Cluster, Node};
+use vaultquake_model::{AttachFile, AttachNode, AttachService, HookName, NodeId};
 
 /// The owner writes the process id of a running node to this file. It does not exist while the node is down.
 pub fn pid_file(folder: &UpFolder, node: &NodeId) -> PathBuf {
@@ -19,26 +18,32 @@ pub fn start_request_file(folder: &UpFolder, node: &NodeId) -> PathBuf {
 
 pub fn attach_file(
     folder: &UpFolder,
-    nodes: &[Node],
-    ca_file: Option<&Path>,
-    blueprint: &Blueprint,
+    cluster: &dyn Cluster,
+    balancers: &[Node],
     cluster_id: &str,
 ) -> AttachFile {
     let node = |node: &Node| {
-        let home = folder.nodes().join(node.id.as_str());
+        let files = cluster.files(&node.id);
         AttachNode {
             id: node.id.clone(),
             api_addr: node.endpoint.url.clone(),
             tls_server_name: None,
             hooks: hooks(folder, &node.id),
-            audit_file: blueprint.audit_files().next().map(|device| home.join(audit_file(device))),
-            log_file: Some(folder.logs().join(format!("{}.log", node.id))),
-            data_dir: Some(home.join("data")),
+            audit_file: files.audit.first().cloned(),
+            log_file: files.log,
+            data_dir: files.data,
         }
     };
     AttachFile {
-        nodes: nodes.iter().map(node).collect(),
-        ca_cert: ca_file.map(Path::to_owned),
+        services: balancers
+            .iter()
+            .map(|balancer| AttachService {
+                id: balancer.id.to_string(),
+                api_addr: balancer.endpoint.url.clone(),
+            })
+            .collect(),
+        nodes: cluster.nodes().iter().map(node).collect(),
+        ca_cert: cluster.ca_file().map(Path::to_owned),
         token_file: folder.token_file(),
         unseal_keys_file: Some(folder.unseal_keys_file()),
         disposable: Some(cluster_id.to_owned()),

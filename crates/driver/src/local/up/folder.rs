@@ -55,7 +55,7 @@ impl UpFolder {
     }
 
     pub fn nodes(&self) -> PathBuf {
-        self.root.join("nodes")
+        self.root.join("private/nodes")
     }
 
     pub fn logs(&self) -> PathBuf {

@@ -8,29 +8,20 @@ mod attach_file;
 mod detach;
 mod down;
 mod folder;
+mod request;
 mod supervisor;
 
 pub use detach::{detach, own};
 pub use down::{Down, down};
 pub use folder::{UpFolder, state_root};
+pub use request::UpRequest;
 pub use supervisor::run;
 
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::{fmt, io};
 use vaultquake_cluster::bootstrap::BootstrapError;
-use vaultquake_model::{Blueprint, Deployment, NodeId, ServerTuning};
-
-/// The cluster to start.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct UpRequest {
-    pub blueprint: Blueprint,
-    pub tuning: ServerTuning,
-    #[serde(default)]
-    pub deployment: Deployment,
-    /// The server binary.
-    pub binary: PathBuf,
-}
+use vaultquake_model::NodeId;
 
 /// State of an `up`, saved as `state.json` in its folder. Contains no secrets, only the paths of their files.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -86,7 +77,7 @@ impl fmt::Display for UpCluster {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "cluster `{}` is up, process {}", self.name, self.pid)?;
         for (id, url) in &self.endpoints {
-            writeln!(f, "  {id}           {url}")?;
+            writeln!(f, "  {:<12} {url}", id.as_str())?;
         }
         if let Some(ca) = &self.ca_file {
             writeln!(f, "  CA           {}", ca.display())?;

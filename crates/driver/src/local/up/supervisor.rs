@@ -7,12 +7,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use vaultquake_cluster::backend::process::ProcessCluster;
-use vaultquake_cluster::backend::{Cluster, LinkNeeds};
-use vaultquake_cluster::bootstrap::{self, BootstrapError, Progress};
-use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
+use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::machine::FileLock;
-use vaultquake_run::runner::Stop;
+use vaultquake_run::runner::{IdleCluster, RunError, Stop};
 
 /// How often the owner checks for nodes that ended and for requests to start one.
 const TEND_EVERY: Duration = Duration::from_millis(25);
@@ -62,15 +60,14 @@ async fn keep(
     ready: &(dyn Fn(&UpCluster) + Sync),
     stop: &Stop,
 ) -> Result<(), UpError> {
-    let logs = folder.logs();
-    let setup =
-        NodeSetup::new(&request.blueprint, &request.tuning, request.deployment.clone(), folder.root(), &logs);
-    let (cluster, _ports) = setup
-        .processes(&request.binary, None, LinkNeeds::default())
-        .map_err(|error| UpError::Failed(error.to_string()))?;
-    let cluster = Arc::new(cluster);
+    let (scenario, server) =
+        (request.scenario().map_err(|why| UpError::Failed(why.into()))?, request.server());
+    let mut idle = IdleCluster::prepare(scenario, (&request.binary, &server), folder.root())
+        .await
+        .map_err(not_started)?;
+    let cluster = idle.cluster().clone();
     let brought_up = tokio::select! {
-        brought_up = bring_up(request, folder, &cluster, progress) => brought_up,
+        brought_up = bring_up(folder, &mut idle, progress) => brought_up,
         () = stop.asked() => Err(UpError::Interrupted),
     };
     let kept = match brought_up {
@@ -80,32 +77,39 @@ async fn keep(
         }
         Err(error) => Err(error),
     };
-    cluster.shut_down().await;
-    kept
+    kept.and(idle.shut_down().await.map_err(not_started))
+}
+
+fn not_started(error: RunError) -> UpError {
+    match error {
+        RunError::Bootstrap(error) => error.into(),
+        other => UpError::Failed(other.to_string()),
+    }
 }
 
 async fn bring_up(
-    request: &UpRequest,
     folder: &UpFolder,
-    cluster: &Arc<ProcessCluster>,
+    idle: &mut IdleCluster,
     progress: &dyn Progress,
 ) -> Result<UpCluster, UpError> {
-    let blueprint = &request.blueprint;
+    let (access, operator) = idle.start(progress).await.map_err(not_started)?;
+    let cluster = idle.cluster().as_ref();
     let ca_file = cluster.ca_file();
-    let (mut access, operator) =
-        launch::start(cluster.as_ref(), blueprint, StartOptions::default(), progress).await?;
-    bootstrap::apply(&operator, blueprint, "", None, &mut access, progress).await?;
     let health = operator.get("sys/health").await.map_err(BootstrapError::Api)?;
     let cluster_id = health.body["cluster_id"].as_str().unwrap_or_default().to_owned();
 
     folder.write(&folder.token_file(), access.root_token.as_bytes())?;
     let keys = access.unseal_keys.iter().map(|key| format!("{key}\n"));
     folder.write(&folder.unseal_keys_file(), keys.collect::<String>().as_bytes())?;
-    let attach = attach_file(folder, cluster.nodes(), ca_file, blueprint, &cluster_id);
+    let attach = attach_file(folder, cluster, idle.balancers(), &cluster_id);
     let yaml = serde_saphyr::to_string(&attach).map_err(|error| UpError::Failed(error.to_string()))?;
     folder.write(&folder.attach_file(), yaml.as_bytes())?;
     write_pids(cluster, folder, &mut BTreeMap::new())?;
-    let endpoints = cluster.nodes().iter().map(|node| (node.id.clone(), node.endpoint.url.clone()));
+    let endpoints = cluster
+        .nodes()
+        .iter()
+        .chain(idle.balancers())
+        .map(|node| (node.id.clone(), node.endpoint.url.clone()));
     let up = UpCluster {
         name: folder.name().to_owned(),
         pid: std::process::id(),
@@ -120,13 +124,13 @@ async fn bring_up(
 }
 
 /// Keeps the pid files up to date and starts nodes on request.
-async fn tend(cluster: &Arc<ProcessCluster>, folder: &UpFolder, stop: &Stop) -> Result<(), UpError> {
+async fn tend(cluster: &Arc<dyn Cluster>, folder: &UpFolder, stop: &Stop) -> Result<(), UpError> {
     let mut known = BTreeMap::new();
     while stop.wait(TEND_EVERY).await {
-        write_pids(cluster, folder, &mut known)?;
+        write_pids(cluster.as_ref(), folder, &mut known)?;
         for node in cluster.nodes() {
             // A stopped node closes its port long before its process ends. The request to start it waits for the end.
-            let runs = cluster.pid(&node.id).is_some();
+            let runs = cluster.ended_by_itself(&node.id).await.is_none() && cluster.pid(&node.id).is_some();
             if runs || std::fs::remove_file(start_request_file(folder, &node.id)).is_err() {
                 continue;
             }
@@ -144,7 +148,7 @@ async fn tend(cluster: &Arc<ProcessCluster>, folder: &UpFolder, stop: &Stop) -> 
 
 /// Removed as soon as the process ends, because another process could get the same id and receive the signals.
 fn write_pids(
-    cluster: &ProcessCluster,
+    cluster: &dyn Cluster,
     folder: &UpFolder,
     known: &mut BTreeMap<String, Option<u32>>,
 ) -> Result<(), UpError> {

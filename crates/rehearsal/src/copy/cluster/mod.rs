@@ -1,8 +1,10 @@
 //! The copied cluster, and everything that was seen of it so far.
 
+mod joining;
 mod more_keys;
 mod single_node;
 
+pub use joining::{Joining, Joins};
 pub(crate) use more_keys::MoreKeys;
 pub use single_node::SingleNode;
 pub(crate) use single_node::prepare_nodes;
@@ -17,7 +19,7 @@ use super::secret_scan::find_leak;
 use super::truncate_audit::keep_audit_short;
 use crate::inventory::collect::{self, Options};
 use jiff::Timestamp;
-use serde_json::json;
+use serde_json::Value;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
@@ -25,9 +27,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::process::{ProcessCluster, StartGuard};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, active_node};
-use vaultquake_cluster::bootstrap::{
-    BootstrapError, Formed, Progress, find_ours, join_within, remove, wait_for_redundancy,
-};
+use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress, find_ours, remove};
 use vaultquake_cluster::sandbox::{CopySeal, KmsOpen, sealed_off};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
@@ -73,6 +73,8 @@ pub struct CopiedCluster {
     logs: Mutex<StagedLogs>,
     memory: Mutex<Option<MemoryWatch>>,
     reading: Mutex<Option<Reading>>,
+    /// As `sys/audit` lists them after the restore.
+    audit_devices: OnceLock<Value>,
 }
 
 impl CopiedCluster {
@@ -127,6 +129,7 @@ impl CopiedCluster {
             logs: Mutex::default(),
             memory: Mutex::default(),
             reading: Mutex::default(),
+            audit_devices: OnceLock::new(),
         }
     }
 
@@ -143,6 +146,15 @@ impl CopiedCluster {
     /// How its servers are configured.
     pub fn tuned(&self, tuning: ServerTuning) -> ServerTuning {
         ServerTuning { takes_a_copy: true, plugins: self.plugins.clone(), ..tuning }
+    }
+
+    pub fn plugins(&self) -> Option<&Path> {
+        self.plugins.as_deref()
+    }
+
+    /// `None` until the snapshot has been restored.
+    pub fn audit_devices(&self) -> Option<&Value> {
+        self.audit_devices.get()
     }
 
     /// What the configuration of each node needs to unseal itself.
@@ -243,13 +255,13 @@ impl CopiedCluster {
     pub async fn bring_up(
         &self,
         cluster: &Arc<dyn Cluster>,
-        ca_file: Option<&Path>,
+        joining: Joining<'_>,
         progress: &dyn Progress,
     ) -> Result<Credentials, BootstrapError> {
         let stage = Mutex::new(CopyStage::Restore);
         let brought_up = tokio::select! {
             biased;
-            brought_up = self.bring_up_in_stages(cluster, ca_file, &stage, progress) => brought_up,
+            brought_up = self.bring_up_in_stages(cluster, joining, &stage, progress) => brought_up,
             // Nothing else notices it before the last time limit.
             ended = first_end(cluster.as_ref()) => Err(BootstrapError::Cluster(ended)),
         };
@@ -264,14 +276,17 @@ impl CopiedCluster {
     pub async fn form(
         &self,
         cluster: &dyn Cluster,
-        ca_file: Option<&Path>,
+        joining: Joining<'_>,
         progress: &dyn Progress,
     ) -> Result<Formed, BootstrapError> {
         let formed = async {
-            let operator = self.restore_into(cluster, first_node(cluster)?, progress).await?;
-            keep_audit_short(&operator).await;
+            let operator = match joining {
+                Joining::ByApi { .. } => self.restore_into(cluster, first_node(cluster)?, progress).await?,
+                Joining::ByOwnFiles(_) => self.start_alone(cluster, OPENS_WITHIN).await?,
+            };
+            keep_audit_short(&operator, cluster).await;
             let _open = self.kms_open();
-            self.join_others(cluster, &operator, ca_file, progress).await
+            self.join_others(cluster, &operator, joining, progress).await
         };
         tokio::select! {
             biased;
@@ -280,38 +295,10 @@ impl CopiedCluster {
         }
     }
 
-    /// Joins the empty nodes to the restored one, which `operator` talks to.
-    async fn join_others(
-        &self,
-        cluster: &dyn Cluster,
-        operator: &Client,
-        ca_file: Option<&Path>,
-        progress: &dyn Progress,
-    ) -> Result<Formed, BootstrapError> {
-        let (first, others) = (first_node(cluster)?, &cluster.founders()[1..]);
-        let (began, access, mut joins) = (Instant::now(), self.access(), Vec::new());
-        // Only lets joined nodes become voters sooner.
-        let speed_up = json!({ "server_stabilization_time": "1s" });
-        operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
-        let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
-            BootstrapError::Unexpected(format!("cannot read the CA of the sandbox: {error}"))
-        })?;
-        for node in others {
-            cluster.start(&node.id).await?;
-            let (leader, ca_text) = (&first.endpoint.url, ca_text.as_deref());
-            joins.push(
-                self.with_kms(join_within(node, leader, ca_text, &access, operator, OPENS_WITHIN)).await?,
-            );
-        }
-        wait_for_redundancy(operator, cluster.voters(), OPENS_WITHIN).await?;
-        progress.step(&format!("join {} empty nodes as voters", others.len()), began.elapsed());
-        Ok(Formed { access, joins, ready_at: Instant::now(), reused_state: true })
-    }
-
     async fn bring_up_in_stages(
         &self,
         cluster: &Arc<dyn Cluster>,
-        ca_file: Option<&Path>,
+        joining: Joining<'_>,
         stage: &Mutex<CopyStage>,
         progress: &dyn Progress,
     ) -> Result<Credentials, BootstrapError> {
@@ -322,13 +309,13 @@ impl CopiedCluster {
             true => self.restore_into(cluster.as_ref(), first, progress).await?,
             false => self.start_alone(cluster.as_ref(), OPENS_WITHIN).await?,
         };
-        keep_audit_short(&operator).await;
+        keep_audit_short(&operator, cluster.as_ref()).await;
         let access = self.access();
         let before = take("inventory before the upgrade", &operator, &self.options, progress).await?;
         self.record().before = Some(before);
 
         let open = self.kms_open();
-        self.join_others(cluster.as_ref(), &operator, ca_file, progress).await?;
+        self.join_others(cluster.as_ref(), &operator, joining, progress).await?;
 
         *stage.lock().unwrap() = CopyStage::Control;
         self.logs.lock().unwrap().begin(CopyStage::Control, cluster.as_ref());

@@ -2,6 +2,7 @@
 
 use super::CopiedCluster;
 use crate::copy::namespaces::{NamespaceKeys, unseal_namespaces};
+use crate::leftovers::REWRAPPED;
 use crate::wrapped_keys::Rewrapped;
 use std::path::{Path, PathBuf};
 use vaultquake_client::Client;
@@ -28,7 +29,7 @@ impl CopiedCluster {
         let Some(MoreKeys { rewrapped: Some(rewrapped), private, .. }) = self.more_keys.get() else {
             return Ok(Box::new(snapshot.to_owned()));
         };
-        let written = tempfile::NamedTempFile::new_in(private)
+        let written = tempfile::NamedTempFile::with_suffix_in(format!(".{REWRAPPED}"), private)
             .and_then(|file| rewrapped.rewrite(snapshot, &file).map(|()| file));
         let failed =
             |error| BootstrapError::Unexpected(format!("cannot rewrite {}: {error}", snapshot.display()));

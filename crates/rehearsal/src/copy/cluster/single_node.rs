@@ -17,11 +17,12 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{
-    Cluster, ClusterError, DataDir, LinkNeeds, Node, active_node, node_config,
+    Cluster, ClusterError, DataDir, LinkNeeds, Node, Signal, active_node, node_config,
 };
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::launch::NodeSetup;
 use vaultquake_cluster::machine::ports::ReservedPort;
+use vaultquake_cluster::machine::{blocking, copy_below};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{CopyStage, CopyStep, Inventory, RollbackResult, Scenario, Server, ServerTuning};
@@ -74,7 +75,12 @@ pub(crate) fn prepare_nodes(
     let tuning = copied.tuned(ServerTuning { audit_by_api: server.is_vault(), ..scenario.server.clone() });
     let absolute = |path| std::path::absolute(path).context("cannot find the run folder");
     let (private, logs) = (absolute(place.private())?, absolute(place.logs())?);
-    let setup = NodeSetup::new(&blueprint, &tuning, scenario.deployment.clone(), &private, &logs);
+    let mut deployment = scenario.deployment.clone();
+    if let Some(config) = deployment.config.as_mut().filter(|_| deployment.hosts.are_used()) {
+        // The nodes on hosts test that option.
+        config.disable_mlock();
+    }
+    let setup = NodeSetup::new(&blueprint, &tuning, deployment, &private, &logs);
     let (cluster, ports) = setup.processes(binary, upgrade_to, LinkNeeds::default())?;
     Ok((copied.confine(cluster)?, ports))
 }
@@ -91,7 +97,32 @@ impl CopiedCluster {
         let operator = Client::new(&node.endpoint)?.with_token(&root_token);
         self.access.lock().unwrap().root_token = root_token;
         self.unseal_namespaces(&operator).await?;
+        if let Ok(mut devices) = operator.get("sys/audit").await {
+            let _ = self.audit_devices.set(devices.body["data"].take());
+        }
         Ok(operator)
+    }
+
+    /// Restores the snapshot into `seed`, and gives its store to another node. The upload and the root token need options
+    /// that a user's files do not have.
+    pub async fn restore_for(
+        &self,
+        target: DataDir,
+        seed: &SingleNode,
+        progress: &dyn Progress,
+    ) -> Result<(), BootstrapError> {
+        let node = first_node(&seed.cluster)?;
+        tokio::select! {
+            biased;
+            restored = self.restore_into(&seed.cluster, node, progress) => restored?,
+            ended = first_end(&seed.cluster) => return Err(ended.into()),
+        };
+        seed.cluster.signal(&node.id, Signal::Stop).await?;
+        let from = seed.store.data.clone();
+        let moved = blocking(move || copy_below(&from, &target.data)).await.and(seed.store.wipe().await);
+        moved
+            .map(drop)
+            .map_err(|error| BootstrapError::Unexpected(format!("cannot move the restored store: {error}")))
     }
 
     /// The same for any snapshot that the keys open. Returns a root token.
@@ -144,7 +175,7 @@ impl CopiedCluster {
         let restored = async {
             let operator = self.restore_into(cluster, first_node(cluster)?, progress).await?;
             let quotas = lift_quotas(&operator).await?;
-            keep_audit_short(&operator).await;
+            keep_audit_short(&operator, cluster).await;
             Ok((operator, quotas))
         };
         tokio::select! {
@@ -163,8 +194,10 @@ impl CopiedCluster {
     ) -> Result<Client, BootstrapError> {
         let (node, access) = (first_node(cluster)?, self.access());
         // It would wait for the other nodes otherwise.
-        let alone =
-            cluster.store(&node.id).map(|store| store.write_recovery_file(std::slice::from_ref(&store)));
+        let alone = cluster.raft_peer(&node.id).map(|peer| {
+            fs::write(peer.node_id_file(), peer.node.as_str())?;
+            peer.write_recovery_file(std::slice::from_ref(&peer))
+        });
         alone
             .transpose()
             .map_err(|error| ClusterError::Failed(format!("cannot prepare the store: {error}")))?;

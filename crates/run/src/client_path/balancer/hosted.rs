@@ -348,7 +348,15 @@ impl Trial<'_> {
 fn may_be_ours(cause: &str, text: &str) -> bool {
     let is_guarded =
         text.lines().any(|line| line.contains(STAND_IN_SECRET) && !line.trim().starts_with("stats"));
-    is_guarded && ["status 401", "status 403", STAND_IN_SECRET].iter().any(|words| cause.contains(words))
+    // `send-binary` and `expect binary` have the word `stand-in` as hexadecimal digits.
+    const IN_HEX: &str = "7374616e642d696e";
+    let is_check_changed = text.lines().any(|line| {
+        ["expect", "send-binary", "/v1/"].iter().any(|word| line.contains(word))
+            && (line.contains(STAND_IN_SECRET) || line.contains(IN_HEX))
+    });
+    is_check_changed
+        || is_guarded
+            && ["status 401", "status 403", STAND_IN_SECRET].iter().any(|words| cause.contains(words))
         || text.contains("-RSA-") && !text.contains("ECDSA") && cause.to_lowercase().contains("handshake")
         || ["No such device", "Cannot allocate", "Not enough memory", "family not supported"]
             .iter()
@@ -385,5 +393,13 @@ mod tests {
     fn a_refusal_is_ours_only_if_a_rule_lost_its_secret() {
         let with = |start: &str| may_be_ours("a PUT got status 403", &format!("{start} {STAND_IN_SECRET}"));
         assert!(with("acl known hdr(key)") && !with("  stats auth"));
+    }
+
+    #[test]
+    fn any_failure_may_be_ours_if_the_health_check_has_a_stand_in() {
+        let with = |line: &str| may_be_ours("no server is up", line);
+        assert!(with(&format!("http-check expect string {STAND_IN_SECRET}")));
+        assert!(with("tcp-check send-binary 7374616e642d696e"));
+        assert!(!with("http-check expect status 200"));
     }
 }

@@ -3,7 +3,7 @@
 //! * **A node of its own is filled:** alone, without TLS and audit devices, which is the fastest way. Its store is saved, and
 //!   the first node of every run starts with it. So the first run has the same cluster as later ones.
 //! * **Where no store can be saved, the cluster itself is filled,** in every run: with auto-unseal, whose key is new each
-//!   time, on storage other than Raft, and when the start from nothing is measured.
+//!   time, on storage other than Raft, on hosts, and when the start from nothing is measured.
 //! * **The cluster under test counts what it holds,** however it got it. With less than the scenario says, no load begins.
 
 mod contents;
@@ -31,7 +31,10 @@ const SPARE_LIFE: Duration = Duration::from_secs(30 * 60);
 pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<SavedState> {
     let scenario = &request.scenario;
     let fill = scenario.deployment.fill.as_ref()?;
-    if scenario.blueprint.seal.kind.opens_itself() || scenario.expects(ObjectiveId::ClusterInit.name()) {
+    if testbed.hosted.is_some()
+        || scenario.blueprint.seal.kind.opens_itself()
+        || scenario.expects(ObjectiveId::ClusterInit.name())
+    {
         return None;
     }
     testbed.cluster.store(&testbed.cluster.nodes().first()?.id)?;

@@ -8,6 +8,7 @@ mod assumptions;
 mod aws_key;
 mod cloud;
 mod consumer;
+mod copy;
 mod seal;
 mod stand_in_seal;
 mod storage;
@@ -30,10 +31,13 @@ use vaultquake_cluster::hosts::Host;
 use vaultquake_cluster::services::{SealKms, StorageAccess};
 use vaultquake_model::Server;
 use vaultquake_model::error::Result;
+use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// What the run has started on this machine.
 pub struct Services {
     pub collector: Option<SocketAddr>,
+    /// Present when the nodes get the data of a snapshot.
+    pub copied: Option<Arc<CopiedCluster>>,
     /// It is started late if only a later node or the next files need it.
     kms: OnceCell<Arc<SealKms>>,
     storage: Option<StorageAccess>,
@@ -55,6 +59,7 @@ impl Services {
         let (server, binary, private) = (server.clone(), binary.into(), private.into());
         Self {
             collector,
+            copied: None,
             kms: OnceCell::new_with(kms),
             storage,
             server,
@@ -78,6 +83,12 @@ impl Services {
     }
 
     async fn provide_to(&self, node: &Consumer<'_>, config: &mut NodeConfig) -> Result<()> {
+        if let Some(copied) = &self.copied {
+            copy::replace_seal(node.site, node.host, config, copied.seal_stanza())?;
+            copied
+                .plugins()
+                .map_or(Ok(()), |folder| copy::provide_plugins(node.site, node.host, config, folder))?;
+        }
         cloud::replace_auto_join(&node.assumptions, config, self.shared.first_node())?;
         aws_key::compare(&node.assumptions, config)?;
         cloud::switch_off(config)?;

@@ -6,6 +6,7 @@ use super::aws_key::AwsKey;
 use super::seal::{STAND_IN_KMS, digest};
 use crate::site::config::{NodeConfig, Stanza};
 use std::collections::BTreeMap;
+use std::ops::Range;
 use vaultquake_cluster::services::aws_key_identity;
 use vaultquake_input::{Attribute, Form};
 use vaultquake_model::error::Result;
@@ -38,6 +39,12 @@ pub fn is_kms_plugin(option: &Attribute) -> bool {
         && option.blocks().iter().all(|block| block.kind("plugin").as_deref() == Some("kms"))
 }
 
+/// The edit that removes an entry. In JSON another takes its place, so that the commas stay right.
+pub fn without(entry: &Attribute) -> (Range<usize>, String) {
+    let nothing = if entry.form == Form::Json { "\"unused\": 0" } else { "" };
+    (entry.key_span.start..entry.value_span.end, nothing.to_owned())
+}
+
 /// `has_aws` tells whether `awskms` is built into the server. A type that no server has stays, so the server
 /// refuses it.
 pub fn replace(assumptions: &Assumptions, config: &mut NodeConfig, has_aws: bool) -> Result<()> {
@@ -63,9 +70,9 @@ pub fn replace(assumptions: &Assumptions, config: &mut NodeConfig, has_aws: bool
     config.edit(|file, hcl| {
         let mut parts = Vec::new();
         for entry in hcl.entries() {
-            let (sign, nothing) = if entry.form == Form::Json { (':', "\"unused\": 0") } else { ('=', "") };
+            let sign = if entry.form == Form::Json { ':' } else { '=' };
             if is_kms_plugin(entry) {
-                parts.push((entry.key_span.start..entry.value_span.end, nothing.to_owned()));
+                parts.push(without(entry));
             }
             let mut seals = if entry.name() == "seal" { entry.blocks() } else { Vec::new() };
             seals.dedup_by_key(|seal| seal.labels.first().map(|label| label.key_span.start));

@@ -7,7 +7,9 @@ use vaultquake_model::TrafficSource;
 
 /// Refuses logs without a copy. Their clients and paths exist only there and in the cluster that wrote them.
 pub(super) fn needs_a_copy(options: &RunOptions) -> Result<(), CommandError> {
-    let Some(log) = options.copy.traffic.first() else { return Ok(()) };
+    let Some(log) = options.traffic.first() else {
+        return options.speed.map_or(Ok(()), |_| Err(usage("--speed needs --audit-log")));
+    };
     let mix = format!(
         "`vaultquake traffic {}` prints its mix as a scenario that needs no snapshot",
         shell_quote(&log.to_string_lossy())
@@ -28,12 +30,12 @@ pub(super) fn needs_a_copy(options: &RunOptions) -> Result<(), CommandError> {
 
 /// Checks the logs, before anything starts.
 pub(super) fn source(options: &RunOptions) -> Result<Option<TrafficSource>, CommandError> {
-    if options.copy.traffic.is_empty() {
+    if options.traffic.is_empty() {
         return Ok(None);
     }
-    let files = vaultquake_auditlog::check(&options.copy.traffic);
+    let files = vaultquake_auditlog::check(&options.traffic);
     let files = files.map_err(|error| usage(format!("--audit-log: {error}")))?;
-    Ok(Some(TrafficSource { files, speed: options.copy.speed.unwrap_or(1.0) }))
+    Ok(Some(TrafficSource { files, speed: options.speed.unwrap_or(1.0) }))
 }
 
 #[cfg(test)]
@@ -46,8 +48,10 @@ mod tests {
     fn a_log_is_sent_only_to_a_copy() {
         let refusal = |backend, snapshot: Option<&str>| {
             let (snapshot, traffic) = (snapshot.map(PathBuf::from), vec!["my audit.log".into()]);
-            let copy = CopyOptions { snapshot, traffic, ..CopyOptions::default() };
-            needs_a_copy(&RunOptions { backend, copy, ..RunOptions::default() }).err().map(|error| error.why)
+            let copy = CopyOptions { snapshot, ..CopyOptions::default() };
+            needs_a_copy(&RunOptions { backend, copy, traffic, ..RunOptions::default() })
+                .err()
+                .map(|error| error.why)
         };
         assert_eq!(refusal(Backend::Process, Some("a.snap")), None);
         assert!(refusal(Backend::Process, None).unwrap().contains("vaultquake traffic 'my audit.log'"));

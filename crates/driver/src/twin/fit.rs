@@ -1,0 +1,140 @@
+//! Puts a scenario on a twin, or says why it makes no sense there.
+
+use super::copy_limits::refusal;
+use super::entrance::rewriting_error;
+use super::origins::Origins;
+use std::path::Path;
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::{Placement, Product, Provenance, Scenario, SealKind, Server, SuiteBackend, bail};
+use vaultquake_run::runner::refusal_on;
+use vaultquake_run::site::choose_placement;
+use vaultquake_scenario::{ClusterData, ClusterSpec, RuleSet, fit_config_to_copy, load_scenario_given};
+
+#[derive(Clone, Default)]
+pub struct Twin {
+    pub spec: ClusterSpec,
+    /// `None` if nothing is the user's.
+    pub(super) origins: Option<Origins>,
+    /// Why no load can take the team's route.
+    pub(super) untested_route: Option<String>,
+}
+
+impl Twin {
+    /// Whether `--like` describes it.
+    pub fn is_whole(&self) -> bool {
+        self.spec.twin.is_some()
+    }
+
+    /// Reads the scenario for this cluster. `None` if that changes nothing.
+    ///
+    /// # Errors
+    /// What the scenario needs and the cluster does not have, such as TLS or unseal keys.
+    pub fn load(&self, path: &Path, rules: Option<&RuleSet>) -> Result<Option<Scenario>> {
+        if let Some(why) = &self.untested_route {
+            bail!(
+                "its load cannot take your route. {why} With `route: direct` in vaultquake.yaml it goes to the nodes"
+            );
+        }
+        if !self.is_whole() && self.spec.config.is_none() {
+            return Ok(None);
+        }
+        load_scenario_given(path, Some(&self.spec), rules).map(Some).map_err(|errors| {
+            let mut problems = Vec::from_iter(errors.diagnostics.into_iter().map(|error| error.message));
+            problems.dedup();
+            let own = if self.is_whole() { "cluster" } else { "configuration" };
+            format!("it does not work with your {own}: {}", problems.join("; ")).into()
+        })
+    }
+
+    /// Takes out of the scenario what a snapshot decides.
+    ///
+    /// # Errors
+    /// Why it cannot run on this twin with this backend.
+    pub fn fit(&self, scenario: &mut Scenario, backend: SuiteBackend) -> Result<()> {
+        if let ClusterData::Snapshot { has_auto_unseal, traffic } = &self.spec.data {
+            let refused = match backend {
+                SuiteBackend::Process => {
+                    refusal(scenario, *has_auto_unseal, rustix::process::geteuid().is_root())
+                }
+                SuiteBackend::Docker => Some("the sandbox runs its nodes as processes".to_owned()),
+            };
+            let fitted = fit_config_to_copy(scenario).and(refused.map_or(Ok(()), |why| Err(why.into())));
+            fitted.context("it cannot run on the copy of a snapshot")?;
+            scenario.deployment.from_snapshot = true;
+            scenario.deployment.traffic.clone_from(traffic);
+            scenario.note_own_files();
+            scenario.blueprint.audit.clear();
+            // Vaultquake starts no KMS. That of `--seal` is no part of the scenario.
+            scenario.blueprint.seal.kind = SealKind::Shamir;
+        }
+        self.check_start(scenario, backend)
+    }
+
+    /// Refuses at once what the run on a whole twin would refuse. Other runs keep their own exit code for that.
+    pub(crate) fn check_start(&self, scenario: &Scenario, backend: SuiteBackend) -> Result<()> {
+        if !self.is_whole() {
+            return Ok(());
+        }
+        let (mut scenario, server) = (scenario.clone(), self.named_server());
+        self.place(&mut scenario, backend == SuiteBackend::Process, &server);
+        if let Some(why) = refusal_on(backend, &scenario, &server) {
+            bail!("{why}");
+        }
+        if let Placement::Rewritten(reason) = &scenario.deployment.hosts.placement
+            && let Some(error) =
+                scenario.deployment.client_path.balancers.iter().find_map(|own| rewriting_error(&own.kind))
+        {
+            bail!(
+                "your balancer's file must be rewritten, because {reason}, and line {} cannot be: {}",
+                error.line,
+                error.why
+            );
+        }
+        Ok(())
+    }
+
+    /// As far as its name shows it, before the program has been looked for.
+    pub fn named_server(&self) -> Server {
+        let name = self.spec.server.as_deref().unwrap_or_default();
+        let product =
+            Product::from_name(name.split(['@', '=']).next().unwrap_or_default()).unwrap_or(Product::OpenBao);
+        let version = name.strip_prefix(product.name()).and_then(|rest| rest.strip_prefix('@'));
+        Server { product: product.name().into(), version: version.unwrap_or("of --server").into() }
+    }
+
+    /// Chooses how the user's files run, and records what is the user's. `has_processes` tells whether the nodes are new child
+    /// processes.
+    pub fn place(&self, scenario: &mut Scenario, has_processes: bool, server: &Server) {
+        let has_listed_hosts = !scenario.deployment.hosts.listed.is_empty();
+        choose_placement(scenario, has_processes);
+        let deployment = &mut scenario.deployment;
+        if let Some(config) = deployment
+            .config
+            .as_mut()
+            .filter(|_| has_listed_hosts && !deployment.hosts.are_used() && server.is_vault())
+        {
+            config.disable_mlock();
+        }
+        scenario.deployment.provenance = self.provenance(scenario, server);
+    }
+
+    pub fn provenance(&self, scenario: &Scenario, server: &Server) -> Option<Provenance> {
+        self.origins.as_ref().map(|origins| origins.of_run(scenario, server))
+    }
+
+    /// For a rehearsal that starts nodes of its own, and sends no load: the version, the options and the data.
+    pub fn without_surroundings(self) -> Self {
+        let ClusterSpec { server, config, data, .. } = self.spec;
+        let origins = self.origins.map(|origins| Origins {
+            route: None,
+            voters: None,
+            dead_voters: Vec::new(),
+            ..origins
+        });
+        Self {
+            spec: ClusterSpec { server, config, data, ..ClusterSpec::default() },
+            origins,
+            untested_route: None,
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! Where each part of a twin comes from, and what stood in for it in one run.
+
+use std::fmt::Display;
+use vaultquake_input::client_path::users_file;
+use vaultquake_model::{
+    Objective, Placement, Product, Provenance, Route, Scenario, Server, Version, counted,
+};
+
+/// What one source says of a part.
+#[derive(Clone)]
+pub struct Claim<T> {
+    pub value: T,
+    /// Such as `the snapshot` or `vault.hcl:3`.
+    pub source: String,
+}
+
+impl<T> Claim<T> {
+    pub fn new(value: T, source: impl Display) -> Self {
+        Self { value, source: source.to_string() }
+    }
+}
+
+#[derive(Clone, Default)]
+pub struct Origins {
+    /// The parts that are the same in every run.
+    pub settled: Provenance,
+    pub product: Option<Product>,
+    pub version: Option<Claim<String>>,
+    /// The user's files of the servers, such as `vault-1.hcl and 4 more files`.
+    pub files: Option<String>,
+    /// The balancer, or what stands in for it.
+    pub route: Option<String>,
+    /// The source of their number, unless that is a guess or the scenario's.
+    pub voters: Option<String>,
+    pub dead_voters: Vec<String>,
+}
+
+impl Origins {
+    pub fn yours(&mut self, part: impl Into<String>) {
+        self.settled.yours.push(part.into());
+    }
+
+    pub fn stand_in(&mut self, part: impl Into<String>) {
+        self.settled.stand_ins.push(part.into());
+    }
+
+    /// The first claim counts, and each other that differs is named.
+    pub fn settle<T: PartialEq + Display>(
+        &mut self,
+        part: &str,
+        claims: impl IntoIterator<Item = Option<Claim<T>>>,
+    ) -> Option<Claim<T>> {
+        let mut claims = claims.into_iter().flatten();
+        let won = claims.next()?;
+        for lost in claims.filter(|claim| claim.value != won.value) {
+            let line = format!(
+                "{part}: {} of {} counts, not {} of {}",
+                won.value, won.source, lost.value, lost.source
+            );
+            self.settled.overruled.push(line);
+        }
+        Some(won)
+    }
+
+    /// The scenario must have its placement.
+    pub fn of_run(&self, scenario: &Scenario, server: &Server) -> Provenance {
+        let mut own = Self::default();
+        self.add_server(server, &mut own);
+        self.add_voters(scenario, &mut own);
+        self.add_files(scenario, &mut own);
+        self.add_route(scenario, &mut own);
+        own.settled.yours.extend(self.settled.yours.clone());
+        own.settled.stand_ins.extend(self.settled.stand_ins.clone());
+        add_unsealing(scenario, &mut own);
+        add_limits(scenario, &mut own);
+        Provenance {
+            name: self.settled.name.clone(),
+            overruled: self.settled.overruled.clone(),
+            ..own.settled
+        }
+    }
+
+    fn add_server(&self, server: &Server, own: &mut Self) {
+        let title = Product::from_name(&server.product).map_or(&*server.product, |product| product.title());
+        let ran = format!("{title} {}", server.version);
+        match (self.product.filter(|product| product.name() != server.product), &self.version) {
+            (Some(product), _) => own.stand_in(format!("{ran} for your {}", product.title())),
+            (None, Some(version)) if runs(&version.value, server) => {
+                own.yours(format!("{ran} ({})", version.source))
+            }
+            (None, Some(version)) => {
+                own.stand_in(format!("{ran} for your {} ({})", version.value, version.source))
+            }
+            (None, None) => own.stand_in(format!("{ran}, as your version is not known")),
+        }
+    }
+
+    fn add_files(&self, scenario: &Scenario, own: &mut Self) {
+        match (&self.files, &scenario.deployment.hosts.placement) {
+            (None, _) => own.stand_in("the servers' configuration"),
+            (Some(files), Placement::OnHosts) => own.yours(format!("{files}, on hosts with their own names")),
+            (Some(files), Placement::Unset) => own.yours(format!("the first node's options in {files}")),
+            (Some(files), Placement::Rewritten(why)) => {
+                own.stand_in(format!("a rewritten configuration for {files}, because {why}"))
+            }
+        }
+        let config = scenario.deployment.config.as_ref();
+        if let Some(storage) = config.and_then(|config| config.untested_storage.as_ref()) {
+            own.stand_in(format!("{} for {storage}", scenario.storage()));
+        }
+        if let Some(seal) = config.and_then(|config| config.seal.as_ref()) {
+            own.stand_in(format!("a local key for your {seal} seal"));
+        }
+    }
+
+    fn add_route(&self, scenario: &Scenario, own: &mut Self) {
+        let Some(route) = &self.route else { return };
+        let balancers = &scenario.deployment.client_path.balancers;
+        let has_load =
+            scenario.load.is_empty() || scenario.load.iter().any(|load| load.route == Route::balancer());
+        let is_of_twin = scenario.deployment.twin.as_ref().is_some_and(|twin| twin.has_balancer);
+        match balancers.first().filter(|_| has_load && is_of_twin) {
+            None => own.stand_in(format!("the scenario's own routes, not {route}")),
+            Some(balancer) if users_file(&balancer.kind).is_none() => own.stand_in(route),
+            Some(_) if scenario.deployment.hosts.are_used() => own.yours(route),
+            Some(_) => own.stand_in(format!("a rewritten {route}")),
+        }
+    }
+
+    fn add_voters(&self, scenario: &Scenario, own: &mut Self) {
+        let nodes = counted(scenario.blueprint.nodes.into(), "node");
+        match (&self.voters, &scenario.deployment.twin) {
+            (Some(source), _) => own.yours(format!("{nodes} ({source})")),
+            (None, Some(_)) => own.stand_in(format!("{nodes}, which is a guess (`nodes`)")),
+            (None, None) => own.stand_in("the number of nodes, and the routes to them"),
+        }
+        let (count, ids) = (self.dead_voters.len() as u64, self.dead_voters.join(", "));
+        if count > 0 && scenario.changes_members() {
+            own.yours(format!("{} ({ids}), killed before the first step", counted(count, "dead voter")));
+        } else if count > 0 {
+            own.stand_in(format!("{} for the dead {ids}", counted(count, "living node")));
+        }
+    }
+}
+
+fn add_unsealing(scenario: &Scenario, own: &mut Origins) {
+    let Some(twin) = scenario.deployment.twin.as_ref() else { return };
+    match twin.unseal_takes {
+        Some(time) if time.0.is_zero() => {
+            own.stand_in("key shares that are entered at once (`unseal_takes`)")
+        }
+        Some(time) => own.yours(format!("{time} until a node is unsealed")),
+        None => {}
+    }
+}
+
+fn add_limits(scenario: &Scenario, own: &mut Origins) {
+    let deciding = scenario.blueprint.objectives.iter().filter(|objective| scenario.expects(&objective.id));
+    let (default, promised): (Vec<_>, Vec<_>) =
+        deciding.partition(|objective| scenario.source_of_limit(objective) == Objective::DEFAULT_SOURCE);
+    let ids = |objectives: &[&Objective]| {
+        Vec::from_iter(objectives.iter().map(|objective| &*objective.id)).join(", ")
+    };
+    if !promised.is_empty() {
+        own.yours(format!("the limit of {}", ids(&promised)));
+    }
+    if !default.is_empty() {
+        own.stand_in(format!("the limit of {}", ids(&default)));
+    }
+}
+
+/// Whether the server has this version, or one of this series.
+pub fn runs(version: &str, server: &Server) -> bool {
+    let is_series = Version::parse(version).is_some_and(|version| version.is_series());
+    server.version == version || is_series && server.version.starts_with(&format!("{version}."))
+}

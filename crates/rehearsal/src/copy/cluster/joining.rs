@@ -1,0 +1,63 @@
+//! Joins the empty nodes of a copy to the one that has the data.
+
+use super::{CopiedCluster, first_node};
+use crate::copy::restore::OPENS_WITHIN;
+use serde_json::json;
+use std::path::Path;
+use std::pin::Pin;
+use std::time::Instant;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress, join_within, wait_for_redundancy};
+use vaultquake_model::NodeId;
+
+/// Each node, when it requested to join, and when it was a voter.
+pub type Joins = Vec<(NodeId, Instant, Instant)>;
+
+pub enum Joining<'j> {
+    /// As with `operator raft join`.
+    ByApi { ca_file: Option<&'j Path> },
+    /// The nodes run the user's files, and the first has got a restored store. The future is polled once that node leads.
+    ByOwnFiles(Pin<Box<dyn Future<Output = Result<Joins, BootstrapError>> + Send + 'j>>),
+}
+
+impl CopiedCluster {
+    /// `operator` talks to the restored node.
+    pub(super) async fn join_others(
+        &self,
+        cluster: &dyn Cluster,
+        operator: &Client,
+        joining: Joining<'_>,
+        progress: &dyn Progress,
+    ) -> Result<Formed, BootstrapError> {
+        let began = Instant::now();
+        // Only lets joined nodes become voters sooner.
+        let speed_up = json!({ "server_stabilization_time": "1s" });
+        operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
+        let joins = match joining {
+            Joining::ByApi { ca_file } => self.join_by_api(cluster, operator, ca_file).await?,
+            Joining::ByOwnFiles(joins) => self.with_kms(joins).await?,
+        };
+        progress.step(&format!("join {} empty nodes as voters", joins.len()), began.elapsed());
+        Ok(Formed { access: self.access(), joins, ready_at: Instant::now(), reused_state: true })
+    }
+
+    async fn join_by_api(
+        &self,
+        cluster: &dyn Cluster,
+        operator: &Client,
+        ca_file: Option<&Path>,
+    ) -> Result<Joins, BootstrapError> {
+        let (leader, access, mut joins) = (&first_node(cluster)?.endpoint.url, self.access(), Vec::new());
+        let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
+            BootstrapError::Unexpected(format!("cannot read the CA of the sandbox: {error}"))
+        })?;
+        for node in &cluster.founders()[1..] {
+            cluster.start(&node.id).await?;
+            let join = join_within(node, leader, ca_text.as_deref(), &access, operator, OPENS_WITHIN);
+            joins.push(self.with_kms(join).await?);
+        }
+        wait_for_redundancy(operator, cluster.voters(), OPENS_WITHIN).await?;
+        Ok(joins)
+    }
+}

@@ -1,0 +1,74 @@
+//! What a backend refuses of a scenario, as far as that is known before anything is prepared.
+
+use super::storage_setup::{self, Nodes};
+use super::{RunError, disk_setup, host_setup, membership};
+use crate::fault::of_step;
+use vaultquake_cluster::backend::{Ability, capabilities};
+use vaultquake_model::{FaultKind, Route, Scenario, SealKind, Server, SuiteBackend, Workload};
+
+pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: Nodes) -> Result<(), RunError> {
+    storage_setup::refuse_unsupported(scenario, server, nodes)?;
+    disk_setup::refuse_unsupported(scenario, nodes)?;
+    refuse_on_other_backends(scenario, nodes)?;
+    membership::check_storage(scenario)
+}
+
+/// Why a run on new nodes would be refused, for a plan. The scenario must have its placement.
+pub fn refusal_on(backend: SuiteBackend, scenario: &Scenario, server: &Server) -> Option<String> {
+    let nodes = match backend {
+        SuiteBackend::Docker => Nodes::Containers,
+        SuiteBackend::Process if scenario.deployment.from_snapshot => Nodes::Copies,
+        SuiteBackend::Process => Nodes::Processes,
+    };
+    if let Err(RunError::Unsupported { what, .. }) = refuse_unsupported(scenario, server, nodes) {
+        return Some(what);
+    }
+    let path = &scenario.deployment.client_path;
+    let is_unknown = |route: &Route| route.is_service() && !path.provides(route);
+    let limits = [
+        (
+            path.has_pods() || scenario.load.iter().any(|load| is_unknown(&load.route)),
+            "its load goes through a service that only Kubernetes or an attached cluster has",
+        ),
+        (backend == SuiteBackend::Docker && !path.is_empty(), "balancers and clients need --backend process"),
+        (
+            scenario.blueprint.seal.kind == SealKind::Static && server.is_vault(),
+            "HashiCorp Vault has no static seal; only OpenBao has one",
+        ),
+    ];
+    let limit = limits.into_iter().find_map(|(applies, why)| applies.then(|| why.to_owned()));
+    limit.or_else(|| lacking_ability(backend, scenario))
+}
+
+fn lacking_ability(backend: SuiteBackend, scenario: &Scenario) -> Option<String> {
+    let lacks = |ability| match (backend, ability) {
+        (SuiteBackend::Docker, _) => capabilities::of_docker(ability).lacks(),
+        (_, Ability::LosePackets | Ability::FillDisk) if scenario.deployment.hosts.are_used() => None,
+        (SuiteBackend::Process, _) => capabilities::of_process(ability).lacks(),
+    };
+    scenario.possible_steps().find_map(|step| {
+        let mut needs = of_step(&step).needs().into_iter();
+        needs.find_map(|ability| {
+            Some(format!("`{}` needs to {}: {}", step.fault, ability.name(), lacks(ability)?))
+        })
+    })
+}
+
+fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), RunError> {
+    host_setup::refuse_unsupported(scenario)?;
+    let backend = match nodes {
+        Nodes::Processes | Nodes::Copies => return Ok(()),
+        Nodes::Containers => "docker",
+        Nodes::Attached => "attach",
+    };
+    let fault =
+        [FaultKind::MigrateSeal, FaultKind::ForceRestore].into_iter().find(|kind| scenario.has_fault(*kind));
+    let what = match fault {
+        Some(fault) => format!("`{fault}` needs nodes that are processes; use --backend process"),
+        None if backend == "attach" && scenario.has_workload(Workload::DatabaseStaticCreds) => {
+            "a static role would leave its user in your database; use --backend process".to_owned()
+        }
+        None => return Ok(()),
+    };
+    Err(RunError::Unsupported { backend, what })
+}

@@ -1,0 +1,205 @@
+//! Gives a scenario the parts of a described cluster, and the time that this cluster needs.
+
+use super::{ClusterData, ClusterSpec, Voters, route};
+use crate::error_collector::ErrorCollector;
+use crate::raw::RawScenario;
+use vaultquake_model::error::Result;
+use vaultquake_model::{
+    Autopilot, Blueprint, Bound, Comparison, FaultKind, NodeId, Objective, ObjectiveId, Route, Scenario,
+    Span, Step, Target, Unit, bail,
+};
+
+const PROMISED_BY: &str = "your vaultquake.yaml";
+/// Between the end of the dead voters and the scenario's first step.
+const AFTER_DEAD_VOTERS: Span = Span::from_secs(5);
+/// For a new leader to read its store, and for requests to show that it serves.
+const AFTER_A_FAILOVER: Span = Span::from_secs(5);
+
+/// Changes the file and its blueprint before anything is checked against them.
+pub(crate) fn fit_blueprint(
+    checker: &mut ErrorCollector,
+    cluster: &ClusterSpec,
+    raw: &mut RawScenario,
+    blueprint: &mut Blueprint,
+) {
+    if let Some(path) = &cluster.blueprint {
+        match crate::blueprint_file::load_blueprint(path) {
+            Ok(own) => replace_blueprint(blueprint, own, raw),
+            Err(errors) => checker.absorb(errors),
+        }
+    }
+    if let Some(voters) = cluster.voters {
+        (raw.nodes, blueprint.nodes) = (None, voters.all);
+    }
+    if let Some(devices) = &cluster.audit {
+        blueprint.audit.clone_from(devices);
+    }
+    if cluster.twin.is_none() {
+        return;
+    }
+    let (seal, storage) = match &cluster.config {
+        Some(config) => (config.seal_kind(), config.storage()),
+        None => (blueprint.seal.kind, Default::default()),
+    };
+    // Its name is that of a stand-in, so any seal that opens itself will do.
+    if let Some(named) = raw.seal.take().filter(|named| (named.value != "shamir") != seal.opens_itself()) {
+        let own = if seal.opens_itself() { "unseals itself" } else { "is unsealed with key shares" };
+        checker.error(&named, format!("it is about the seal `{}`, and the cluster {own}", named.value), "");
+    }
+    if let Some(named) = raw.storage.as_ref().filter(|named| named.value != storage.name()) {
+        checker.error(
+            named,
+            format!("it is about the storage `{}`, and the cluster has {storage}", named.value),
+            "",
+        );
+    }
+}
+
+/// An expected objective that the team does not promise keeps the scenario's limit.
+fn replace_blueprint(blueprint: &mut Blueprint, own: Blueprint, raw: &RawScenario) {
+    for objective in std::mem::replace(blueprint, own).objectives {
+        let is_expected = raw.expect.value.named.iter().any(|id| id.value == objective.id);
+        if is_expected && blueprint.objectives.iter().all(|own| own.id != objective.id) {
+            blueprint.objectives.push(Objective {
+                source: Objective::DEFAULT_SOURCE.into(),
+                words: None,
+                ..objective
+            });
+        }
+    }
+}
+
+/// The limits that a user's own scenario writes stay, and those of a built-in one give way to the team's promises.
+///
+/// # Errors
+/// Why the scenario makes no sense on this cluster.
+pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) -> Result<()> {
+    let deployment = &mut scenario.deployment;
+    if cluster.config.is_some() {
+        deployment.hosts.listed.clone_from(&cluster.hosts);
+    }
+    let Some(twin) = &cluster.twin else { return Ok(()) };
+    deployment.twin = Some(twin.clone());
+    deployment.hosts.first = 0;
+    deployment.asynchronous_commit |= cluster.asynchronous_commit;
+    if deployment.membership.autopilot == Autopilot::default() {
+        deployment.membership.autopilot.clone_from(&cluster.autopilot);
+    }
+    if let ClusterData::Filled(fill) = cluster.data {
+        deployment.fill.get_or_insert(fill);
+    }
+    if cluster.blueprint.is_some() {
+        scenario.blueprint_file.clone_from(&cluster.blueprint);
+    }
+    if is_a_failover(scenario) && scenario.blueprint.nodes == 1 {
+        bail!(
+            "it is about a failover, and the cluster has one node; if it has more, state `nodes` in vaultquake.yaml"
+        );
+    }
+    if let Some(balancer) = &cluster.balancer {
+        route::send_load_through(balancer, scenario);
+    }
+    promise(cluster, scenario, is_built_in);
+    allow_time(cluster, twin.unseal_takes.unwrap_or_default(), scenario, is_built_in);
+    cluster.voters.map_or(Ok(()), |voters| end_dead_voters(voters, scenario))
+}
+
+/// Whether the scenario expects the cluster to serve again while its fault lasts.
+fn is_a_failover(scenario: &Scenario) -> bool {
+    scenario.expect.iter().any(|id| ObjectiveId::from_id(id) == Some(ObjectiveId::FailoverMttr))
+}
+
+fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
+    if is_built_in {
+        let written = |objective: &&mut Objective| scenario.replaced.objectives.contains_key(&objective.id);
+        for objective in scenario.blueprint.objectives.iter_mut().filter(written) {
+            objective.source = Objective::DEFAULT_SOURCE.into();
+        }
+    }
+    let mut limits = Vec::new();
+    if let Some(value) = cluster.promised_availability_percent {
+        let limit = Bound { comparison: Comparison::AtLeast, value, unit: Unit::Percent };
+        limits.push((ObjectiveId::Availability.name().to_owned(), limit));
+    }
+    if let Some(time) = cluster.promised_failover {
+        let limit = Bound { comparison: Comparison::AtMost, value: time.0.as_secs_f64(), unit: Unit::S };
+        let is_an_outage = |id: &&String| {
+            matches!(ObjectiveId::from_id(id), Some(ObjectiveId::FailoverMttr | ObjectiveId::FailoverRto))
+        };
+        // The first acknowledged write does not show that the other clients of a balancer are served again.
+        let of_clients = format!("{}.{}", ObjectiveId::FailoverRto.name(), Route::balancer());
+        if scenario.expect.iter().any(|id| is_an_outage(&id))
+            && scenario.load.iter().any(|load| load.route == Route::balancer())
+            && !scenario.expects(&of_clients)
+        {
+            scenario.expect.push(of_clients);
+        }
+        limits.extend(scenario.expect.iter().filter(is_an_outage).map(|id| (id.clone(), limit)));
+    }
+    for (id, target) in limits {
+        if is_built_in || !scenario.replaced.objectives.contains_key(&id) {
+            scenario.blueprint.objectives.retain(|objective| objective.id != id);
+            scenario.replaced.objectives.insert(id.clone(), None);
+            scenario.blueprint.objectives.push(Objective {
+                id,
+                target,
+                source: PROMISED_BY.into(),
+                words: None,
+            });
+        }
+    }
+}
+
+/// A built-in scenario is timed for its own cluster, which may elect and route faster.
+fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario, is_built_in: bool) {
+    let timing = cluster.timing;
+    let longer = unseal_takes.0 + timing.switch.0;
+    scenario.recovery.within.0 += longer;
+    if let Some(abort) = &mut scenario.abort_when {
+        abort.outage = Span(abort.outage.max(cluster.promised_failover.unwrap_or_default()).0 + longer);
+    }
+    if !is_built_in || !is_a_failover(scenario) {
+        return;
+    }
+    if scenario.storage().is_raft() {
+        // Nodes that have just started wait longer for an election than those of a cluster in production.
+        scenario.steady = scenario.steady.max(timing.election);
+    }
+    if let [
+        Step {
+            times: 1,
+            fault: FaultKind::Kill | FaultKind::Stop | FaultKind::Pause | FaultKind::Isolate | FaultKind::Seal,
+            heal_after: Some(hold),
+            ..
+        },
+    ] = &mut scenario.timeline[..]
+        && scenario.actions.is_empty()
+    {
+        hold.0 = hold.0.max(timing.election.0 + timing.switch.0 + AFTER_A_FAILOVER.0);
+    }
+}
+
+/// The last nodes join like the others, and are killed for good before the first step.
+fn end_dead_voters(Voters { all, dead }: Voters, scenario: &mut Scenario) -> Result<()> {
+    if dead == 0 || scenario.possible_steps().next().is_none() {
+        return Ok(());
+    }
+    if scenario.random.is_some() || scenario.changes_members() || scenario.has_fault(FaultKind::Lose) {
+        bail!(
+            "its faults are planned for a cluster whose voters are all alive, and this one has {dead} dead"
+        );
+    }
+    let ids = Vec::from_iter((all - dead + 1..=all).map(|number| NodeId(format!("n{number}"))));
+    if let Some(id) =
+        scenario.timeline.iter().flat_map(|step| step.target.node_ids()).find(|id| ids.contains(id))
+    {
+        bail!("it disturbs {id}, which is a dead voter");
+    }
+    let times = scenario.timeline.iter_mut().map(|step| &mut step.at);
+    times
+        .chain(scenario.actions.iter_mut().map(|action| &mut action.at))
+        .for_each(|at| at.0 += AFTER_DEAD_VOTERS.0);
+    let kill = |id| Step::plain(Span::default(), FaultKind::Kill, Target::Node(id), None);
+    scenario.timeline.splice(..0, ids.into_iter().map(kill));
+    Ok(())
+}

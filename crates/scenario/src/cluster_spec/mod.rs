@@ -1,0 +1,67 @@
+//! What a cluster is, apart from what happens to it.
+//!
+//! A scenario brings a cluster of its own, in its blueprint. Each part that a [`ClusterSpec`] has takes the place of the
+//! scenario's before the steps are checked. So a step that makes no sense there is refused like any other mistake.
+
+mod fit;
+mod route;
+
+pub(crate) use fit::{fit_blueprint, fit_scenario};
+
+use std::path::PathBuf;
+use vaultquake_model::{
+    AuditDevice, Autopilot, BalancerKind, Fill, NodeHost, ServerConfig, Span, TrafficSource, TwinSettings,
+};
+
+/// A part that is absent is left to the scenario.
+#[derive(Clone, Default)]
+pub struct ClusterSpec {
+    /// Present when it describes a whole cluster. Otherwise a scenario that is about a seal keeps it.
+    pub twin: Option<TwinSettings>,
+    /// As `--server` takes it.
+    pub server: Option<String>,
+    /// The file with the engines, policies and objectives.
+    pub blueprint: Option<PathBuf>,
+    pub voters: Option<Voters>,
+    /// The options of the first node. They decide the storage, the seal and TLS.
+    pub config: Option<ServerConfig>,
+    /// The files of each node, those of dead voters last.
+    pub hosts: Vec<NodeHost>,
+    pub autopilot: Autopilot,
+    /// PostgreSQL, as the storage, has `synchronous_commit = off`.
+    pub asynchronous_commit: bool,
+    pub audit: Option<Vec<AuditDevice>>,
+    /// What clients connect to. Without one, they find the leader themselves.
+    pub balancer: Option<BalancerKind>,
+    pub timing: FailoverTiming,
+    pub data: ClusterData,
+    /// The longest outage that one event may cause.
+    pub promised_failover: Option<Span>,
+    pub promised_availability_percent: Option<f64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Voters {
+    pub all: u8,
+    pub dead: u8,
+}
+
+/// The longest times that the files allow.
+#[derive(Clone, Copy, Default)]
+pub struct FailoverTiming {
+    pub election: Span,
+    /// Until the balancer has dropped a dead leader and taken the new one.
+    pub switch: Span,
+}
+
+#[derive(Clone, Default)]
+pub enum ClusterData {
+    #[default]
+    Empty,
+    /// Made-up entries, as many as the cluster has.
+    Filled(Fill),
+    Snapshot {
+        has_auto_unseal: bool,
+        traffic: Option<TrafficSource>,
+    },
+}

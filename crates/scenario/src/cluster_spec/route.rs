@@ -1,0 +1,48 @@
+//! Sends a scenario's load on the team's route.
+//!
+//! Its own lines go on beside that at a lower rate, because invariants such as `single-leader` must know which node responded.
+
+use crate::validate::client_path::balancer_of;
+use vaultquake_model::{
+    Arrivals, BalancerKind, Connections, Load, Rate, RatePlan, Route, Scenario, Workload,
+};
+
+/// The reads and the writes a second through the balancer. They show an outage of 100 ms.
+const BALANCED_RATE: f64 = 15.0;
+/// The reads that a line still sends to the nodes during faults, so that a small machine carries five of them.
+const DIRECT_READS_MAX: f64 = 30.0;
+const DIRECT_WRITES_MIN: f64 = 10.0;
+
+/// A scenario that starts a balancer or a client has chosen its routes, and a ramp must have the cluster to itself.
+pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario) {
+    let is_ramp = |load: &Load| load.rate.ramp_length().is_some();
+    if !scenario.deployment.client_path.is_empty() || scenario.load.iter().any(is_ramp) {
+        return;
+    }
+    scenario.deployment.client_path.balancers.push(balancer_of(Route::BALANCER.to_owned(), balancer.clone()));
+    scenario.deployment.twin.get_or_insert_default().has_balancer = true;
+    if scenario.load.iter().any(|load| load.route.is_service()) {
+        return;
+    }
+    let measures_speed = scenario.asks_for_exclusive_use();
+    let first = |fits: fn(Workload) -> bool| scenario.load.iter().position(|load| fits(load.workload));
+    let (reads, writes) = (first(Workload::reads_a_secret), first(Workload::stores_a_version));
+    for index in reads.into_iter().chain(writes) {
+        let own = &mut scenario.load[index];
+        let (rate, is_read) = (own.rate.highest(), Some(index) == reads);
+        let mut balanced = Load { route: Route::balancer(), arrivals: Arrivals::Constant, ..own.clone() };
+        // A percentile needs all the samples that the scenario has planned, on each route.
+        if !measures_speed {
+            let direct =
+                if is_read { DIRECT_READS_MAX } else { (rate - BALANCED_RATE).max(DIRECT_WRITES_MIN) };
+            own.rate = RatePlan::Constant(Rate(rate.min(direct)));
+            balanced.rate = RatePlan::Constant(Rate(BALANCED_RATE));
+            // A balancer treats new connections and open ones differently, so writes keep theirs.
+            if is_read {
+                balanced.connections = Connections::Fresh;
+            }
+        }
+        scenario.add_load_like(index, balanced);
+    }
+    scenario.hold_faults_for_slow_observers();
+}

@@ -1,0 +1,167 @@
+//! `--like`: a team's files, balancer, data and promises in one cluster.
+
+mod pairs;
+mod team;
+
+use crate::group::Group;
+use crate::harness::{Finished, RUN_WITHIN, Running, finish, recheck, result, signal, vaultquake, wait_for};
+use crate::hosts::has_namespaces;
+use crate::live::copied::{TO, connections, rehearsed_run, walk};
+use libtest_mimic::Failed;
+use serde_json::Value;
+use std::fs;
+use std::time::Duration;
+use team::Team;
+use vaultquake_client::{Client, Endpoint, TlsMaterial};
+use vaultquake_model::{Provenance, Verdict};
+
+const QUICK_CHECKS: &str = "inter 500ms fall 2 rise 1";
+
+pub fn run_all(group: &mut Group) {
+    let trials = vec![
+        group.trial("runs_the_files_with_the_data_behind_the_balancer", has_namespaces, |()| {
+            runs_everything()
+        }),
+        group.trial("leaves_no_data_after_a_kill", has_namespaces, |()| killed()),
+        group.trial("is_kept_by_up", has_namespaces, |()| kept_by_up()),
+    ];
+    group.share_machine(trials);
+    let pairs = group.only_weekly(
+        vec![group.trial("pairs_of_parts", has_namespaces, |()| pairs::run())],
+        &["pairs_of_parts"],
+    );
+    group.run(pairs);
+}
+
+pub fn run_on_a_calm_machine(group: &mut Group) {
+    let trials = vec![
+        group.trial("fails_if_only_the_balancer_breaks_the_promise", has_namespaces, |()| slow_balancer()),
+        group.trial("fails_for_a_dead_voter", has_namespaces, |()| dead_voter()),
+        group.trial("is_rehearsed_with_one_verdict", has_namespaces, |()| rehearsed()),
+    ];
+    group.require_one_thread();
+    group.run(trials);
+}
+
+fn run(team: &Team, step: &str, expected: &str) -> Running {
+    team.write(
+        "scenario.yaml",
+        &format!(
+            "name: twin\nsummary: Made by a test.\nblueprint: alphapulse\nwarm_up: 1s\nsteady: 3s\n\
+             load: [{{ workload: kv2.write, route: leader, rate: 10/s }}]\ntimeline: [{{ at: 0s, {step} }}]\n\
+             recovery: {{ hold: 3s }}\nexpect: [no-lost-writes, {expected}]\n"
+        ),
+    );
+    team.start(&["run", "scenario.yaml"])
+}
+
+#[track_caller]
+fn assert_yours(twin: Option<Provenance>, parts: &[&str]) {
+    let twin = twin.unwrap();
+    assert!(twin.name == "acme" && parts.iter().all(|part| twin.yours.concat().contains(part)), "{twin:?}");
+}
+
+fn runs_everything() -> Result<(), Failed> {
+    let team = Team::new("everything", "raft", "shamir");
+    team.add_haproxy(QUICK_CHECKS);
+    team.state("unseal_takes: 3s\n");
+    let (original, _runtime) = team.add_snapshot(false);
+    let before = connections(&original);
+    let of_snapshot = "{ read: auth/userpass/users/ann, status: 200, as: operator }";
+    let Finished { ended, folder } = finish(run(&team, "kill: leader, heal_after: 6s", of_snapshot));
+    ended.expect_code(0);
+    let judged = result(&folder);
+    assert_yours(judged.twin, &["on hosts", "haproxy.cfg", "prod.snap"]);
+    assert!(judged.outages.iter().any(|outage| outage.route == "service:balancer"), "{:?}", judged.outages);
+    assert!(judged.faults[0].heal_evidence.contains("left sealed for "), "{:?}", judged.faults);
+    let log = fs::read_to_string(folder.logs().join("n1.log"))?;
+    assert!(log.contains("kv2.example.test:8201") && log.contains("failed to revoke lease"), "{log}");
+    assert_eq!(connections(&original), before, "the twin reached the database");
+    assert_eq!(walk(&folder.private()), [folder.lock()], "parts of the copy are left");
+    Ok(())
+}
+
+fn killed() -> Result<(), Failed> {
+    let team = Team::new("killed", "raft", "static");
+    let _original = team.add_snapshot(true);
+    let mut running = run(&team, "isolate: leader, heal_after: 60s", "single-leader");
+    let folder = running.folder();
+    running.wait_for_fault(&folder);
+    assert!(!running.stderr().contains("rewritten"), "{}", running.stderr());
+    assert!(folder.private().join("nodes/n3/data/vault.db").is_file());
+    signal(running.pid(), "KILL");
+    let is_removed = || (fs::read_dir(folder.private()).ok()?.count() == 1).then_some(());
+    wait_for("only the lock is left", Duration::from_secs(30), is_removed);
+    Ok(())
+}
+
+fn kept_by_up() -> Result<(), Failed> {
+    let team = Team::new("up", "raft", "transit");
+    team.add_haproxy(QUICK_CHECKS);
+    let command = |words: &[&str]| {
+        let mut command = vaultquake();
+        command.args(words).env("XDG_STATE_HOME", &team.place).current_dir(&team.place);
+        Running::start(&team.place, &mut command).end(RUN_WITHIN)
+    };
+    let up = command(&["up", "--like", "infra", "--detach"]);
+    up.expect_code(0);
+    let output = up.all();
+    let value =
+        |label| output.lines().find_map(|line| line.trim().strip_prefix(label)).unwrap_or_default().trim();
+    let leader = tokio::runtime::Runtime::new()?.block_on(async {
+        let tls = TlsMaterial::from_files(value("CA ").as_ref(), None)?;
+        Ok::<_, Failed>(
+            Client::new(&Endpoint::new(value("balancer "), Some(&tls))?)?.get("sys/leader").await?.body,
+        )
+    });
+    command(&["down"]).expect_code(0);
+    assert!(
+        leader?["leader_address"].as_str().is_some_and(|address| address.ends_with(".example.test:8200"))
+    );
+    Ok(())
+}
+
+/// The nodes fail over in about 3 s.
+fn slow_balancer() -> Result<(), Failed> {
+    let team = Team::new("slow-balancer", "raft", "shamir");
+    team.add_haproxy("inter 1s fall 1 rise 12");
+    team.state("failover: 9s\n");
+    let Finished { ended, folder } = finish(run(&team, "kill: leader, heal_after: 20s", "failover.mttr"));
+    ended.expect_code(1);
+    let judged = result(&folder);
+    let row = judged.objectives.iter().find(|row| row.id == "failover.rto.service:balancer").unwrap();
+    assert!(row.gating && row.verdict == Verdict::Fail && row.source == "your vaultquake.yaml", "{row:?}");
+    Ok(())
+}
+
+fn dead_voter() -> Result<(), Failed> {
+    let team = Team::new("dead-voter", "raft", "shamir");
+    team.add_record(Some("kv1"), 0);
+    let Finished { ended, folder } = finish(run(&team, "kill: leader, heal_after: 8s", "failover.mttr"));
+    ended.expect_code(1);
+    let judged = result(&folder);
+    assert!(judged.reasons.concat().contains("is dead and still a voter"), "{:?}", judged.reasons);
+    assert_yours(judged.twin, &["on hosts", "dead voter (kv1)"]);
+    Ok(())
+}
+
+/// The upgrade under load works, and only the user's check fails after it.
+fn rehearsed() -> Result<(), Failed> {
+    let team = Team::new("rehearsed", "raft", "shamir");
+    team.add_haproxy(QUICK_CHECKS);
+    let _original = team.add_snapshot(false);
+    team.start(&["rehearse", "--to", TO, "--check", "mkdir /tmp/only-once"])
+        .end(2 * RUN_WITHIN)
+        .expect_code(1);
+    let folder = rehearsed_run(&team.place);
+    let sheet: Value = serde_json::from_slice(&fs::read(folder.root().join("copy.json"))?)?;
+    let judged = result(&folder);
+    assert_eq!((judged.verdict, recheck(&folder).1.verdict), (Verdict::Fail, Verdict::Fail));
+    assert!(
+        !judged.rehearsal.unwrap().go
+            && fs::read_to_string(folder.root().join("junit.xml"))?.contains("<failure")
+    );
+    assert_eq!(sheet["twin"], serde_json::json!(judged.twin));
+    assert_yours(judged.twin, &["on hosts", "haproxy.cfg", "prod.snap"]);
+    Ok(())
+}
