@@ -97,7 +97,7 @@ runs:
           then
             "${as_root[@]}" systemctl stop haproxy nginx prometheus 2> /dev/null || true
           else
-            echo "::warning::HAProxy, nginx and Prometheus could not be installed; an assessment needs them for their files"
+            echo "::warning::HAProxy, nginx and Prometheus could not be installed; their files cannot run"
           fi
         }
         for word in "${words[@]}"; do
@@ -108,6 +108,7 @@ runs:
           esac
           break
         done
+        [[ " ${words[*]}" != *" --like"* ]] || install_programs
         code=0
         "$FOLDER/vaultquake/bin/vaultquake" "${words[@]}" &
         # A cancelled job signals only this shell. Vaultquake must learn of it, to heal the cluster.

@@ -45,7 +45,7 @@
         [ "${CI_DISPOSABLE_ENVIRONMENT:-}" = true ] || return 0
         { apt-get update -qq &&
           DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nftables nginx prometheus
-        } > /dev/null || echo 'vaultquake: HAProxy, nginx and Prometheus could not be installed; an assessment needs them for their files' >&2
+        } > /dev/null || echo 'vaultquake: HAProxy, nginx and Prometheus could not be installed; their files cannot run' >&2
       }
       for word in "${words[@]}"; do
         case $word in
@@ -55,6 +55,7 @@
         esac
         break
       done
+      [[ " ${words[*]}" != *" --like"* ]] || install_programs
     - |
       vaultquake "${words[@]}" &
       run=$!

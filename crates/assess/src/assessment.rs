@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_configcheck::Subject;
 use vaultquake_intake::{Code, Event, Finding, Harm, MentioningFile, Place, SheetRow, TakenFile};
-use vaultquake_model::Verdict;
+use vaultquake_model::{Provenance, Verdict};
 
 pub const VERSION: u32 = 1;
 
@@ -34,6 +34,9 @@ pub struct Assessment {
     pub tested: String,
     /// A sentence on what they do not cover.
     pub not_tested: String,
+    /// What was the user's in the first drill that gave a result, as its `result.json` has it.
+    #[schemars(with = "Option<serde_json::Map<String, serde_json::Value>>")]
+    pub twin: Option<Provenance>,
     /// What the deployment was taken to be, and how each fact is known.
     pub facts: Vec<SheetRow>,
     /// The worst first. Questions and accepted risks follow the grave ones.

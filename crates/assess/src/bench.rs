@@ -181,7 +181,8 @@ impl Bench {
         let _registered = self.interrupts.register(stop).ok_or_else(stopped)?;
         let drill = variant.plan.drill(event).ok_or_else(stopped)?;
         let seed = rand::random_range(1..1_000_000);
-        let run = self.laboratory.run(&variant.folder.join(file_name(event)), seed, siblings, stop);
+        let run =
+            self.laboratory.run(&variant.folder.join(file_name(event)), &variant.twin, seed, siblings, stop);
         let is_ours = |why: &str| [GAVE_WAY, OUT_OF_TIME, FILE_FAILS].contains(&why);
         if self.interrupts.caught()
             || matches!(stop.reason(), Some(StopReason::Aborted(why)) if is_ours(&why))

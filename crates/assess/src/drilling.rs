@@ -153,6 +153,7 @@ impl Session<'_> {
             total_loss: Evidence { variant: &own, restore, without_key }.judge(),
             tested: scope::tested(&own, &forecast, server),
             not_tested: scope::not_tested(&own, &not_run, server, whole.is_some()),
+            twin: own.events().flat_map(|event| own.readings(event)).find_map(|reading| reading.twin),
             facts,
             not_understood: deployment.not_understood.clone(),
             risks,

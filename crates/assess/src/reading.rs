@@ -43,6 +43,7 @@ pub struct Reading {
     /// Whether the nodes ran on another storage than the user's.
     pub has_stand_in: bool,
     pub takeovers: Vec<vaultquake_judge::objectives::TakeoverTimes>,
+    pub twin: Option<vaultquake_model::Provenance>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -165,6 +166,7 @@ impl Reading {
             paged: paged(run, deployment),
             monitoring: Some(run.files.monitoring.clone())
                 .filter(|failures| !failures.is_empty() || !result.alerts.is_empty()),
+            twin: result.twin.clone(),
             takeovers: run.takeovers.clone(),
             has_stand_in: texts(&[Cause::StandIn]).next().is_some(),
         })

@@ -6,7 +6,8 @@ use crate::plan::{Plan, Setting};
 use crate::reading::Reading;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
+use vaultquake_driver::twin::{Sources, Twin};
 use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::{FileDifference, FileFailure};
 
@@ -15,6 +16,7 @@ pub struct Variant {
     pub label: Option<&'static str>,
     pub deployment: Deployment,
     pub plan: Plan,
+    pub twin: Arc<Twin>,
     /// Where its drills are written.
     pub folder: PathBuf,
     results: Mutex<BTreeMap<Event, Results>>,
@@ -50,6 +52,7 @@ impl Variant {
         Self {
             label,
             plan: Plan::new(&deployment, setting),
+            twin: Sources::describe_drills(&deployment, &setting.equipment).into(),
             deployment,
             folder,
             results: Mutex::default(),

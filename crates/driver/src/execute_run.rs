@@ -139,9 +139,8 @@ pub fn execute_run(
     }
     let records =
         if has_hosts && setup_error.is_some() { FileRecords::read(&folder) } else { FileRecords::default() };
-    if let Some(placement) = records.fallback() {
-        let mut planned = planned.clone();
-        planned.scenario.deployment.hosts.placement = placement;
+    if let Some(scenario) = records.fallback(&planned.scenario) {
+        let planned = LoadedScenario { scenario, ..planned.clone() };
         lines.finish();
         let _ = std::fs::remove_dir_all(folder.root());
         return execute_run(

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Entry, Event, FileDifference, FileFailure, Placement, ReplicaState};
+use vaultquake_model::{Entry, Event, FileDifference, FileFailure, Placement, ReplicaState, Scenario};
 
 #[derive(Default)]
 pub struct FileRecords {
@@ -18,11 +18,16 @@ pub struct FileRecords {
 }
 
 impl FileRecords {
-    /// How the run is repeated, if a file has failed for want of something that production may have.
-    pub(crate) fn fallback(&self) -> Option<Placement> {
+    /// The scenario with which the run is repeated, if a file has failed for want of something that production may have.
+    pub(crate) fn fallback(&self, scenario: &Scenario) -> Option<Scenario> {
         let failure = self.failure.as_ref().filter(|failure| failure.may_be_ours)?;
         let why = format!("in the sandbox, {}: {}", failure.what, failure.cause);
-        Some(Placement::Rewritten(why.trim_end_matches([':', ' ']).into()))
+        let mut scenario = scenario.clone();
+        scenario.deployment.hosts.placement = Placement::Rewritten(why.trim_end_matches([':', ' ']).into());
+        if let Some(twin) = &mut scenario.deployment.twin {
+            twin.has_failed_file = !failure.cause.is_empty();
+        }
+        Some(scenario)
     }
 
     pub(crate) fn read(folder: &RunFolder) -> Self {

@@ -9,8 +9,10 @@ use crate::options::{RunOptions, ServerChoice};
 use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::twin::Twin;
 use crate::write_reports;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use vaultquake_cluster::services::{OpeningAttempt, lose_seal_key};
 use vaultquake_judge::invariants::{ClientFindings, client_findings};
 use vaultquake_judge::objectives::TakeoverTimes;
@@ -76,6 +78,7 @@ impl Laboratory {
     pub fn run(
         &self,
         file: &Path,
+        twin: &Arc<Twin>,
         seed: u64,
         siblings: &ParallelRuns,
         stop: &Stop,
@@ -83,6 +86,7 @@ impl Laboratory {
         let Some(mut planned) = load_scenarios(&[file.to_owned()], None)?.pop() else {
             bail!("{} is no scenario", file.display());
         };
+        planned.use_twin(twin)?;
         crate::storage::check_consul(&planned.scenario, &self.target)?;
         find_programs(&mut planned.scenario, self.target.program.as_deref(), &SearchPath::of_this_machine())?;
         let job = Job { place: 0, planned: &planned, seed };

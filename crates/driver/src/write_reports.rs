@@ -58,11 +58,15 @@ fn with_rehearsal(folder: &RunFolder, mut result: RunResult) -> RunResult {
         verdict: Verdict,
         headline: String,
     }
-    let json = std::fs::read(folder.root().join(REHEARSAL_JSON)).unwrap_or_default();
-    // A sheet is never GO unless its run has passed, so it turns no other verdict into a pass.
-    if let Ok(Sheet { verdict, headline }) = serde_json::from_slice(&json)
-        && ![Verdict::Pass, result.verdict].contains(&verdict)
-    {
+    let sheet = match std::fs::read(folder.root().join(REHEARSAL_JSON)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return result,
+        read => read.and_then(|json| Ok(serde_json::from_slice(&json)?)),
+    };
+    let Sheet { verdict, headline } = sheet.unwrap_or_else(|error| Sheet {
+        verdict: Verdict::Inconclusive,
+        headline: format!("{REHEARSAL_JSON} cannot be read: {error}"),
+    });
+    if verdict > result.verdict {
         result.verdict = verdict;
         result.reasons.insert(0, format!("the whole rehearsal decides (copy.html): {headline}"));
         result.rehearsal.iter_mut().for_each(|upgrade| upgrade.go = false);
@@ -191,6 +195,19 @@ mod tests {
     use vaultquake_judge::verdict::judge;
     use vaultquake_model::Event;
     use vaultquake_model::testing::kill_run;
+
+    #[test]
+    fn a_sheet_can_only_worsen_the_verdict_and_a_broken_one_allows_no_pass() {
+        let place = tempfile::tempdir().unwrap();
+        let (folder, result) = (RunFolder::at(place.path()), judge(&kill_run().build()));
+        let with = |sheet: &str, verdict| {
+            folder.write_whole(REHEARSAL_JSON, sheet.as_bytes()).unwrap();
+            with_rehearsal(&folder, RunResult { verdict, ..result.clone() }).verdict
+        };
+        assert_eq!(with(r#"{"verdict":"fail","headline":""}"#, Verdict::Pass), Verdict::Fail);
+        assert_eq!(with(r#"{"verdict":"inconclusive","headline":""}"#, Verdict::Fail), Verdict::Fail);
+        assert_eq!(with(r#"{"verdict":"#, Verdict::Pass), Verdict::Inconclusive);
+    }
 
     #[test]
     fn a_secret_in_a_report_is_a_failure_of_the_harness() {

@@ -103,6 +103,8 @@ impl UnreadFile {
 pub struct TwinSources {
     pub cluster_name: Option<String>,
     pub unseal_takes: Option<Span>,
+    /// Whether the files run with replaced addresses and paths.
+    pub rewrite: Option<bool>,
     /// Further files and folders of the deployment, and its record.
     pub files: Vec<Placed<PathBuf>>,
     pub blueprint: Option<Placed<PathBuf>>,

@@ -2,14 +2,16 @@
 
 use crate::document::ParagraphKind::Hanging;
 use crate::document::Style::Strong;
-use crate::document::{self, Block, each};
+use crate::document::{self, Block, Format, each, with_code};
 use vaultquake_model::Provenance;
 
-pub fn twin_lines(twin: Option<&Provenance>) -> Block {
+pub fn twin_lines(twin: Option<&Provenance>, format: Format) -> Block {
     let lines = twin.map(Provenance::lines).unwrap_or_default();
-    each(lines, |(label, text)| Hanging.text(Strong.text(format!("{label}:")) + format!(" {text}")))
+    each(lines, |(label, text)| {
+        Hanging.text(Strong.text(format!("{label}:")) + " " + with_code(&text, format))
+    })
 }
 
 pub fn twin_terminal(twin: &Provenance, colour: bool) -> String {
-    document::terminal::render(&twin_lines(Some(twin)), colour)
+    document::terminal::render(&twin_lines(Some(twin), Format::Terminal), colour)
 }

@@ -1,6 +1,6 @@
 //! The sections below the first screen. Each figure links to the runs that it comes from.
 
-use super::summary::{link, outcome, remedy, with_code};
+use super::summary::{link, outcome, remedy};
 use super::{differences, facts};
 use crate::assessment::{
     Assessment, Assumption, Comparison, EventCost, Forecast, Outcome, Paged, RateSource, Risk, TriedFix,
@@ -14,7 +14,9 @@ use vaultquake_report::document::ParagraphKind::{Caption, Normal, Small};
 use vaultquake_report::document::SectionKind::{Folded, Main, Sub};
 use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::{Code, Muted, QuietBadge, Tag};
-use vaultquake_report::document::{Block, Format, Layout, Span, Table, Text, each, group, list, row};
+use vaultquake_report::document::{
+    Block, Format, Layout, Span, Table, Text, each, group, list, row, with_code,
+};
 
 const LEFT_ASIDE_SHOWN: usize = 200;
 

@@ -1,12 +1,11 @@
 //! What differs between the user's files and what ran.
 
-use super::summary::with_code;
 use crate::assessment::Difference;
 use vaultquake_model::{Verdict, counted};
 use vaultquake_report::document::ParagraphKind::{Normal, Small};
 use vaultquake_report::document::SectionKind::{Folded, Main};
 use vaultquake_report::document::Style::QuietBadge;
-use vaultquake_report::document::{Block, Format, Text, group};
+use vaultquake_report::document::{Block, Format, Text, group, with_code};
 
 const TITLE: &str = "What differs from your files";
 

@@ -1,11 +1,10 @@
 //! The sheet of facts, and the files that were not understood.
 
-use super::summary::with_code;
 use vaultquake_intake::{Basis, MentioningFile, SheetRow};
 use vaultquake_model::Verdict;
 use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::{Code, Plain, QuietBadge};
-use vaultquake_report::document::{Format, Layout, Table, Text, row};
+use vaultquake_report::document::{Format, Layout, Table, Text, row, with_code};
 
 pub const NOT_UNDERSTOOD: &str = "Files that mention the server and were not understood";
 

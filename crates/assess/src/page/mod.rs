@@ -32,6 +32,7 @@ pub fn html(assessment: &Assessment) -> String {
         details::change(assessment),
         trend::since(assessment.since.as_ref(), Format::Html),
         summary::undecided(assessment, Format::Html),
+        twin(assessment, Format::Html),
         document::SectionKind::Main.titled("Facts", facts::sheet(&assessment.facts, Format::Html)),
         assessment.cluster.as_ref().map(cluster::section),
         details::risks(assessment),
@@ -53,6 +54,7 @@ pub fn markdown(assessment: &Assessment) -> String {
         details::change(assessment),
         trend::since(assessment.since.as_ref(), Format::Markdown),
         summary::undecided(assessment, Format::Markdown),
+        twin(assessment, Format::Markdown),
         details::fixes(assessment),
         differences::section(&assessment.differences, Format::Markdown),
         document::SectionKind::Folded.titled("Facts", facts::sheet(&assessment.facts, Format::Markdown)),
@@ -70,6 +72,7 @@ pub fn terminal(assessment: &Assessment, colour: bool) -> String {
         statements,
         trend::since(assessment.since.as_ref(), Format::Terminal),
         summary::undecided(assessment, Format::Terminal),
+        twin(assessment, Format::Terminal),
         differences::section(&assessment.differences, Format::Terminal)
     ];
     document::terminal::render(&text, colour)
@@ -77,6 +80,10 @@ pub fn terminal(assessment: &Assessment, colour: bool) -> String {
 
 fn losses(assessment: &Assessment, format: Format) -> Option<Block> {
     assessment.change.is_none().then(|| total_loss::section(&assessment.total_loss, format))
+}
+
+fn twin(assessment: &Assessment, format: Format) -> Option<Block> {
+    assessment.twin.as_ref().map(|twin| group![Block::Gap, vaultquake_report::twin_lines(Some(twin), format)])
 }
 
 fn about(assessment: &Assessment) -> Block {

@@ -10,7 +10,7 @@ use vaultquake_report::document::ParagraphKind::{Caption, Hanging, Lead, Normal,
 use vaultquake_report::document::SectionKind::Main;
 use vaultquake_report::document::Style::{Code, QuietBadge, Strong};
 use vaultquake_report::document::{
-    Block, Format, Layout, Shape, Span, Table, Text, banner, each, group, list, more, row,
+    Block, Format, Layout, Shape, Span, Table, Text, banner, each, group, list, more, row, with_code,
 };
 use vaultquake_report::{BudgetShare, budget_shares};
 
@@ -39,17 +39,6 @@ pub fn date(time: &str) -> String {
 
 pub fn link(path: &Path, text: &str) -> Text {
     Span::File { path: path.to_string_lossy().into_owned(), text: text.to_owned() }.into()
-}
-
-/// A sentence in which backticks enclose names, as those of files and options are written.
-pub fn with_code(sentence: &str, format: Format) -> Text {
-    if format == Format::Terminal {
-        return sentence.into();
-    }
-    let parts = sentence.split('`').enumerate();
-    parts.fold(Text::default(), |text, (index, part)| {
-        text + if index % 2 == 1 { Code.text(part) } else { part.into() }
-    })
 }
 
 pub fn places(places: &[Place]) -> String {

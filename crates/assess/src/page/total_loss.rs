@@ -1,6 +1,6 @@
 //! The answer to whether everything could be lost.
 
-use super::summary::{TOTAL_LOSS, with_code};
+use super::summary::TOTAL_LOSS;
 use crate::assessment::{Loss, Opening, Standing, TotalLoss};
 use crate::words::{capitalised, listed};
 use std::collections::BTreeSet;
@@ -8,7 +8,7 @@ use vaultquake_report::document::ParagraphKind::Normal;
 use vaultquake_report::document::SectionKind::{Folded, Main};
 use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::QuietBadge;
-use vaultquake_report::document::{Block, Format, Layout, Table, group, row};
+use vaultquake_report::document::{Block, Format, Layout, Table, group, row, with_code};
 
 pub fn section(total: &TotalLoss, format: Format) -> Block {
     let line = |loss: &Loss| {

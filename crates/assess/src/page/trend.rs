@@ -1,6 +1,6 @@
 //! What is new since the assessment before, and the table of `vaultquake trend`.
 
-use super::summary::{date, with_code};
+use super::summary::date;
 use crate::assessment::Since;
 use crate::trend::Point;
 use crate::words::duration;
@@ -9,7 +9,7 @@ use vaultquake_report::document::ParagraphKind::Normal;
 use vaultquake_report::document::SectionKind::Main;
 use vaultquake_report::document::Shape::Short;
 use vaultquake_report::document::Style::QuietBadge;
-use vaultquake_report::document::{Block, Format, Table, each, group, list, row, terminal};
+use vaultquake_report::document::{Block, Format, Table, each, group, list, row, terminal, with_code};
 
 pub fn since(since: Option<&Since>, format: Format) -> Option<Block> {
     let since = since?;

@@ -41,7 +41,11 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         copy: options.copy.clone(),
         audit_logs: options.audit_log.clone(),
     })?;
-    let sources = sources.with_named_data()?;
+    let mut sources = sources.with_named_data()?;
+    if options.migrate {
+        // A migration replays no requests, also if `vaultquake.yaml` names a log.
+        sources.flags.audit_logs.clear();
+    }
     let files = sources.flags.copy.files().ok_or_else(|| usage(NO_SNAPSHOT))?;
     let audit_logs = preflight::audit_logs(&sources.flags.audit_logs).map_err(usage)?;
     let has_commands = options.change.is_some() || !options.check.is_empty();
@@ -135,7 +139,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
 fn upgrade(
     opened: &CheckedSnapshot,
     twin: &Twin,
-    mut run: RunPlan,
+    run: RunPlan,
     rehearsal: &Rehearsal,
 ) -> Result<Exit, CommandError> {
     let mut placed = run.clone();
@@ -148,11 +152,10 @@ fn upgrade(
     placed.overrides.extend(of_config);
     let (exit, folder) =
         opened.run_in_sandbox(&rehearsal.out, placed, Task::Rehearse(rehearsal.clone().into()))?;
-    match FileRecords::read(&folder).fallback().filter(|_| has_hosts && exit == Exit::Trouble) {
-        Some(placement) => {
+    match FileRecords::read(&folder).fallback(&run.scenario).filter(|_| has_hosts && exit == Exit::Trouble) {
+        Some(scenario) => {
             let _ = std::fs::remove_dir_all(folder.root());
-            run.scenario.deployment.hosts.placement = placement;
-            upgrade(opened, twin, run, rehearsal)
+            upgrade(opened, twin, RunPlan { scenario, ..run }, rehearsal)
         }
         None => Ok(exit),
     }

@@ -38,10 +38,10 @@ pub fn upgrade(sandbox: &Sandbox, rehearsal: &Rehearsal, stop: &Stop) -> Result<
         (None, None)
     };
     lines.finish();
-    let deployment = &sandbox.job.run.scenario.deployment;
+    let scenario = &sandbox.job.run.scenario;
     if failure.is_some()
-        && deployment.hosts.are_used()
-        && FileRecords::read(&sandbox.folder).fallback().is_some()
+        && scenario.deployment.hosts.are_used()
+        && FileRecords::read(&sandbox.folder).fallback(scenario).is_some()
     {
         // The command outside begins again.
         return Ok(Exit::Trouble);

@@ -62,12 +62,7 @@ impl Sources {
         if !is_whole && self.config.is_none() && snapshot.is_none() {
             return Ok(Twin::default());
         }
-        let facts = self.deployment.as_ref().map(|deployment| deployment.facts.clone()).unwrap_or_default();
-        let (spec, origins, differences) = Default::default();
-        let mut twin = Description { sources: self, snapshot, facts, spec, origins, differences };
-        twin.origins.settled.name = self.name();
-        twin.origins.settled.overruled.clone_from(&self.overruled);
-        twin.server();
+        let mut twin = Description::new(self, snapshot);
         if is_whole {
             twin.voters()?;
         }
@@ -83,8 +78,31 @@ impl Sources {
         twin.data(traffic);
         let unseal_takes = twin.seal();
         let Description { mut spec, origins, differences, .. } = twin;
-        spec.twin = is_whole.then_some(TwinSettings { unseal_takes, differences, has_balancer: false });
+        spec.twin = is_whole.then_some(TwinSettings { unseal_takes, differences, ..TwinSettings::default() });
         Ok(Twin { spec, origins: Some(origins), untested_route })
+    }
+
+    /// For the drills of an assessment. Their files contain the cluster, so this twin only knows where its parts come from.
+    pub fn describe_drills(deployment: &Deployment, equipment: &Equipment) -> Twin {
+        let mut deployment = deployment.clone();
+        // Drills run the clients, and the assessment names the files that it could not use.
+        (deployment.clients, deployment.not_understood) = Default::default();
+        let sources = Self {
+            deployment: Some(deployment.clone()),
+            record: deployment.running.clone(),
+            ..Self::default()
+        };
+        let mut twin = Description::new(&sources, None);
+        twin.origins.is_of_drills = true;
+        twin.origins.voters =
+            twin.claims(&twin.facts.nodes, None).into_iter().flatten().next().map(|claim| claim.source);
+        twin.files(&deployment);
+        if twin.route(&deployment, equipment).is_some() {
+            twin.origins.stand_in("clients that find a new leader at once");
+        }
+        twin.remarks(&deployment);
+        twin.origins.stand_in("made-up data and requests");
+        Twin { origins: Some(twin.origins), ..Twin::default() }
     }
 
     fn name(&self) -> String {
@@ -112,7 +130,18 @@ impl Sources {
     }
 }
 
-impl Description<'_> {
+impl<'d> Description<'d> {
+    fn new(sources: &'d Sources, snapshot: Option<&'d SnapshotSeen>) -> Self {
+        let facts =
+            sources.deployment.as_ref().map(|deployment| deployment.facts.clone()).unwrap_or_default();
+        let (spec, origins, differences) = Default::default();
+        let mut twin = Self { sources, snapshot, facts, spec, origins, differences };
+        twin.origins.settled.name = sources.name();
+        twin.origins.settled.overruled.clone_from(&sources.overruled);
+        twin.server();
+        twin
+    }
+
     /// What the record or a statement says, the snapshot, and what the files say, in the order in which they count.
     fn claims<T: Clone>(&self, fact: &Fact<T>, of_snapshot: Option<T>) -> [Option<Claim<T>>; 2] {
         let of_snapshot = of_snapshot.map(|value| Claim::new(value, SNAPSHOT));
@@ -199,6 +228,7 @@ impl Description<'_> {
         );
         self.origins.files = has_files.then(|| file_names(files.iter().map(|file| &file.source.file)));
         self.spec.hosts = given.iter().map(|host| host.node_host()).collect();
+        self.spec.is_rewritten = deployment.twin.rewrite == Some(true);
         self.spec.config = Some(deployment.server.config.clone());
     }
 

@@ -33,6 +33,8 @@ pub struct Origins {
     /// The source of their number, unless that is a guess or the scenario's.
     pub voters: Option<String>,
     pub dead_voters: Vec<String>,
+    /// Drills have the balancer and the clients of the user in their own files, and their limits decide nothing.
+    pub is_of_drills: bool,
 }
 
 impl Origins {
@@ -72,7 +74,11 @@ impl Origins {
         own.settled.yours.extend(self.settled.yours.clone());
         own.settled.stand_ins.extend(self.settled.stand_ins.clone());
         add_unsealing(scenario, &mut own);
-        add_limits(scenario, &mut own);
+        if self.is_of_drills {
+            add_clients(scenario, &mut own)
+        } else {
+            add_limits(scenario, &mut own)
+        }
         Provenance {
             name: self.settled.name.clone(),
             overruled: self.settled.overruled.clone(),
@@ -96,7 +102,8 @@ impl Origins {
     }
 
     fn add_files(&self, scenario: &Scenario, own: &mut Self) {
-        match (&self.files, &scenario.deployment.hosts.placement) {
+        let files = self.files.as_ref().filter(|_| scenario.deployment.config.is_some());
+        match (files, &scenario.deployment.hosts.placement) {
             (None, _) => own.stand_in("the servers' configuration"),
             (Some(files), Placement::OnHosts) => own.yours(format!("{files}, on hosts with their own names")),
             (Some(files), Placement::Unset) => own.yours(format!("the first node's options in {files}")),
@@ -118,7 +125,8 @@ impl Origins {
         let balancers = &scenario.deployment.client_path.balancers;
         let has_load =
             scenario.load.is_empty() || scenario.load.iter().any(|load| load.route == Route::balancer());
-        let is_of_twin = scenario.deployment.twin.as_ref().is_some_and(|twin| twin.has_balancer);
+        let is_of_twin =
+            self.is_of_drills || scenario.deployment.twin.as_ref().is_some_and(|twin| twin.has_balancer);
         match balancers.first().filter(|_| has_load && is_of_twin) {
             None => own.stand_in(format!("the scenario's own routes, not {route}")),
             Some(balancer) if users_file(&balancer.kind).is_none() => own.stand_in(route),
@@ -129,10 +137,10 @@ impl Origins {
 
     fn add_voters(&self, scenario: &Scenario, own: &mut Self) {
         let nodes = counted(scenario.blueprint.nodes.into(), "node");
-        match (&self.voters, &scenario.deployment.twin) {
+        match (&self.voters, self.is_of_drills || scenario.deployment.twin.is_some()) {
             (Some(source), _) => own.yours(format!("{nodes} ({source})")),
-            (None, Some(_)) => own.stand_in(format!("{nodes}, which is a guess (`nodes`)")),
-            (None, None) => own.stand_in("the number of nodes, and the routes to them"),
+            (None, true) => own.stand_in(format!("{nodes}, which is a guess (`nodes`)")),
+            (None, false) => own.stand_in("the number of nodes, and the routes to them"),
         }
         let (count, ids) = (self.dead_voters.len() as u64, self.dead_voters.join(", "));
         if count > 0 && scenario.changes_members() {
@@ -152,6 +160,11 @@ fn add_unsealing(scenario: &Scenario, own: &mut Origins) {
         Some(time) => own.yours(format!("{time} until a node is unsealed")),
         None => {}
     }
+}
+
+fn add_clients(scenario: &Scenario, own: &mut Origins) {
+    let clients = scenario.deployment.client_path.clients.iter().filter(|client| client.config.is_some());
+    clients.for_each(|client| own.yours(format!("the client {}", client.id)));
 }
 
 fn add_limits(scenario: &Scenario, own: &mut Origins) {

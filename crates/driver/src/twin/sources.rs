@@ -21,6 +21,7 @@ pub struct TwinFlags {
     pub audit_logs: Vec<PathBuf>,
 }
 
+#[derive(Default)]
 pub struct Sources {
     /// With what `vaultquake.yaml` names, once [`Self::with_named_data`] has added it.
     pub flags: TwinFlags,
@@ -35,8 +36,7 @@ impl Sources {
     pub fn read(flags: TwinFlags) -> Result<Self, CommandError> {
         let config = (!flags.config.is_empty()).then(|| read_config(&flags.config)).transpose();
         let config = config.context("--config").map_err(usage)?;
-        let mut sources =
-            Self { flags, config, deployment: None, record: None, blueprint: None, overruled: Vec::new() };
+        let mut sources = Self { flags, config, ..Self::default() };
         sources.read_like().context("--like").map_err(usage)?;
         Ok(sources)
     }

@@ -19,7 +19,7 @@ use vaultquake_configcheck::nearest;
 use vaultquake_input::{InputError, line_and_message, read_text};
 use vaultquake_model::fits_glob;
 
-const KEYS: [&str; 31] = [
+const KEYS: [&str; 32] = [
     "kind",
     "slo",
     "failover",
@@ -43,6 +43,7 @@ const KEYS: [&str; 31] = [
     "reviewed",
     "cluster_name",
     "unseal_takes",
+    "rewrite",
     "files",
     "record",
     "blueprint",

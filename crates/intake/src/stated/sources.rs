@@ -16,6 +16,7 @@ impl TwinSources {
         Ok(Self {
             cluster_name: file.optional("cluster_name", name)?,
             unseal_takes: file.optional("unseal_takes", unseal_takes)?,
+            rewrite: file.optional("rewrite", Entry::flag)?,
             files: paths("files").chain(file.get("record").map(path)).collect::<Result<_, _>>()?,
             blueprint: file.optional("blueprint", path)?,
             snapshot: file.optional("snapshot", path)?,
@@ -31,6 +32,7 @@ impl TwinSources {
         Self {
             cluster_name: self.cluster_name.or(shared.cluster_name),
             unseal_takes: self.unseal_takes.or(shared.unseal_takes),
+            rewrite: self.rewrite.or(shared.rewrite),
             files: [self.files, shared.files].concat(),
             blueprint: self.blueprint.or(shared.blueprint),
             snapshot: self.snapshot.or(shared.snapshot),

@@ -1,6 +1,6 @@
 //! Where the nodes differ so much from the user's configuration that a pass would not be true of the user's cluster.
 
-use vaultquake_model::{RunInfo, Server};
+use vaultquake_model::{Placement, RunInfo, Server};
 
 const BUILT_INTO_OPENBAO: [&str; 3] = ["kmip", "static", "transit"];
 
@@ -23,14 +23,26 @@ pub fn doubts(info: &RunInfo) -> Vec<String> {
             to.version
         )
     });
-    storage.into_iter().chain(seal).collect()
+    storage.into_iter().chain(seal).chain(failed_file(info)).collect()
+}
+
+/// Rewriting a file repairs its mistakes.
+fn failed_file(info: &RunInfo) -> Option<String> {
+    let deployment = &info.scenario.deployment;
+    let Placement::Rewritten(why) = &deployment.hosts.placement else { return None };
+    deployment.twin.as_ref()?.has_failed_file.then(|| {
+        format!(
+            "only rewritten files ran, because {}. If yours work in production, state `rewrite: true` in vaultquake.yaml",
+            why.trim_end_matches('.')
+        )
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use crate::verdict::judge;
     use vaultquake_model::testing::steady_run;
-    use vaultquake_model::{Server, ServerConfig, Verdict};
+    use vaultquake_model::{Placement, Server, ServerConfig, TwinSettings, Verdict};
 
     fn verdict(config: ServerConfig, from: &str, to: &str) -> (Verdict, String) {
         let openbao = |version: &str| Server { product: "openbao".into(), version: version.into() };
@@ -39,6 +51,22 @@ mod tests {
         run.info.scenario.deployment.config = Some(config);
         let result = judge(&run);
         (result.verdict, result.reasons.join("; "))
+    }
+
+    #[test]
+    fn a_twin_whose_own_files_failed_does_not_pass_with_rewritten_ones() {
+        for (has_failed_file, verdict) in [(true, Verdict::Inconclusive), (false, Verdict::Pass)] {
+            let mut run = steady_run().build();
+            let deployment = &mut run.info.scenario.deployment;
+            deployment.config = Some(ServerConfig::default());
+            deployment.hosts.placement = Placement::Rewritten("HAProxy finds no node".into());
+            deployment.twin = Some(TwinSettings { has_failed_file, ..TwinSettings::default() });
+            let result = judge(&run);
+            assert_eq!(
+                (result.verdict, result.reasons.concat().contains("finds no node")),
+                (verdict, has_failed_file)
+            );
+        }
     }
 
     #[test]

@@ -64,6 +64,8 @@ pub struct TwinSettings {
     pub unseal_takes: Option<Span>,
     /// Whether the scenario's balancer is that of the cluster.
     pub has_balancer: bool,
+    /// Whether the files are rewritten, because a program reported an error with them as they are.
+    pub has_failed_file: bool,
     /// Those that are known before the run, which writes them to its journal.
     #[serde(skip_serializing_if = "crate::is_unstored")]
     pub differences: Vec<FileDifference>,

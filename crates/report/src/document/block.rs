@@ -1,5 +1,6 @@
 //! The parts of a document. A paragraph, list or table without content is not shown.
 
+use super::Format;
 use vaultquake_model::Verdict;
 
 pub enum Block {
@@ -176,6 +177,17 @@ impl Style {
         let text = text.as_ref();
         if text.is_empty() { Text::default() } else { Span::Styled(self, text.to_owned()).into() }
     }
+}
+
+/// A sentence in which backticks enclose names, as those of files and options are written.
+pub fn with_code(sentence: &str, format: Format) -> Text {
+    if format == Format::Terminal {
+        return sentence.into();
+    }
+    let parts = sentence.split('`').enumerate();
+    parts.fold(Text::default(), |text, (index, part)| {
+        text + if index % 2 == 1 { Style::Code.text(part) } else { part.into() }
+    })
 }
 
 impl Text {

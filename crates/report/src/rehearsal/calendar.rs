@@ -23,7 +23,7 @@ pub fn calendar_html(calendar: &Calendar) -> String {
         head,
         about(&calendar.scope),
         time_line(calendar),
-        twin_lines(calendar.twin.as_ref()),
+        twin_lines(calendar.twin.as_ref(), Format::Html),
         body(calendar, Format::Html)
     ];
     document::html::render(&format!("{word}: {title}"), &page)
@@ -34,7 +34,7 @@ pub fn calendar_markdown(calendar: &Calendar) -> String {
     let head = banner(calendar.verdict, &word, title(&calendar.scope).into(), Lead.text(headline));
     let text = group![
         head,
-        twin_lines(calendar.twin.as_ref()),
+        twin_lines(calendar.twin.as_ref(), Format::Markdown),
         body(calendar, Format::Markdown),
         about(&calendar.scope)
     ];
@@ -46,7 +46,7 @@ pub fn calendar_terminal(calendar: &Calendar, colour: bool) -> String {
     let title = Strong.text(title(&calendar.scope));
     let head = banner(calendar.verdict, word(calendar.verdict), title, Lead.text(&calendar.headline));
     document::terminal::render(
-        &group![head, twin_lines(calendar.twin.as_ref()), body(calendar, Format::Terminal)],
+        &group![head, twin_lines(calendar.twin.as_ref(), Format::Terminal), body(calendar, Format::Terminal)],
         colour,
     )
 }

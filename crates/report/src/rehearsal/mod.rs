@@ -55,7 +55,7 @@ pub fn rehearsal_terminal(whole: &RehearsalReport, colour: bool) -> String {
 
 fn body(whole: &RehearsalReport, format: Format) -> Block {
     group![
-        twin_lines(whole.twin.as_ref()),
+        twin_lines(whole.twin.as_ref(), format),
         each(sections::sections(whole), |topic| topic.section(format).into())
     ]
 }

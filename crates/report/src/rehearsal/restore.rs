@@ -22,14 +22,24 @@ pub fn restore_html(report: &RestoreReport) -> String {
     let head = banner(report.verdict, word, (&title).into(), Lead.text(&report.headline));
     document::html::render(
         &format!("{word}: {title}"),
-        &group![head, about(report), twin_lines(report.twin.as_ref()), body(report, Format::Html)],
+        &group![
+            head,
+            about(report),
+            twin_lines(report.twin.as_ref(), Format::Html),
+            body(report, Format::Html)
+        ],
     )
 }
 
 pub fn restore_markdown(report: &RestoreReport) -> String {
     let (word, headline) = (format!("{}:", word(report.verdict)), Strong.text(&report.headline));
     let head = banner(report.verdict, &word, title(report).into(), Lead.text(headline));
-    let text = group![head, twin_lines(report.twin.as_ref()), body(report, Format::Markdown), about(report)];
+    let text = group![
+        head,
+        twin_lines(report.twin.as_ref(), Format::Markdown),
+        body(report, Format::Markdown),
+        about(report)
+    ];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
 }
 
@@ -38,7 +48,7 @@ pub fn restore_terminal(report: &RestoreReport, colour: bool) -> String {
     let head =
         banner(report.verdict, word(report.verdict), Strong.text(title(report)), Lead.text(&report.headline));
     document::terminal::render(
-        &group![head, twin_lines(report.twin.as_ref()), body(report, Format::Terminal)],
+        &group![head, twin_lines(report.twin.as_ref(), Format::Terminal), body(report, Format::Terminal)],
         colour,
     )
 }

@@ -4,7 +4,7 @@ use super::restore::{checks_by_verdict, checks_junit, steps_table};
 use super::topic::{TIME, word};
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::SectionKind::Main;
-use crate::document::{self, Block, banner, group, list};
+use crate::document::{self, Block, Format, banner, group, list};
 use crate::twin::twin_lines;
 use vaultquake_model::MigrationReport;
 
@@ -15,16 +15,19 @@ const NOT_TESTED: [&str; 3] = [
 ];
 
 pub fn migration_html(report: &MigrationReport) -> String {
-    document::html::render(&format!("{}: {}", word(report.verdict), title(report)), &dated_sheet(report))
+    document::html::render(
+        &format!("{}: {}", word(report.verdict), title(report)),
+        &dated_sheet(report, Format::Html),
+    )
 }
 
 pub fn migration_markdown(report: &MigrationReport) -> String {
-    document::markdown::render(&dated_sheet(report), document::markdown::CHARACTERS_MAX)
+    document::markdown::render(&dated_sheet(report, Format::Markdown), document::markdown::CHARACTERS_MAX)
 }
 
 /// Ends with a line break.
 pub fn migration_terminal(report: &MigrationReport, colour: bool) -> String {
-    document::terminal::render(&sheet(report), colour)
+    document::terminal::render(&sheet(report, Format::Terminal), colour)
 }
 
 pub fn migration_junit(report: &MigrationReport) -> String {
@@ -36,14 +39,17 @@ fn title(MigrationReport { storage, from, to, .. }: &MigrationReport) -> String 
     format!("Storage {storage} → raft on {} {}{then}", from.product, from.version)
 }
 
-fn dated_sheet(report: &MigrationReport) -> Block {
-    group![sheet(report), Block::Facts(vec![("Rehearsed", report.began_at.strftime(TIME).to_string())])]
+fn dated_sheet(report: &MigrationReport, format: Format) -> Block {
+    group![
+        sheet(report, format),
+        Block::Facts(vec![("Rehearsed", report.began_at.strftime(TIME).to_string())])
+    ]
 }
 
-fn sheet(report: &MigrationReport) -> Block {
+fn sheet(report: &MigrationReport, format: Format) -> Block {
     group![
         banner(report.verdict, word(report.verdict), title(report).into(), Lead.text(&report.headline)),
-        twin_lines(report.twin.as_ref()),
+        twin_lines(report.twin.as_ref(), format),
         checks_by_verdict(&report.checks),
         report.way_out.as_ref().map(|text| Main.titled("Another order", Normal.text(text))),
         report.downtime_ms.map(|_| Main.titled("Downtime", steps_table(&report.steps))),

@@ -2,8 +2,8 @@
 
 use crate::document::ParagraphKind::Small;
 use crate::document::SectionKind::Main;
-use crate::document::Style::{Code, QuietBadge};
-use crate::document::{Block, Text};
+use crate::document::Style::QuietBadge;
+use crate::document::{Block, Format, with_code};
 use std::path::Path;
 use vaultquake_model::{FileDifference, Verdict};
 
@@ -20,10 +20,7 @@ pub(super) fn section(differences: &[FileDifference]) -> Option<Block> {
     let entries = differences.iter().map(|difference| {
         let name = difference.file.as_ref().and_then(|file| file.file_name());
         let mark = if difference.can_change_result { "can change the result" } else { "" };
-        let parts = difference.done.split('`').enumerate();
-        let done = parts.fold(Text::default(), |text, (index, part)| {
-            text + if index % 2 == 1 { Code.text(part) } else { part.into() }
-        });
+        let done = with_code(&difference.done, Format::Html);
         let place = name.map(|name| format!("In {}. ", file_with_lines(name.as_ref(), &difference.lines)));
         let details = format!("{}Not tested: {}.", place.unwrap_or_default(), difference.untested);
         (QuietBadge(Verdict::Inconclusive).text(mark).between("", " ") + done, Small.text(details))

@@ -5,7 +5,7 @@ use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::SectionKind::Main;
 use crate::document::Shape::Short;
 use crate::document::Style::{Code, Plain, Strong};
-use crate::document::{self, Block, Span, Table, banner, group, icon, more, row};
+use crate::document::{self, Block, Format, Span, Table, banner, group, icon, more, row};
 use crate::styled_labels::title_with_id;
 use crate::twin::twin_lines;
 use crate::violations::headline;
@@ -22,7 +22,7 @@ pub fn markdown(result: &RunResult) -> String {
         group![Lead.text(summary_sentence::sentence(result, None)), sections::reasons(result, ROWS_MAX)];
     let summary = group![
         banner(result.verdict, labels::verdict_word(result.verdict), Plain.text(&result.scenario), head),
-        twin_lines(result.twin.as_ref()),
+        twin_lines(result.twin.as_ref(), Format::Markdown),
         sections::upgrade(result, ROWS_MAX),
         sections::alerts(result, ROWS_MAX, ROWS_MAX),
         objectives(result),

@@ -5,7 +5,7 @@ use crate::document::ParagraphKind::{Caption, Lead, Normal, Small};
 use crate::document::SectionKind::{Article, Folded, Main, Sub, Unfolded};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Code, Limit, Measured, Muted, Note, Plain, Strong, Tag};
-use crate::document::{self, Block, Layout, Row, Span, Table, Text, banner, each, group, more, row};
+use crate::document::{self, Block, Format, Layout, Row, Span, Table, Text, banner, each, group, more, row};
 use crate::number_format::{count, counted, latency, moment};
 use crate::styled_labels::{badge, title_with_id};
 use crate::twin::twin_lines;
@@ -73,7 +73,7 @@ fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference],
     let page = group![
         banner(result.verdict, word, Plain.text(&result.scenario), head),
         sections::facts(result),
-        twin_lines(result.twin.as_ref()),
+        twin_lines(result.twin.as_ref(), Format::Html),
         sections::upgrade(result, usize::MAX),
         sections::alerts(result, detail.rows, usize::MAX),
         Main.titled(

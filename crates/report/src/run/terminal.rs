@@ -5,7 +5,7 @@ use crate::document::ParagraphKind::{Hanging, Lead, Line, Normal};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain, Strong};
 use crate::document::terminal::{COLUMNS, fit, render};
-use crate::document::{Block, Row, Table, Text, banner, each, group, indented, list, more, row};
+use crate::document::{Block, Format, Row, Table, Text, banner, each, group, indented, list, more, row};
 use crate::number_format::{count, counted, duration};
 use crate::styled_labels::badge_style;
 use crate::twin::twin_lines;
@@ -77,7 +77,7 @@ fn head(result: &RunResult) -> Block {
         list(notable::reasons(&reasons, LINES_MAX).map(|reason| Strong.text(reason))),
         more(reasons.len(), LINES_MAX, "reasons in the report"),
         upgrade(result),
-        result.twin.as_ref().map(|twin| group![Block::Gap, twin_lines(Some(twin))]),
+        result.twin.as_ref().map(|twin| group![Block::Gap, twin_lines(Some(twin), Format::Terminal)]),
     ];
     banner(result.verdict, labels::verdict_word(result.verdict), title, head)
 }

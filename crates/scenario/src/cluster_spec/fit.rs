@@ -5,8 +5,8 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Autopilot, Blueprint, Bound, Comparison, FaultKind, NodeId, Objective, ObjectiveId, Route, Scenario,
-    Span, Step, Target, Unit, bail,
+    Autopilot, Blueprint, Bound, Comparison, FaultKind, NodeId, Objective, ObjectiveId, Placement, Route,
+    Scenario, Span, Step, Target, Unit, bail,
 };
 
 const PROMISED_BY: &str = "your vaultquake.yaml";
@@ -81,6 +81,9 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     let Some(twin) = &cluster.twin else { return Ok(()) };
     deployment.twin = Some(twin.clone());
     deployment.hosts.first = 0;
+    if cluster.is_rewritten {
+        deployment.hosts.placement = Placement::Rewritten("vaultquake.yaml says `rewrite: true`".into());
+    }
     deployment.asynchronous_commit |= cluster.asynchronous_commit;
     if deployment.membership.autopilot == Autopilot::default() {
         deployment.membership.autopilot.clone_from(&cluster.autopilot);

@@ -27,6 +27,8 @@ pub struct ClusterSpec {
     pub config: Option<ServerConfig>,
     /// The files of each node, those of dead voters last.
     pub hosts: Vec<NodeHost>,
+    /// Whether the team has chosen rewritten files.
+    pub is_rewritten: bool,
     pub autopilot: Autopilot,
     /// PostgreSQL, as the storage, has `synchronous_commit = off`.
     pub asynchronous_commit: bool,
