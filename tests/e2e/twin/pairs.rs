@@ -19,9 +19,10 @@ type Case = [&'static str; 5];
 
 /// The quick tier shows that a plan refuses the others, except those that need a second Vault or the KMS of a snapshot.
 fn can_work(&[source, storage, seal, backend, scenario]: &Case) -> bool {
-    (storage == "raft" || backend == "process" && source != "snapshot" && scenario != "leader-isolated")
+    let needs_raft = matches!(scenario, "leader-isolated" | "upgrade/rolling");
+    (storage == "raft" || backend == "process" && source != "snapshot" && !needs_raft)
         && (source != "snapshot" || backend == "process" && matches!(seal, "shamir" | "static"))
-        && (storage != "consul" || seal != "static" && scenario != "upgrade/rolling")
+        && (storage != "consul" || seal != "static")
 }
 
 fn pairs(case: Case) -> impl Iterator<Item = (&'static str, &'static str)> {
