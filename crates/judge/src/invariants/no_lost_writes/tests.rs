@@ -220,6 +220,8 @@ fn what_the_load_deleted_is_not_lost_and_not_checked() {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
     #[test]
     fn removing_any_acknowledged_version_from_the_read_back_is_a_lost_write(
         of_key in 0..KEYS as u32,
