@@ -42,8 +42,18 @@ impl<'f> Heal<'f> {
     }
 
     pub fn may_have_ended(&self, outage: &Outage) -> bool {
-        (outage.start_ms..outage.end_ms).contains(&self.requested_ms)
-            && (self.lags_the_cluster(outage.end_ms - self.applied_ms) || self.is_early_for_cluster())
+        // Long after the failover, a short stall may coincide with the heal.
+        let is_stall = outage.start_ms > self.requested_ms - RECENT_MS
+            && self
+                .failover
+                .phases_ms
+                .first_write
+                .is_some_and(|back_ms| outage.start_ms > self.applied_ms + back_ms);
+        !is_stall
+            && (outage.start_ms..outage.end_ms).contains(&self.requested_ms)
+            && (Route::named(&outage.route).is_some_and(|route| route.is_service())
+                || self.lags_the_cluster(outage.end_ms - self.applied_ms)
+                || self.is_early_for_cluster())
     }
 
     /// `failing_ms` counts from the fault.
@@ -70,10 +80,13 @@ impl<'f> Heal<'f> {
     }
 }
 
+fn needs_the_end(figure: &Measurement, bound: &Bound) -> bool {
+    figure.verdict == Verdict::Pass && !bound.holds(f64::INFINITY)
+}
+
 /// Takes the pass from a figure that an early heal may have shortened.
 pub fn cut_short(figure: Measurement, bound: &Bound, early_heal: Option<Heal>) -> Measurement {
-    let needs_the_end = figure.verdict == Verdict::Pass && !bound.holds(f64::INFINITY);
-    let Some(heal) = early_heal.filter(|_| needs_the_end) else { return figure };
+    let Some(heal) = early_heal.filter(|_| needs_the_end(&figure, bound)) else { return figure };
     let heals_on_failover = heal.facts.run.info.scenario.timeline.iter().any(|step| step.heal_on_failover);
     let why = format!(
         "requests worked again only after the heal at {:.1} s, which shows no failover; raise `heal_after`{}",
@@ -81,4 +94,33 @@ pub fn cut_short(figure: Measurement, bound: &Bound, early_heal: Option<Heal>) -
         if heals_on_failover { " and remove `heal_on_failover`" } else { "" }
     );
     Measurement { verdict: Verdict::Inconclusive, ..figure }.noted(&why)
+}
+
+/// The same for an outage that lasted until a follower was back. The cluster served meanwhile, so the route never left that node.
+pub fn cut_short_by_a_follower(
+    figure: Measurement,
+    bound: &Bound,
+    facts: &Facts,
+    outages: &[&Outage],
+) -> Measurement {
+    let ends_an_outage = |fault: &&FaultFact| {
+        let is_ended = |outage: &&Outage| {
+            outage.fault.as_ref() == Some(&fault.id)
+                && fault
+                    .heal_requested_ms
+                    .is_some_and(|heal_ms| (outage.start_ms + RECENT_MS..outage.end_ms).contains(&heal_ms))
+        };
+        !fault.down().is_empty()
+            && fault.kind.heals_itself_after().is_none()
+            && outages.iter().any(is_ended)
+            && facts.failovers.iter().all(|failover| failover.fault != fault.id)
+            && facts.lost_quorum(fault).is_none()
+    };
+    match facts.disturbing_faults().find(ends_an_outage).filter(|_| needs_the_end(&figure, bound)) {
+        Some(fault) => figure.doubted(format!(
+            "requests worked again only after the heal of {}; raise `heal_after`",
+            fault.id
+        )),
+        None => figure,
+    }
 }

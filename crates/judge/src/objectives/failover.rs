@@ -1,6 +1,6 @@
 //! What a failure cost: the outage, lost writes, and the time to full redundancy.
 
-use super::early_heal::{Heal, cut_short};
+use super::early_heal::{Heal, cut_short, cut_short_by_a_follower};
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
 use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, longest_outage_ms};
@@ -66,6 +66,7 @@ fn longest_outage(
         let outages: Vec<&Outage> = facts.outages.iter().filter(is_its).collect();
         let figure =
             outage_of(facts, &bound, part, longest_outage_ms(outages.iter().copied()), applied_ms, unit);
+        let figure = cut_short_by_a_follower(figure, &bound, facts, &outages);
         let served_until_ms = facts.of_part(part).last_ms(|op| op.is_served, |total| total.last_done_us);
         let is_open = |outage: &&Outage| {
             outage.end_ms - outage.start_ms >= OPEN_OUTAGE_MS

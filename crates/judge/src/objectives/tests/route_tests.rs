@@ -89,6 +89,36 @@ fn an_outage_that_the_heal_may_have_ended_is_a_lower_limit() {
 }
 
 #[test]
+fn a_balancer_that_returns_with_the_heal_does_not_pass_even_just_after_the_cluster() {
+    let (id, run) = ("failover.rto", healed_at(23.3e3, balanced(23.5e3)));
+    check(run.promise(id, "< 60 s"), id, Inconclusive, Some(11.502), "only after the heal");
+}
+
+#[test]
+fn a_stall_that_coincides_with_the_heal_casts_no_doubt_on_the_failover() {
+    let run = with_route("service:haproxy", 10.0, |t_ms| {
+        (12e3..24e3).contains(&t_ms) || (25.9e3..26.2e3).contains(&t_ms)
+    });
+    check(healed_at(26e3, run).promise("failover.rto", "< 60 s"), "failover.rto", Pass, Some(12.002), "");
+}
+
+#[test]
+fn a_route_that_waits_for_a_follower_does_not_pass() {
+    for (back_ms, verdict) in [(21e3, Inconclusive), (15e3, Pass)] {
+        let response =
+            |t_ms| if (12e3..back_ms).contains(&t_ms) { Response::refused(1.0) } else { Response::ok(2.0) };
+        let run = RunBuilder::new()
+            .load("kv2.write", "service:haproxy", 10.0)
+            .phases(2e3, 12e3, 27e3, 40e3)
+            .promise("failover.rto", "< 60 s")
+            .requested(12_000.0, "f1", FaultKind::Kill, "follower", &["n2"])
+            .applied(12_001.0, "f1")
+            .traffic(0, 0.0, 40e3, response);
+        assert_eq!(row(&healed_at(20e3, run).build(), "failover.rto").verdict, verdict);
+    }
+}
+
+#[test]
 fn a_promise_can_name_its_route() {
     for (id, verdict, measured) in [
         ("failover.mttr.leader", Pass, Some(11.001)),
