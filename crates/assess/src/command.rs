@@ -6,7 +6,7 @@ use crate::equipment::{Equipment, open_laboratory, server_candidates, state_serv
 use crate::logged_growth::LoggedGrowth;
 use crate::options::AssessOptions;
 use crate::plan::{Setting, Timing, storage};
-use crate::schedule::Places;
+use crate::schedule::{BusyShare, Places};
 use crate::sizes::{Capacity, trials};
 use crate::variant::Variant;
 use crate::{collecting, doubts, inputs, page, questions, trend};
@@ -100,6 +100,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     }
     // The time limit does not count the wait for another command.
     drop(console.lock_machine()?);
+    BusyShare::warning().inspect(|warning| console.line(warning));
     let began = Instant::now();
     let bench = Bench {
         laboratory,

@@ -6,6 +6,7 @@
 use std::time::Duration;
 use vaultquake_cluster::machine;
 use vaultquake_cluster::machine::cpu::{self, MachineCpu};
+use vaultquake_cluster::machine::idle_work::IdleWork;
 
 /// A server of a drill takes about a twentieth of a core, and a third of the machine has to stay free.
 const SERVERS_PER_CORE: u32 = 13;
@@ -13,6 +14,7 @@ const MEMORY_PER_SERVER_MIB: u64 = 200;
 const AT_ONCE_MAX: u16 = 32;
 /// Shares of the machine's processor time.
 const HAS_ROOM_BELOW: f64 = 0.7;
+const IS_BUSY_FROM: f64 = 0.45;
 const IS_FULL_FROM: f64 = 0.93;
 const IS_CALM_BELOW: f64 = 0.55;
 /// Starting servers fills the machine for fewer windows than these.
@@ -22,20 +24,38 @@ pub const WINDOW: Duration = Duration::from_millis(1_500);
 /// Setup, steady load, recovery and collection of a drill.
 pub const AROUND_THE_FAULT: Duration = Duration::from_secs(45);
 
-/// Tells which share of the machine was busy since it was last asked.
-pub struct BusyShare(Option<MachineCpu>);
+/// Tells which share of the machine was busy since it was last asked. Work at idle priority leaves it free.
+#[derive(Default)]
+pub struct BusyShare {
+    before: Option<MachineCpu>,
+    idle_work: IdleWork,
+}
 
 impl BusyShare {
     pub fn watch() -> Self {
-        Self(cpu::machine().ok())
+        let mut watching = Self::default();
+        watching.take();
+        watching
     }
 
     pub fn take(&mut self) -> f64 {
         let now = cpu::machine().ok();
-        let window = std::mem::replace(&mut self.0, now).zip(now);
-        let window = window.filter(|(before, now)| now.total_s > before.total_s);
-        window
-            .map_or(0.0, |(before, now)| 1.0 - (now.idle_s - before.idle_s) / (now.total_s - before.total_s))
+        let window = std::mem::replace(&mut self.before, now).zip(now);
+        let (total_s, idle_s) = window
+            .map_or((0.0, 0.0), |(before, now)| (now.total_s - before.total_s, now.idle_s - before.idle_s));
+        let busy_s = total_s - idle_s - self.idle_work.part_of(total_s - idle_s);
+        if total_s > 0.0 { busy_s / total_s } else { 0.0 }
+    }
+
+    /// For the time before the first drill.
+    pub fn warning() -> Option<String> {
+        let mut watching = Self::watch();
+        std::thread::sleep(WINDOW / 3);
+        let share = Some(watching.take()).filter(|share| *share >= IS_BUSY_FROM)?;
+        Some(format!(
+            "warning: other work takes {:.0} % of this machine. Drills that pass give upper bounds, and others may give no result",
+            share * 100.0
+        ))
     }
 }
 

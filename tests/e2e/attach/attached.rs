@@ -158,6 +158,7 @@ fn notable(seen: &[Event]) -> Vec<&Event> {
             event,
             Event::Control { .. }
                 | Event::Cpu { .. }
+                | Event::IdleCpu { .. }
                 | Event::Indices { .. }
                 | Event::Health { .. }
                 | Event::ReadBack { .. }

@@ -4,7 +4,7 @@
 use std::{fs, io};
 
 /// The kernel counts in hundredths of a second on every architecture that we support.
-const TICKS_PER_SECOND: f64 = 100.0;
+pub(super) const TICKS_PER_SECOND: f64 = 100.0;
 
 /// The CPU time of all cores together, since the machine started.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -22,6 +22,7 @@ pub mod cpu;
 mod current_exe;
 mod disk_throttle;
 mod file_lock;
+pub mod idle_work;
 pub mod lock;
 mod loop_disk;
 mod mounted_disk;

@@ -24,7 +24,7 @@ struct CpuUse {
     capacity: f64,
     /// The servers and the harness, of parallel runs too.
     load: f64,
-    /// Other processes, and other guests of the host.
+    /// Other processes, unless they have idle priority, and other guests of the host.
     others: f64,
 }
 
@@ -102,16 +102,23 @@ impl Facts<'_> {
     /// The windows that are wanted by their start and end. An attached cluster has none.
     fn cpu_use(&self, is_wanted: impl Fn(f64, f64) -> bool) -> Vec<CpuUse> {
         let Some(cores) = self.shared_cores() else { return Vec::new() };
-        let window = |(t_ms, event): (f64, &Event)| match *event {
-            Event::Cpu { window_ms, servers, harness, siblings, other, steal }
-                if is_wanted(t_ms - window_ms, t_ms) =>
-            {
-                let capacity = f64::from(cores) * window_ms / 1e3;
-                Some(CpuUse { capacity, load: servers + harness + siblings, others: other + steal })
+        let (mut windows, mut idle_s) = (Vec::new(), 0.0);
+        for (t_ms, event) in self.events() {
+            match *event {
+                Event::IdleCpu { seconds } => idle_s = seconds,
+                Event::Cpu { window_ms, servers, harness, siblings, other, steal } => {
+                    let others = other - std::mem::take(&mut idle_s) + steal;
+                    let (capacity, load) = (f64::from(cores) * window_ms / 1e3, servers + harness + siblings);
+                    windows.extend(is_wanted(t_ms - window_ms, t_ms).then_some(CpuUse {
+                        capacity,
+                        load,
+                        others,
+                    }));
+                }
+                _ => {}
             }
-            _ => None,
-        };
-        self.events().filter_map(window).collect()
+        }
+        windows
     }
 
     fn is_load_too_high(&self) -> bool {

@@ -47,7 +47,8 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             bound_us,
             kept,
         );
-        if let Some(doubt) = late.as_ref().or(doubt.as_ref()) {
+        // A busy machine only adds time, so a limit that was met on it is met.
+        if let Some(doubt) = late.as_ref().or(doubt.as_ref().filter(|_| !kept)) {
             figure = figure.doubted(doubt.clone());
         } else if figure.verdict == Verdict::Fail && facts.others_can_delay(span.start_ms, span.end_ms) {
             let cpu = cpu(facts, span.start_ms, span.end_ms);

@@ -7,14 +7,16 @@ use crate::facts::{ELECTION_MS, Facts, FaultFact, OverloadCause, Spans};
 use crate::history::{Request, Shape};
 use crate::objectives::{had_no_failover, promises};
 use vaultquake_model::{
-    Assertion, Criterion, Entry, ErrorKind, Event, FaultKind, InvariantRow, OVERLOAD_BY_LOAD_ROW,
-    OVERLOAD_BY_OTHERS_ROW, ObjectiveId, ObjectiveRow, Operation, Phase, Role, ServiceLevel, Verdict,
-    Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
+    Assertion, Credential, Criterion, EndRule, Entry, ErrorKind, Event, FaultKind, InvariantRow,
+    OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, ObjectiveRow, Operation, Phase, Role,
+    ServiceLevel, Verdict, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
 /// These say only that something took too long. The other violations of their invariants have no excuse.
-const TOO_LATE: [Code; 4] =
+pub(crate) const TOO_LATE: [Code; 4] =
     [Code::StormLoginsUnserved, Code::StormLeasesRemain, Code::NodesAgreedLate, Code::RaftIndexBehind];
+/// For so long after its time, a starved server may still be revoking a lease.
+const SLOW_REVOCATION_MS: f64 = 5_000.0;
 
 /// Shares of requests depend on it too, because a slow server misses deadlines. Latencies are excused where they are
 /// judged.
@@ -57,10 +59,22 @@ pub(super) fn excuse_for_busy_machine(
     }
     let is_late = |violation: &Violation| TOO_LATE.iter().any(|code| violation.code() == Some(code.name()));
     for row in invariants.iter_mut().filter(|row| !row.violations.is_empty()) {
-        if row.violations.iter().all(is_late) {
+        if row.violations.iter().all(|violation| is_late(violation) || is_slow_revocation(violation)) {
             excuse(&mut row.verdict, &mut row.note, &why);
         }
     }
+}
+
+/// A token is refused by its time, but a lease ends only once a worker of the server has revoked it.
+fn is_slow_revocation(violation: &Violation) -> bool {
+    let entries =
+        Vec::from_iter(violation.evidence.iter().filter_map(|line| serde_json::from_str::<Entry>(line).ok()));
+    let [minted, sighting] = &entries[..] else { return false };
+    let Event::Minted { ttl_ms, credential: Credential::Lease, end: EndRule::LeftAlone, .. } = minted.event
+    else {
+        return false;
+    };
+    matches!(sighting.event, Event::Sighting { sent_ms, alive: Some(true), .. } if sent_ms < minted.t_ms + ttl_ms + SLOW_REVOCATION_MS)
 }
 
 /// One row for each cause of an overload. They do not decide the verdict.

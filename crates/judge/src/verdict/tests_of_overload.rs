@@ -94,3 +94,39 @@ fn no_overload_excuses_a_lost_write() {
         check(&run, Verdict::Fail, &[]);
     }
 }
+
+#[test]
+fn a_build_at_idle_priority_excuses_nothing() {
+    let mut run = with_cpu(slow_failover(), |_| BUILDING);
+    for entry in std::mem::take(&mut run.journal) {
+        if let Event::Cpu { other: seconds, .. } = entry.event {
+            run.journal.push(vaultquake_model::Entry { t_ms: entry.t_ms, event: Event::IdleCpu { seconds } });
+        }
+        run.journal.push(entry);
+    }
+    check(&run, Verdict::Fail, &[]);
+}
+
+#[test]
+fn overload_excuses_a_lease_that_ends_a_little_late_and_no_token() {
+    use vaultquake_model::Credential::{Lease, Token};
+    for (credential, sent_ms, used, verdict) in [
+        (Lease, 8.5e3, BUILDING, Verdict::Inconclusive),
+        (Lease, 8.5e3, IDLE, Verdict::Fail),
+        (Lease, 15e3, BUILDING, Verdict::Fail),
+        (Token, 8.5e3, BUILDING, Verdict::Fail),
+    ] {
+        let (fault, subject, end) =
+            (String::from("f1"), String::from("a"), vaultquake_model::EndRule::LeftAlone);
+        let sighting = Event::Sighting {
+            fault: fault.clone(),
+            subject: subject.clone(),
+            node: node("n2"),
+            sent_ms,
+            alive: Some(true),
+        };
+        let minted = Event::Minted { fault, subject, ttl_ms: 5e3, documented_ttl_ms: None, credential, end };
+        let run = steady_run().expect(&["token-expiry"]).event(2e3, minted).event(sent_ms + 3.0, sighting);
+        assert_eq!(judge(&with_cpu(run.build(), |_| used)).verdict, verdict, "{sent_ms} {used:?}");
+    }
+}

@@ -292,6 +292,10 @@ pub enum Event {
         other: f64,
         steal: f64,
     },
+    /// The part of `other` in the next [`Event::Cpu`] that ran at idle priority.
+    IdleCpu {
+        seconds: f64,
+    },
 
     /// A short-lived token, lease or secret id was created. `subject` is a name that the harness gives it,
     /// never the token.

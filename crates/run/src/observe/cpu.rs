@@ -7,15 +7,19 @@ use std::time::Duration;
 use tokio::time::{MissedTickBehavior, interval};
 use vaultquake_cluster::backend::{Cluster, ParallelRuns};
 use vaultquake_cluster::machine::cpu;
+use vaultquake_cluster::machine::idle_work::IdleWork;
 use vaultquake_model::Event;
 use vaultquake_model::record::Journal;
 
 const EVERY: Duration = Duration::from_secs(1);
+/// With less CPU time of others in a window, it is not worth reading the priority of every process.
+const OTHERS_S_MIN: f64 = 0.25;
 
 pub async fn watch(cluster: Arc<dyn Cluster>, siblings: ParallelRuns, journal: Journal) {
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut before: Option<(f64, Reading)> = None;
+    let mut idle_work = IdleWork::default();
     loop {
         ticks.tick().await;
         let now_ms = journal.now_ms();
@@ -25,12 +29,18 @@ pub async fn watch(cluster: Arc<dyn Cluster>, siblings: ParallelRuns, journal: J
             let siblings = now.siblings.since(&before.siblings);
             let harness = (now.harness_s - before.harness_s).max(0.0);
             let busy = now.busy_s - before.busy_s;
+            let other = (busy - servers - siblings - harness).max(0.0);
+            if other < OTHERS_S_MIN {
+                idle_work = IdleWork::default();
+            } else if let Some(seconds) = Some(idle_work.part_of(other)).filter(|seconds| *seconds > 0.0) {
+                journal.write(Event::IdleCpu { seconds });
+            }
             journal.write(Event::Cpu {
                 window_ms: now_ms - before_ms,
                 servers,
                 harness,
                 siblings,
-                other: (busy - servers - siblings - harness).max(0.0),
+                other,
                 steal: (now.steal_s - before.steal_s).max(0.0),
             });
         }

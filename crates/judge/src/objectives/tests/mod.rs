@@ -151,24 +151,28 @@ fn a_stall_of_two_seconds_shows_as_a_p99_of_two_seconds() {
 }
 
 #[test]
-fn a_busy_machine_or_a_late_harness_makes_latency_inconclusive() {
-    let mut noisy = steady_run().build();
-    for entry in noisy.journal.iter_mut().filter(|entry| (10e3..15e3).contains(&entry.t_ms)) {
-        if matches!(entry.event, Event::Control { .. }) {
-            entry.event = control_second(entry.t_ms, 6.0).event;
+fn a_busy_machine_or_a_late_harness_makes_a_missed_latency_inconclusive() {
+    let missed = || steady_run().promise("read.p99", "< 0.5 ms").build();
+    let with_noise = |mut run: vaultquake_model::record::SavedRun| {
+        for entry in run.journal.iter_mut().filter(|entry| (10e3..15e3).contains(&entry.t_ms)) {
+            if matches!(entry.event, Event::Control { .. }) {
+                entry.event = control_second(entry.t_ms, 6.0).event;
+            }
         }
-    }
-    let noisy = row(&noisy, "read.p99");
+        row(&run, "read.p99")
+    };
+    assert_eq!(with_noise(steady_run().build()).verdict, Pass, "a limit that was met is met");
+    let noisy = with_noise(missed());
     assert_eq!(noisy.verdict, Inconclusive);
     assert!(
         noisy.note.contains("in 5 of 30 seconds") && noisy.note.contains("servers 6.0 s"),
         "{}",
         noisy.note
     );
-    let mut blind = steady_run().build();
+    let mut blind = missed();
     blind.journal.retain(|entry| !matches!(entry.event, Event::Control { .. }));
     assert!(row(&blind, "read.p99").note.contains("recorded 0 of 30 seconds"));
-    let mut gaps = steady_run().build();
+    let mut gaps = missed();
     gaps.journal.retain(|e| !matches!(e.event, Event::Control { .. } if (10e3..14e3).contains(&e.t_ms)));
     assert_eq!(row(&gaps, "read.p99").verdict, Inconclusive);
     // One window of four seconds counts as much as four windows of one second.
