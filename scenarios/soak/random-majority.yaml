@@ -7,7 +7,8 @@ server: { performance_multiplier: 1 }
 load:
   - { workload: kv2.read, route: leader, rate: 8/s, arrivals: poisson }
   - { workload: kv2.write, route: leader, rate: 10/s, arrivals: poisson }
-  - { workload: kv2.cas, route: leader, rate: 5/s, arrivals: poisson }
+  # Often enough that some compete for a version in each run.
+  - { workload: kv2.cas, route: leader, rate: 20/s, arrivals: poisson }
   - { workload: kv2.write, route: any, rate: 10/s, arrivals: poisson }
 keys: 20
 steady: 5s

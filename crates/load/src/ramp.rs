@@ -4,6 +4,7 @@
 //!
 //! A stall of the machine can spoil a stage at any rate. So the ramp goes on after a single missed stage, and
 //! ends early only when requests pile up. For the same reason the small steps go beyond the first rate that was missed.
+//! If no rate has held, the ramp starts again below its first one.
 //!
 //! **Requests in flight are limited** to what a stage needs if each takes twice as long as in the last stage that held, and
 //! at most as long as promised. Without a limit, a pause of the server's garbage collector opens hundreds of connections.
@@ -23,6 +24,8 @@ const HELD_ERROR_SHARE: f64 = 0.01;
 const MISSED_IN_A_ROW: u32 = 2;
 /// The ratio of one rate to the one before when the ramp looks more closely.
 const SMALL_STEP: f64 = 1.1;
+/// The shares of the first rate that are tried if no rate has held.
+const BELOW_THE_START: [f64; 3] = [0.125, 0.33, 0.6];
 /// Further requests in flight, for random arrivals and for the slowest percent.
 const SPARE: usize = 16;
 
@@ -38,6 +41,8 @@ struct State {
     allowed_us: u64,
     latency_us: Histogram<u64>,
     errors: u64,
+    /// That of the first stage.
+    first: Option<Rate>,
     /// The highest rate that held.
     held: Option<Rate>,
     /// The number of stages missed since then.
@@ -74,6 +79,7 @@ impl StageMeter {
             allowed_us: objective_us,
             latency_us,
             errors: 0,
+            first: None,
             held: None,
             missed: 0,
             looks_closely: false,
@@ -110,6 +116,7 @@ impl StageMeter {
     pub fn close(&self, in_flight: usize) -> Next {
         let mut state = self.state.lock().unwrap();
         let rate = state.rate;
+        let first = *state.first.get_or_insert(rate);
         let p99_us = state.latency_us.value_at_quantile(0.99);
         let error_share = state.error_share();
         let piles_up = in_flight as f64 > rate.0;
@@ -130,7 +137,8 @@ impl StageMeter {
         if !piles_up && state.missed < MISSED_IN_A_ROW {
             return Next::AsPlanned;
         }
-        let between = state.held.map_or(Vec::new(), |held| between(held, rate));
+        let below = BELOW_THE_START.map(|share| Rate(first.0 * share));
+        let between = state.held.map_or(below.into(), |held| between(held, rate));
         if between.is_empty() || state.looks_closely {
             return Next::End(broken);
         }
@@ -182,6 +190,7 @@ mod tests {
     #[test]
     fn it_spares_a_server_on_which_requests_pile_up() {
         let meter = StageMeter::new(5_000);
+        assert!(matches!(stage(&meter, 320.0, 2, 321), Next::Closely(lower) if lower[0] == Rate(40.0)));
         let end = stage(&meter, 40.0, 2, 41);
         assert!(matches!(&end, Next::End(why) if why.starts_with("41 requests were waiting")), "{end:?}");
     }
