@@ -75,11 +75,19 @@ runs:
         key: vaultquake-servers-${{ runner.arch }}
         restore-keys: vaultquake-servers-${{ runner.arch }}-
 
+    - name: Restore the earlier nights
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}
+        key: vaultquake-nights:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: "vaultquake-nights:${{ github.job }}:${{ inputs.artifact }}:"
+
     - name: Run Vaultquake
       id: run
       shell: bash
       env:
         ARGUMENTS: ${{ inputs.arguments }}
+        NIGHTS: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}/nights.json
         FOLDER: ${{ steps.install.outputs.folder }}
       run: |
         printf '%s' "$ARGUMENTS" | xargs --no-run-if-empty printf '%s\0' > "$FOLDER/arguments" ||
@@ -109,6 +117,7 @@ runs:
           break
         done
         [[ " ${words[*]}" != *" --like"* ]] || install_programs
+        [ ! -f "$NIGHTS" ] || install -D -m 644 "$NIGHTS" "$FOLDER/runs/nights.json"
         code=0
         "$FOLDER/vaultquake/bin/vaultquake" "${words[@]}" &
         # A cancelled job signals only this shell. Vaultquake must learn of it, to heal the cluster.
@@ -124,6 +133,7 @@ runs:
         FOLDER: ${{ steps.install.outputs.folder }}
         SERVERS: ${{ steps.install.outputs.servers }}
         EVIDENCE: ${{ inputs.evidence }}
+        NIGHTS: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}/nights.json
       run: |
         if [ -d "$SERVERS" ]; then
           programs=$(find "$SERVERS" -type f \( -name bao -o -name vault \) | sort)
@@ -136,8 +146,13 @@ runs:
           "$FOLDER/vaultquake/bin/vaultquake" clean "$runs" || echo "::warning::not everything could be cleaned up"
         done
         cd "$FOLDER/runs"
+        if [ -f nights.json ]; then
+          install -D -m 644 nights.json "$NIGHTS"
+          echo "nights=true" >> "$GITHUB_OUTPUT"
+        fi
         wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)
         wanted+=(-o -name 'suite*.json' -o -name assessment.json -o -name assessment.sarif -o -name fixes.patch -o -path './*/drills/*')
+        wanted+=(-o -name slo.json -o -name nights.json)
         [ "$EVIDENCE" != true ] || wanted=(-true)
         mkdir ../reports
         find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t ../reports {} +
@@ -156,6 +171,13 @@ runs:
       with:
         name: ${{ inputs.artifact }}
         path: ${{ steps.collect.outputs.reports }}
+
+    - name: Save this night
+      if: always() && steps.collect.outputs.nights != ''
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}
+        key: vaultquake-nights:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
 
     - name: Save the servers
       if: >-

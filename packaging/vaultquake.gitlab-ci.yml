@@ -7,9 +7,8 @@
     # Without this, some runners report every failure as exit code 1.
     FF_USE_NEW_BASH_EVAL_STRATEGY: "true"
   cache:
-    key: vaultquake-servers
-    paths: [.vaultquake/cache/servers]
-    when: always
+    - { key: vaultquake-servers, paths: [.vaultquake/cache/servers], when: always }
+    - { key: vaultquake-nights-$CI_COMMIT_REF_SLUG-$CI_JOB_NAME_SLUG, paths: [.vaultquake/nights], when: always }
   script:
     - |
       fail() { echo "vaultquake: $1" >&2; exit "${2:-3}"; }
@@ -57,6 +56,8 @@
       done
       [[ " ${words[*]}" != *" --like"* ]] || install_programs
     - |
+      nights=$CI_PROJECT_DIR/.vaultquake/nights/nights.json
+      [ ! -f "$nights" ] || install -D -m 644 "$nights" "$folder/runs/nights.json"
       vaultquake "${words[@]}" &
       run=$!
       # GitLab skips `after_script` when a job times out, and faults would stay. So the command is interrupted in time to
@@ -83,8 +84,11 @@
           [ -d "$runs" ] || continue
           "$folder/vaultquake/bin/vaultquake" clean "$runs" || echo 'vaultquake: not everything could be cleaned up' >&2
         done
+        [ ! -f "$folder/runs/nights.json" ] ||
+          install -D -m 644 "$folder/runs/nights.json" "$CI_PROJECT_DIR/.vaultquake/nights/nights.json"
         wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)
         wanted+=(-o -name 'suite*.json' -o -name assessment.json -o -name fixes.patch -o -path './*/drills/*')
+        wanted+=(-o -name slo.json -o -name nights.json)
         [ "${VAULTQUAKE_EVIDENCE:-}" != true ] || wanted=(-true)
         (cd "$folder/runs" && find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t "$reports" {} +)
       fi
@@ -95,4 +99,4 @@
     # Without the last slash, the merge request shows no link.
     paths: [vaultquake-reports/]
     reports:
-      junit: vaultquake-reports/*/junit.xml
+      junit: [vaultquake-reports/junit.xml, vaultquake-reports/*/junit.xml]

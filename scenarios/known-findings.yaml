@@ -5,7 +5,7 @@
 #   findings:
 #     - id: stale-leader                       # its name in reports
 #       server: openbao                        # the product
-#       versions: ["2.6.2", "2.7.2"]           # exactly the versions it was seen on
+#       versions: ["2.6.2", "2.7.2"]           # the versions it was seen on, and optionally `and earlier`
 #       invariant: single-leader               # what it violates: an invariant, `actions`, or the sentence of an expectation
 #       code: two-leaders-claimed              # the kind of violation, as reports show it
 #       match: "n1 and n2"                     # optional with a code: part of the violation's summary
@@ -30,7 +30,7 @@ findings:
     scenarios: [total-power-loss]
   - id: vault-audit-file-not-synced
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: audit-complete
     code: audit-lost-with-power
     command: vaultquake run scenarios/power/total-power-loss.yaml --server vault@2.0.1
@@ -59,7 +59,7 @@ findings:
     scenarios: [secret-id]
   - id: vault-secret-id-outlives-its-time
     server: vault
-    versions: ["1.21.0-beta1", "2.0.1"]
+    versions: ["1.21.0-beta1", "2.0.1", and earlier]
     invariant: token-expiry
     code: accepted-after-expiry
     match: "-secret-id was alive on n"
@@ -121,7 +121,7 @@ findings:
     always: false
   - id: vault-renewed-as-it-ran-out
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: lease-expiry
     code: database-user-removed-after-late-renewal
     command: vaultquake run scenarios/leases/lease-partition.yaml --server vault=/path/to/vault
@@ -233,7 +233,7 @@ findings:
     scenarios: [flipped-bit, flipped-bit-in-log, flipped-bit-kept]
   - id: vault-flipped-bit-unnoticed
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: damage-noticed
     code: damage-unnoticed
     match: "a flipped bit in"
@@ -251,7 +251,7 @@ findings:
     scenarios: [flipped-bit-kept]
   - id: vault-flipped-bit-kept
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: replicas-equal
     code: replica-keeps-damage
     match: "it has the bit that"
@@ -269,7 +269,7 @@ findings:
     scenarios: [flipped-bit]
   - id: vault-flipped-bit-unreadable
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: damage-not-served
     code: damaged-secret-unreadable
     match: "a flipped bit in vault.db"
@@ -287,7 +287,7 @@ findings:
     scenarios: [flipped-bit]
   - id: vault-flipped-bit-in-backup
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: damage-contained
     code: damage-in-backup
     match: "a flipped bit in vault.db"
@@ -305,7 +305,7 @@ findings:
     scenarios: [flipped-bit, flipped-bit-in-log]
   - id: vault-flipped-bit-replicated
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: damage-contained
     code: damage-replicated
     match: "a flipped bit in"
@@ -355,7 +355,7 @@ findings:
     scenarios: [token-ends-lease]
   - id: vault-lease-ends-with-token
     server: vault
-    versions: ["2.0.1"]
+    versions: ["2.0.1", and earlier]
     invariant: lease-expiry
     code: database-user-removed-with-token
     command: vaultquake run scenarios/leases/token-ends-lease.yaml --server vault@2.0.1

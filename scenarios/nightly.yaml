@@ -6,14 +6,16 @@ summary: >-
   Runs every scenario in turn, many of them also in containers, and upgrades one pair of
   versions each night.
 within: 60m
+fail_on: news
+use_spare_time: true
 groups:
+  # The first group is compared with earlier nights, and is charged to the error budget.
+  - name: benchmark
+    scenarios: [failover/leader-kill.yaml, steady/light-load.yaml]
+    repeat: 3
   - name: every-night
-    scenarios:
-      - failover/leader-kill.yaml
-      - partition/leader-isolated.yaml
-      - backup/snapshot-under-load.yaml
-    backends: [process, docker]
-  # One pair of versions each night, on both backends.
+    scenarios: [partition/leader-isolated.yaml, backup/snapshot-under-load.yaml]
+  # One pair of versions each night, on both backends. Vault and twins are upgraded to their own next version instead.
   - name: upgrades
     scenarios: [upgrade/rolling.yaml]
     backends: [process, docker]
@@ -36,10 +38,10 @@ groups:
     per_night: 1
   - name: failover
     scenarios: [failover]
-    per_night: 2
+    per_night: 1
   - name: network
     scenarios: [partition, network/slow-link.yaml]
-    per_night: 2
+    per_night: 1
   - name: consistency
     scenarios: [consistency, isolation, changes]
     per_night: 1
@@ -98,6 +100,7 @@ groups:
     per_night: 1
   # Scenarios that run as processes on other nights, here in containers.
   - name: in-containers
-    scenarios: [failover, partition, network, consistency, audit, leases, transit, pki, isolation, certificates]
+    scenarios:
+      [failover, partition, network, consistency, audit, leases, transit, pki, isolation, certificates, backup/snapshot-under-load.yaml]
     backends: [docker]
     per_night: 2

@@ -23,6 +23,12 @@ jobs:
       - name: Install the balancer and the firewall of the nightly scenarios
         if: inputs.script == 'nightly'
         run: .ci/install haproxy nftables
+      - uses: actions/cache/restore@v5
+        if: inputs.script == 'nightly'
+        with:
+          path: reports/nightly/nights.json
+          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: nights-
       # Loop devices, nftables and the local Kubernetes need root, which has no Rust of its own.
       - name: .ci/${{ inputs.script }} ${{ inputs.part }}
         timeout-minutes: ${{ inputs.minutes }}
@@ -30,6 +36,11 @@ jobs:
           SCRIPT: ${{ inputs.script }}
           PART: ${{ inputs.part }}
         run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" ".ci/$SCRIPT" ${PART:+"$PART"}
+      - uses: actions/cache/save@v5
+        if: ${{ !cancelled() && inputs.script == 'nightly' }}
+        with:
+          path: reports/nightly/nights.json
+          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
       - name: Pack the reports, without the tokens and keys in private/
         if: ${{ !cancelled() && inputs.script != 'run' }}
         run: sudo tar --exclude=private -czf reports.tar.gz reports

@@ -23,6 +23,7 @@ mod kubernetes;
 mod links;
 mod live;
 mod netns;
+mod night;
 mod prometheus;
 mod running_cluster;
 mod scenarios;
@@ -57,6 +58,7 @@ const BESIDE_A_BUILD: Groups = &[
     ("differences", differences::run_all),
     ("hosts", hosts::run_all),
     ("twin", twin::run_all),
+    ("night", night::run_all),
     ("vault", vault::run_all),
     ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),

@@ -302,6 +302,8 @@ pub struct EventCost {
     pub fault_s: f64,
     /// The time without service on the clients' route. A time in which a third of the requests fail counts as a third.
     pub measured_s: Spread,
+    /// Whether its only run was on an overloaded machine.
+    pub is_upper_bound: bool,
     /// Why a person has to act, if one has.
     pub needs_person: Option<String>,
     /// What one such event costs in production, with the person's time.

@@ -134,11 +134,17 @@ impl Bench {
                             if *remedy == Remedy::FewerRuns {
                                 places.give_up_one();
                             }
-                            waiting.push_front(again);
+                            // Every drill gets its first run before any gets another.
+                            waiting.insert(if again.attempt == 1 { 0 } else { waiting.len() }, again);
                         }
                         None => {
                             done += 1;
-                            let line = format!("{}: {} ({})", job.name(), in_short(&result), status(done));
+                            let line = format!(
+                                "{}: {} ({})",
+                                job.name(),
+                                in_short(&result, job.variant.upper_bound(job.event)),
+                                status(done)
+                            );
                             self.console.line(&line);
                             job.variant.record(job.event, result.map_err(|unusable| unusable.why));
                         }
@@ -197,7 +203,11 @@ impl Bench {
         let files = match run.map_err(unstarted)? {
             LaboratoryOutcome::Judged(run) => {
                 variant.differences.lock().unwrap().extend(run.files.differences.iter().cloned());
-                return Reading::new(&run, drill, &variant.plan, &variant.deployment);
+                let reading = Reading::new(&run, drill, &variant.plan, &variant.deployment);
+                if let Some(bound) = Reading::upper_bound(*run, drill, &variant.plan, &variant.deployment) {
+                    variant.record_upper_bound(event, bound);
+                }
+                return reading;
             }
             LaboratoryOutcome::FileFailed(files) => files,
         };
@@ -214,10 +224,11 @@ impl Bench {
     }
 }
 
-fn in_short(result: &Result<Reading, Unusable>) -> String {
-    let reading = match result {
-        Ok(reading) => reading,
-        Err(unusable) => return format!("no result, because {}", unusable.why),
+fn in_short(result: &Result<Reading, Unusable>, upper_bound: Option<Reading>) -> String {
+    let reading = match (result, upper_bound) {
+        (Ok(reading), _) => reading,
+        (Err(_), Some(bound)) => return format!("at most {} without service", duration(bound.outage_s())),
+        (Err(unusable), None) => return format!("no result, because {}", unusable.why),
     };
     let mut parts = vec![format!("{} without service", duration(reading.outage_s()))];
     parts.extend((reading.lasting_share() > 0.0).then(|| "it did not return by itself".to_owned()));

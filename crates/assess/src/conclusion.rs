@@ -1,6 +1,7 @@
 //! The standing of a deployment, and its cause. A guess carries no verdict, neither a good nor a bad one.
 
 use crate::assessment::{EventCost, Forecast, Risk, Standing};
+use crate::doubts::NO_DRILL_SHOWS;
 use crate::events::describe;
 use crate::words::{availability, duration};
 use vaultquake_intake::{Basis, Code, FactName, Harm, SheetRow, open_questions};
@@ -32,12 +33,22 @@ pub fn conclude(
     }
     let by_month = |a: &&EventCost, b: &&EventCost| a.month_s.typical.total_cmp(&b.month_s.typical);
     let Some(dearest) = events.iter().max_by(by_month) else {
-        return (Standing::Undecided, "No drill gave a result.".to_owned());
+        let why = undecided
+            .iter()
+            .filter(|doubt| doubt.starts_with(NO_DRILL_SHOWS))
+            .find_map(|doubt| doubt.split_once(": "));
+        return (
+            Standing::Undecided,
+            format!("No drill gave a result{}", why.map_or(".".into(), |(_, why)| format!(": {why}"))),
+        );
     };
     let rests_on_guess =
         sheet.iter().any(|row| row.basis == Basis::Guessed && OF_FORECAST.contains(&row.fact));
     let questions = open_questions(sheet).len() as u64;
-    let (standing, cause) = if month_s.typical > *budget_s && !rests_on_guess {
+    let is_upper_bound = events.iter().any(|cost| cost.is_upper_bound);
+    let (standing, cause) = if month_s.typical > *budget_s && is_upper_bound {
+        (Standing::Undecided, "The machine was overloaded, so run again when nothing else runs.".to_owned())
+    } else if month_s.typical > *budget_s && !rests_on_guess {
         (
             Standing::AtRisk,
             format!("Outages exceed the budget, and {} costs the most.", describe(dearest.event).subject),
@@ -62,7 +73,11 @@ pub fn conclude(
             format!("{cause}, and the forecast is {}.", availability(availability_percent.typical)),
         )
     };
-    (standing, format!("{cause} The tested events cost {} a month, and {allows}.", month_s.as_duration()))
+    let at_most = if is_upper_bound { "at most " } else { "" };
+    (
+        standing,
+        format!("{cause} The tested events cost {at_most}{} a month, and {allows}.", month_s.as_duration()),
+    )
 }
 
 fn cause(risk: &Risk) -> String {

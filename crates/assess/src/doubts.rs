@@ -10,6 +10,8 @@ use crate::words::listed;
 use vaultquake_intake::{Code, Deployment, Event, Harm};
 use vaultquake_model::Span;
 
+pub const NO_DRILL_SHOWS: &str = "No drill shows";
+
 /// What teams usually promise.
 const FAILOVER_DEFAULT: Span = Span::from_secs(60);
 
@@ -22,7 +24,7 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
         }
     }
     let sentence = |(why, events): (&str, Vec<&str>)| {
-        format!("No drill shows {}: {}.", listed(events, "or"), why.trim_end_matches('.'))
+        format!("{NO_DRILL_SHOWS} {}: {}.", listed(events, "or"), why.trim_end_matches('.'))
     };
     let mut undecided = questions::sentences(&variant.deployment);
     undecided.extend(by_reason.into_iter().map(sentence));

@@ -6,11 +6,12 @@
 use crate::assessment::{Assumption, EventCost, Forecast, Paged, RateSource, Spread};
 use crate::events::{KEEP_THE_LEADER, LOSSES_OF_A_NODE, describe};
 use crate::plan::{Drill, storage};
-use crate::rates::{MONTH_S, rate};
+use crate::rates::rate;
 use crate::reading::{ClientFailure, Reading};
 use crate::variant::Variant;
 use crate::words::{capitalised, duration};
 use vaultquake_intake::{Deployment, Event, Monitoring, RotationEffect, Unsealer};
+use vaultquake_model::ErrorBudget;
 
 pub const SLO_DEFAULT: f64 = 99.9;
 const TIME_TO_RESPOND_DEFAULT_S: f64 = 1_800.0;
@@ -140,15 +141,15 @@ pub fn forecast(variant: &Variant, slo_percent: Option<f64>) -> Forecast {
     let deployment = &variant.deployment;
     let slo_percent = slo_percent.or(deployment.promises.slo_percent);
     let slo = slo_percent.unwrap_or(SLO_DEFAULT);
-    let budget_s = (100.0 - slo) / 100.0 * MONTH_S;
-    let cost = |drill: &Drill| event_cost(drill, variant, budget_s);
+    let budget = ErrorBudget { target_percent: slo };
+    let cost = |drill: &Drill| event_cost(drill, variant, budget);
     let events: Vec<EventCost> = variant.plan.drills.iter().filter_map(cost).collect();
     let sum = |part: fn(&Spread) -> f64| events.iter().map(|cost| part(&cost.month_s)).sum::<f64>() + 0.0;
     let month_s = Spread { low: sum(|it| it.low), typical: sum(|it| it.typical), high: sum(|it| it.high) };
-    let percent = |outage_s: f64| (100.0 - outage_s / MONTH_S * 100.0).max(0.0);
+    let percent = ErrorBudget::availability_percent;
     Forecast {
         slo_percent: slo,
-        budget_s,
+        budget_s: budget.month_s(),
         month_s,
         availability_percent: Spread {
             low: percent(month_s.high),
@@ -161,7 +162,7 @@ pub fn forecast(variant: &Variant, slo_percent: Option<f64>) -> Forecast {
     }
 }
 
-fn event_cost(drill: &Drill, variant: &Variant, budget_s: f64) -> Option<EventCost> {
+fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<EventCost> {
     let (readings, deployment) = (&variant.readings(drill.event), &variant.deployment);
     readings.first()?;
     let (event, described, fault_s) = (drill.event, describe(drill.event), drill.hold.0.as_secs_f64());
@@ -189,10 +190,11 @@ fn event_cost(drill: &Drill, variant: &Variant, budget_s: f64) -> Option<EventCo
         runs: readings.iter().map(|reading| reading.run.clone()).collect(),
         fault_s,
         measured_s,
+        is_upper_bound: variant.upper_bound(event).is_some(),
         needs_person: (!blockers.is_empty())
             .then(|| crate::words::listed(blockers.iter().map(|(it, _)| it.in_words()), "and")),
         outage_s,
-        budget_bears: (outage_s > 0.0).then(|| budget_s / outage_s),
+        budget_bears: budget.allows(outage_s),
         per_month: per_month.typical,
         rate_is_yours: rate_source != RateSource::Guessed,
         rate_source,
@@ -271,6 +273,17 @@ fn assumptions(variant: &Variant, slo_percent: Option<f64>, events: &[EventCost]
 mod tests {
     use super::*;
     use crate::testing::{RAFT, outage, variant};
+
+    #[test]
+    fn an_overloaded_run_gives_a_bound_that_is_never_compared_and_yields_to_a_calm_one() {
+        let (variant, event) = (variant(&[RAFT]), Event::LeaderLost);
+        let cost = || forecast(&variant, None).events.pop().map(|cost| (cost.outage_s, cost.is_upper_bound));
+        variant.record_upper_bound(event, outage(14.0));
+        assert_eq!(cost(), Some((14.0, true)));
+        assert!(variant.values(event, &crate::assessment::Metric::Outage).1.is_empty());
+        variant.record(event, Ok(outage(11.0)));
+        assert_eq!(cost(), Some((11.0, false)));
+    }
 
     #[test]
     fn the_budget_is_shared_by_rate_and_measured_outage() {

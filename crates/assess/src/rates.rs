@@ -4,7 +4,7 @@ use crate::assessment::{RateSource, Spread};
 use crate::events::describe;
 use vaultquake_intake::{Deployment, Event};
 
-pub const MONTH_S: f64 = 30.0 * 86_400.0;
+pub const MONTH_S: f64 = vaultquake_model::ErrorBudget::MONTH_S;
 const GUESS_UNCERTAINTY: f64 = 2.0;
 /// A shorter history shows only how many events the month has had at least.
 const MONTHS_MIN: f64 = 7.0 / 30.0;

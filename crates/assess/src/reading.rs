@@ -6,17 +6,11 @@ use crate::plan::{BALANCER, Drill, Plan, SCRAPE_FILE};
 use std::path::PathBuf;
 use vaultquake_driver::laboratory::LaboratoryRun;
 use vaultquake_intake::{Deployment, Event};
+pub use vaultquake_judge::disruption::Disruption;
+use vaultquake_judge::disruption::{Meter, PAUSE_MIN_MS};
 pub use vaultquake_judge::invariants::ClientFailure;
 use vaultquake_judge::verdict::Cause;
-use vaultquake_model::{FaultKind, InvariantId, ObjectiveId, Outage, RunResult, Second, Verdict, Workload};
-
-/// The seconds before the heal, or before the end of the run, in which failures show that the service had not returned.
-const LAST_SECONDS: usize = 4;
-/// A pause without errors that no fault or heal began is the machine's disk, unless it is this long.
-const STALL_MAX_MS: f64 = 8_000.0;
-/// A pause begins this soon after what caused it.
-const ONSET_MS: f64 = 2_000.0;
-const PAUSE_MIN_MS: f64 = 500.0;
+use vaultquake_model::{FaultKind, InvariantId, ObjectiveId, RunResult, Verdict, Workload};
 
 #[derive(Clone, Debug, Default)]
 pub struct Reading {
@@ -44,15 +38,6 @@ pub struct Reading {
     pub has_stand_in: bool,
     pub takeovers: Vec<vaultquake_judge::objectives::TakeoverTimes>,
     pub twin: Option<vaultquake_model::Provenance>,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Disruption {
-    /// A second in which a third of the requests fail counts as a third.
-    pub seconds: f64,
-    /// The share of requests that still failed when the fault was healed, or when the run ended. It is 0 if the service had
-    /// returned, or could not while the fault lasted.
-    pub lasting_share: f64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -84,6 +69,23 @@ pub enum Remedy {
 }
 
 impl Reading {
+    /// What a run on an overloaded machine still shows, if all went well in it: that the outage is no longer than this.
+    pub fn upper_bound(
+        run: LaboratoryRun,
+        drill: &Drill,
+        plan: &Plan,
+        deployment: &Deployment,
+    ) -> Option<Self> {
+        let has_passed = run.overload.is_some() && run.result.verdict == Verdict::Pass;
+        let reading = Self::new(&LaboratoryRun { overload: None, ..run }, drill, plan, deployment).ok()?;
+        let is_harmless = reading.lasting_share() == 0.0
+            && reading.clients.iter().all(|client| client.failure.is_none())
+            && !reading.has_probe_restarted
+            && deployment.promises.failover.is_none_or(|limit| reading.outage_s() <= limit.0.as_secs_f64());
+        // A takeover is extrapolated, which would multiply the excess.
+        (has_passed && is_harmless && drill.event != Event::Takeover).then_some(reading)
+    }
+
     pub fn new(
         run: &LaboratoryRun,
         drill: &Drill,
@@ -112,7 +114,7 @@ impl Reading {
             let remedy = if run.overload.is_some() { Remedy::FewerRuns } else { Remedy::AnotherRun };
             return Err(Unusable { why, remedy });
         }
-        let meter = Meter::new(run, drill);
+        let meter = meter(run, drill);
         let unmeasured = |what: &str| Unusable {
             why: format!("the run did not measure {what}"),
             remedy: Remedy::AnotherRun,
@@ -271,147 +273,27 @@ fn paged(run: &LaboratoryRun, deployment: &Deployment) -> Option<Paged> {
     }
 }
 
-/// Measures the routes of one run from its requests.
-struct Meter<'r> {
-    run: &'r LaboratoryRun,
-    fault_ms: f64,
-    /// When the heal began; `None` where requests must fail until then, or where several faults follow each other.
-    heal_ms: Option<f64>,
-    /// Whether only errors count, because the fault itself makes requests wait, or cannot cause a pause.
-    expects_pauses: bool,
-}
-
-impl<'r> Meter<'r> {
-    fn new(run: &'r LaboratoryRun, drill: &Drill) -> Self {
-        // The other faults of these drills only prepare the cluster.
-        let is_last =
-            matches!(drill.event, Event::DeadVoters | Event::DeadVotersRemoved | Event::NodesReplaced);
-        let fault = if is_last { run.result.faults.last() } else { run.result.faults.first() };
-        let fault_ms = fault.map_or(0.0, |fault| fault.requested_ms);
-        let can_return = describe(drill.event).lasts_s.is_none()
-            && !matches!(
-                drill.event,
-                Event::RollingRestart
-                    | Event::Rollout
-                    | Event::LeaderSlow
-                    | Event::Takeover
-                    | Event::LogRotated
-                    | Event::SealTokenEnds
-            );
-        Self {
-            run,
-            fault_ms,
-            heal_ms: can_return.then(|| fault_ms + drill.hold.as_ms()),
-            expects_pauses: drill.event == Event::LeaderSlow
-                || fault.is_some_and(|fault| fault.kind == FaultKind::RotateAudit),
-        }
-    }
-
-    /// The worse of reads and writes. `None` if no load has this route.
-    fn route(&self, route: &str) -> Option<Disruption> {
-        let probes =
-            [Workload::Kv2Read, Workload::Kv2Write].map(|workload| self.load(workload.name(), route));
-        probes.into_iter().flatten().reduce(|a, b| Disruption {
-            seconds: a.seconds.max(b.seconds),
-            lasting_share: a.lasting_share.max(b.lasting_share),
-        })
-    }
-
-    fn load(&self, operation: &str, route: &str) -> Option<Disruption> {
-        let LaboratoryRun { result, charts, .. } = self.run;
-        let row = result.load.iter().find(|row| row.operation == operation && row.route == route)?;
-        let series = charts.series.iter().find(|series| series.name == row.name)?;
-        let pauses = result.outages.iter().filter(|it| it.operation == operation && it.route == route);
-        let pauses = pauses.filter(|_| !self.expects_pauses);
-        let causes_ms = result.faults.iter().flat_map(|it| [Some(it.requested_ms), it.healed_ms]).flatten();
-        let causes_ms = Vec::from_iter(causes_ms.chain(self.heal_ms));
-        let seconds = Vec::from_iter(series.seconds.iter().filter(|it| it.start_ms + 1e3 > self.fault_ms));
-        Some(disruption(&seconds, &Vec::from_iter(pauses), &causes_ms, self.heal_ms))
-    }
-}
-
-/// A request can fail, or wait and then succeed. So each second counts with its errors or its pauses, whichever is more.
-fn disruption(
-    seconds: &[&Second],
-    pauses: &[&Outage],
-    causes_ms: &[f64],
-    heal_ms: Option<f64>,
-) -> Disruption {
-    let errors =
-        |it: &Second| (it.failed + it.unknown) as f64 / (it.served + it.failed + it.unknown).max(1) as f64;
-    let overlap = |it: &Second, pause: &Outage| {
-        (pause.end_ms.min(it.start_ms + 1e3) - pause.start_ms.max(it.start_ms)).max(0.0) / 1e3
-    };
-    let counts = |pause: &&&Outage| {
-        let length_ms = pause.end_ms - pause.start_ms;
-        let has_cause = causes_ms.iter().any(|t_ms| (pause.start_ms - t_ms).abs() <= ONSET_MS);
-        let has_errors = seconds.iter().any(|it| errors(it) > 0.0 && overlap(it, pause) > 0.0);
-        length_ms >= PAUSE_MIN_MS && (has_cause || has_errors || length_ms >= STALL_MAX_MS)
-    };
-    let pauses = Vec::from_iter(pauses.iter().filter(counts));
-    let lost =
-        |it: &&Second| errors(it).max(pauses.iter().map(|pause| overlap(it, pause)).sum::<f64>().min(1.0));
-    let lasting = |until_ms: f64| {
-        let before = seconds.iter().rev().filter(|it| it.start_ms + 1e3 <= until_ms).take(LAST_SECONDS);
-        // A request that hangs until the heal succeeds in the end.
-        let hangs = |it: &Second| it.max_us as f64 / 1e3 >= (until_ms - it.start_ms - 1e3).max(1e3);
-        let shares =
-            before.map(|it| lost(it).max(if hangs(it) { 1.0 / it.served.max(1) as f64 } else { 0.0 }));
-        let shares = Vec::from_iter(shares);
-        let is_lasting = shares.iter().filter(|share| **share > 0.0).count() >= LAST_SECONDS - 1
-            && shares[0] + shares[1] > 0.0;
-        if is_lasting { shares.iter().sum::<f64>() / shares.len() as f64 } else { 0.0 }
-    };
-    // The load ends within its last second.
-    let end_ms =
-        seconds.iter().rfind(|it| it.served + it.failed + it.unknown > 0).map_or(0.0, |it| it.start_ms);
-    let lasting_share = heal_ms.into_iter().chain([end_ms]).map(lasting).fold(0.0, f64::max);
-    Disruption { seconds: seconds.iter().map(lost).sum(), lasting_share }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Forty seconds of four requests each. The fault lasts from 0 to 30 s.
-    fn measure(failed: impl Fn(u32) -> u64, pauses: &[(f64, f64)]) -> Disruption {
-        let second = |at: u32| {
-            let (start_ms, failed) = (f64::from(at) * 1e3, failed(at));
-            Second { start_ms, served: 4 - failed, failed, unknown: 0, p50_us: 900, p99_us: 900, max_us: 900 }
-        };
-        let pause = |&(start_ms, end_ms): &(f64, f64)| Outage {
-            operation: String::new(),
-            route: String::new(),
-            start_ms,
-            end_ms,
-            fault: None,
-        };
-        let (seconds, pauses) =
-            (Vec::from_iter((0..40).map(second)), Vec::from_iter(pauses.iter().map(pause)));
-        disruption(&Vec::from_iter(&seconds), &Vec::from_iter(&pauses), &[0.0, 30e3], Some(30e3))
-    }
-
-    #[test]
-    fn a_failover_counts_once_and_does_not_last() {
-        let measured = measure(|at| if at < 10 { 4 } else { 0 }, &[(0.0, 10_500.0)]);
-        assert_eq!(measured, Disruption { seconds: 10.5, lasting_share: 0.0 });
-    }
-
-    #[test]
-    fn a_share_of_failures_until_the_heal_lasts() {
-        let measured = measure(|at| u64::from(at < 30), &[]);
-        assert_eq!(measured, Disruption { seconds: 7.5, lasting_share: 0.25 });
-    }
-
-    #[test]
-    fn a_route_that_does_not_return_after_the_heal_lasts() {
-        assert_eq!(measure(|at| if at > 30 { 4 } else { 0 }, &[]).lasting_share, 1.0);
-    }
-
-    #[test]
-    fn requests_that_hang_count_and_a_stall_of_the_disk_does_not() {
-        assert_eq!(measure(|_| 0, &[(100.0, 6_100.0)]).seconds.round(), 6.0);
-        assert_eq!(measure(|_| 0, &[(15_000.0, 20_000.0)]), Disruption::default());
-        assert_eq!(measure(|_| 0, &[(15_000.0, 30_000.0)]).lasting_share, 1.0);
+fn meter<'r>(run: &'r LaboratoryRun, drill: &Drill) -> Meter<'r> {
+    // The other faults of these drills only prepare the cluster.
+    let is_last = matches!(drill.event, Event::DeadVoters | Event::DeadVotersRemoved | Event::NodesReplaced);
+    let fault = if is_last { run.result.faults.last() } else { run.result.faults.first() };
+    let fault_ms = fault.map_or(0.0, |fault| fault.requested_ms);
+    let can_return = describe(drill.event).lasts_s.is_none()
+        && !matches!(
+            drill.event,
+            Event::RollingRestart
+                | Event::Rollout
+                | Event::LeaderSlow
+                | Event::Takeover
+                | Event::LogRotated
+                | Event::SealTokenEnds
+        );
+    Meter {
+        result: &run.result,
+        charts: &run.charts,
+        fault_ms,
+        heal_ms: can_return.then(|| fault_ms + drill.hold.as_ms()),
+        expects_pauses: drill.event == Event::LeaderSlow
+            || fault.is_some_and(|fault| fault.kind == FaultKind::RotateAudit),
     }
 }

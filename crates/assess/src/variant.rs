@@ -39,6 +39,8 @@ pub struct FailedSetup {
 #[derive(Default)]
 struct Results {
     readings: Vec<Reading>,
+    /// It stands in while there is no reading, but is never compared.
+    upper_bound: Option<Reading>,
     last_error: Option<String>,
 }
 
@@ -89,7 +91,26 @@ impl Variant {
         }
     }
 
+    pub fn record_upper_bound(&self, event: Event, reading: Reading) {
+        self.results.lock().unwrap().entry(event).or_default().upper_bound = Some(reading);
+    }
+
+    /// `None` once a run on a calm machine has given a reading.
+    pub fn upper_bound(&self, event: Event) -> Option<Reading> {
+        self.results
+            .lock()
+            .unwrap()
+            .get(&event)
+            .filter(|results| results.readings.is_empty())?
+            .upper_bound
+            .clone()
+    }
+
     pub fn readings(&self, event: Event) -> Vec<Reading> {
+        self.upper_bound(event).map_or_else(|| self.exact_readings(event), |bound| vec![bound])
+    }
+
+    fn exact_readings(&self, event: Event) -> Vec<Reading> {
         self.results.lock().unwrap().get(&event).map(|results| results.readings.clone()).unwrap_or_default()
     }
 
@@ -104,7 +125,7 @@ impl Variant {
         let has_alert =
             |name: &str| self.deployment.rules.iter().flat_map(|it| &it.alerts).any(|it| it.value.0 == name);
         for event in self.events() {
-            for mut reading in with_more_alerts.readings(event) {
+            for mut reading in with_more_alerts.exact_readings(event) {
                 reading.paged.take_if(|paged| matches!(paged, Paged::Alert { name, .. } if !has_alert(name)));
                 self.record(event, Ok(reading));
             }
@@ -113,7 +134,10 @@ impl Variant {
 
     /// The runs that show a metric, and its value in each.
     pub fn values(&self, event: Event, metric: &Metric) -> (Vec<PathBuf>, Vec<f64>) {
-        self.readings(event).into_iter().filter_map(|it| Some((it.run.clone(), it.value(metric)?))).unzip()
+        self.exact_readings(event)
+            .into_iter()
+            .filter_map(|it| Some((it.run.clone(), it.value(metric)?)))
+            .unzip()
     }
 
     /// A setup can fail by chance, so a file counts once it has failed twice.

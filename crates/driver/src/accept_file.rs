@@ -11,13 +11,13 @@ use vaultquake_conformance::{Divergences, config_service};
 use vaultquake_input::line_and_message;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Acceptance, Accepted, AcceptedEnding, Effect, EndingKind, KnownFinding, ONLY, Product, Server, Version,
-    ViolationCode, bail, fits_glob,
+    Acceptance, Accepted, AcceptedCheck, AcceptedEnding, BenchmarkMetric, Criterion, Effect, EndingKind,
+    FindingKey, KnownFinding, ONLY, Product, Server, ServiceLevel, Version, ViolationCode, bail, fits_glob,
 };
 use vaultquake_scenario::{FileErrors, read_yaml_with};
 
 /// The key that gives an entry its kind, and the keys that narrow it.
-const KINDS: [(&str, &[&str]); 10] = [
+const KINDS: [(&str, &[&str]); 11] = [
     ("code", &["object", "match"]),
     ("violation", &["server", "match", "expectation"]),
     ("case", &["server"]),
@@ -28,6 +28,7 @@ const KINDS: [(&str, &[&str]); 10] = [
     ("ends", &["path", "client"]),
     ("uncovered", &[]),
     ("finding", &["server"]),
+    ("check", &["scenario", "product"]),
 ];
 
 type Entry = BTreeMap<String, Spanned<Option<String>>>;
@@ -48,6 +49,8 @@ pub struct AcceptFile {
     pub endings: Vec<AcceptedEnding>,
     /// For `run`.
     pub violations: Vec<KnownFinding>,
+    /// For `run` with a suite.
+    pub checks: Vec<AcceptedCheck>,
     /// For `conform`: the case, the server and the reason.
     pub cases: Vec<(String, Server, String)>,
     /// The same for `conform --explore`, with a glob for the id of a finding.
@@ -92,7 +95,7 @@ impl AcceptFile {
     }
 
     /// The error has the line.
-    fn parse(text: &str) -> Result<Self, (u64, String)> {
+    pub(crate) fn parse(text: &str) -> Result<Self, (u64, String)> {
         let raw: Option<RawFile> = serde_saphyr::from_str(text).map_err(line_and_message)?;
         let mut file = Self::default();
         for entry in raw.and_then(|raw| raw.accept).into_iter().flatten() {
@@ -168,6 +171,39 @@ impl AcceptFile {
                 let help = "the report lists the laws";
                 find(law, &vaultquake_explore::Law::ALL, |law| law.name(), "there is no such law", help)?;
                 self.explored.push((name, server(get("server"))?, reason));
+            }
+            "check" => {
+                let scenario = filled("scenario");
+                if scenario.is_none() && (entry.contains_key("scenario") || name == FindingKey::WHOLE_RUN) {
+                    bail!("this would accept every scenario; name one in `scenario`");
+                }
+                // A scenario's own expectations have sentences as their ids.
+                if ServiceLevel::of(&name).is_none()
+                    && Criterion::find(&name).is_none()
+                    && !name.contains(' ')
+                {
+                    let others =
+                        [FindingKey::WHOLE_RUN, vaultquake_model::ACTIONS_ROW, vaultquake_model::ALERTED_ROW];
+                    let ids = Criterion::all()
+                        .map(|criterion| criterion.id)
+                        .chain(BenchmarkMetric::ALL.map(BenchmarkMetric::name));
+                    let help = "each finding of a night shows its check in brackets";
+                    find(
+                        &name,
+                        &Vec::from_iter(ids.chain(others)),
+                        |id| *id,
+                        "there is no such check",
+                        help,
+                    )?;
+                }
+                let product = get("product")
+                    .map(|name| Product::from_name(&name).ok_or("`product` is `vault` or `openbao`"));
+                self.checks.push(AcceptedCheck {
+                    check: name,
+                    scenario,
+                    product: product.transpose()?,
+                    reason,
+                });
             }
             "ends" => {
                 let kinds = format!("it is one of {}", EndingKind::ALL.map(EndingKind::name).join(", "));

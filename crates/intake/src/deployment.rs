@@ -228,10 +228,14 @@ pub struct Role {
     pub secret_id_num_uses: Option<u32>,
 }
 
-/// What the team promises and expects. No other file says it.
+/// What the team promises and expects.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Promises {
     pub slo_percent: Option<f64>,
+    /// The file of Sloth or OpenSLO from which it comes, if any.
+    pub slo_file: Option<PathBuf>,
+    /// By the name of a percentile.
+    pub read_latency: BTreeMap<String, Span>,
     /// The longest outage that one event may cause.
     pub failover: Option<Span>,
     /// The longest time for a restore from the backup.
@@ -240,4 +244,8 @@ pub struct Promises {
     /// From a page until a person has repaired what does not recover by itself.
     pub time_to_respond: Option<Span>,
     pub events_per_month: BTreeMap<Event, f64>,
+}
+
+impl Promises {
+    pub const PERCENTILES: [&str; 4] = ["p50", "p90", "p95", "p99"];
 }

@@ -14,6 +14,9 @@ pub const FIXED_IN: &str = "fixed in ";
 /// inherits the other entries.
 pub const ONLY: &str = "only ";
 
+/// Among the versions of a known finding: it is no news on an earlier release either, although nobody has looked there.
+pub const AND_EARLIER: &str = "and earlier";
+
 impl Server {
     /// Whether a version of an entry names this server with [`ONLY`].
     #[doc(hidden)]

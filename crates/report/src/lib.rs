@@ -17,6 +17,7 @@ mod rehearsal;
 mod result_rows;
 mod run;
 mod sanitize;
+mod slo;
 mod slo_labels;
 mod styled_labels;
 mod suite;
@@ -39,6 +40,7 @@ pub use rehearsal::{
 pub use run::{
     file_with_lines, html, html_with_differences, markdown, terminal, terminal_brief, terminal_many,
 };
+pub use slo::slo_junit;
 pub use suite::{Shards, said, shards_markdown, shards_terminal, suite_markdown, suite_terminal};
 pub use trend::{index, shards_index, trends};
 pub use twin::{twin_lines, twin_terminal};

@@ -6,12 +6,14 @@ use crate::document::SectionKind::{Folded, Main, Unfolded};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{
-    self, Block, Layout, Span, Table, Text, banner, each, group, icon, indented, list, more, row,
+    self, Block, Format, Layout, Span, Table, Text, banner, each, group, icon, indented, list, more, row,
 };
 use crate::styled_labels::badge;
-use crate::{labels, number_format, result_rows, summary_sentence};
+use crate::{labels, number_format, result_rows, slo, summary_sentence};
 use std::fmt::Write;
-use vaultquake_model::{LeftOut, LeftOutFor, RunResult, SuiteEnd, SuiteReport, SuiteRun, Verdict};
+use vaultquake_model::{
+    FailOn, LeftOut, LeftOutFor, RunResult, SloReport, SuiteEnd, SuiteReport, SuiteRun, Verdict,
+};
 
 /// GitHub allows 65,536 characters in a comment. These limits keep it far below.
 const RUNS_MAX: usize = 60;
@@ -43,17 +45,20 @@ pub fn said(result: &RunResult) -> String {
 
 /// The result of the whole night, in the order of the exit codes. A failure of the harness comes first, because it
 /// can hide failures of the server.
-fn gravest(report: &SuiteReport) -> (Option<Verdict>, &'static str) {
-    let any = |verdict| report.count(verdict) > 0;
-    if any(None) {
-        (None, "VAULTQUAKE FAILED")
-    } else if any(Some(Verdict::Fail)) {
-        (Some(Verdict::Fail), "FAIL")
-    } else if any(Some(Verdict::Inconclusive)) || report.runs.is_empty() || report.end != SuiteEnd::Whole {
-        (Some(Verdict::Inconclusive), "INCONCLUSIVE")
+fn gravest(report: &SuiteReport, slo: Option<&SloReport>) -> (Option<Verdict>, &'static str) {
+    let at_best = if report.runs.is_empty() || report.end != SuiteEnd::Whole {
+        Verdict::Inconclusive
     } else {
-        (Some(Verdict::Pass), "PASS")
-    }
+        Verdict::Pass
+    };
+    let of_runs = report.runs.iter().try_fold(at_best, |worst, run| Some(worst.max(run.verdict?)));
+    let verdict = slo.map_or(of_runs, |slo| slo.verdict);
+    let word = match verdict {
+        None => "VAULTQUAKE FAILED",
+        Some(Verdict::Pass) if slo.is_some_and(|slo| slo.fail_on == FailOn::News) => "NO NEWS",
+        Some(verdict) => labels::verdict_word(verdict),
+    };
+    (verdict, word)
 }
 
 /// For example `34 runs: 30 passed, 1 failed, 3 inconclusive`, and how the night ended.
@@ -130,16 +135,17 @@ fn line(left: &LeftOut) -> String {
 /// Short GitHub-flavoured Markdown: the headline, a table, and the scenarios that did not run. It always fits into a
 /// comment.
 pub fn suite_markdown(report: &SuiteReport) -> String {
-    shards_markdown(report, &Shards::default())
+    shards_markdown(report, &Shards::default(), None)
 }
 
-/// The same for a suite that may have run in shards.
-pub fn shards_markdown(report: &SuiteReport, shards: &Shards) -> String {
-    let (verdict, word) = gravest(report);
+/// The same for a suite that may have run in shards, with its SLO report.
+pub fn shards_markdown(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> String {
+    let (verdict, word) = gravest(report, slo);
     let (passed, others): (Vec<_>, Vec<_>) =
         by_gravity(report).into_iter().partition(|run| run.verdict == Some(Verdict::Pass));
     let summary = group![
         Block::Title(format!("{} {word}: {}", sign(verdict), counts(report, shards))),
+        slo.map(|slo| group![slo::lead(slo), slo::body(slo, Format::Markdown)]),
         Normal.text(about(report, shards) + "."),
         table(&others),
         (!passed.is_empty()).then(|| Folded.titled(format!("{} passed", passed.len()), table(&passed))),
@@ -186,11 +192,16 @@ fn not_run(report: &SuiteReport, most: usize) -> Block {
 /// One line for each run, the most serious results first, then the scenarios that did not run. Ends with a line
 /// break.
 pub fn suite_terminal(report: &SuiteReport, colour: bool) -> String {
-    shards_terminal(report, &Shards::default(), colour)
+    shards_terminal(report, &Shards::default(), None, colour)
 }
 
-/// The same for a suite that may have run in shards.
-pub fn shards_terminal(report: &SuiteReport, shards: &Shards, colour: bool) -> String {
+/// The same for a suite that may have run in shards, with its SLO report.
+pub fn shards_terminal(
+    report: &SuiteReport,
+    shards: &Shards,
+    slo: Option<&SloReport>,
+    colour: bool,
+) -> String {
     let runs = each(by_gravity(report), |run| {
         let word = Badge(run.verdict.unwrap_or(Verdict::Fail)).text(format!("{:<12}", word(run)));
         CutLine.text(word + format!("  {}  {}", run.item, run.said))
@@ -200,15 +211,22 @@ pub fn shards_terminal(report: &SuiteReport, shards: &Shards, colour: bool) -> S
         let lines = indented(2, each(left, |left| CutLine.text(line(left))));
         group![heading, (reason != LeftOutFor::Rotation).then_some(lines)]
     });
-    let verdict = Line.text(format!("{}: {}", gravest(report).1, counts(report, shards)));
+    let verdict = Line.text(format!("{}: {}", gravest(report, slo).1, counts(report, shards)));
     document::terminal::render(
-        &group![runs, not_run, Block::Gap, verdict, Line.text(about(report, shards))],
+        &group![
+            slo.map_or(runs, |slo| slo::body(slo, Format::Terminal)),
+            not_run,
+            Block::Gap,
+            verdict,
+            slo.map(slo::lead),
+            Line.text(about(report, shards))
+        ],
         colour,
     )
 }
 
 /// The top of the index page.
-pub fn page(report: &SuiteReport, shards: &Shards) -> Block {
+pub fn page(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> Block {
     let rows = by_gravity(report).into_iter().map(|run| {
         let failed = Badge(Verdict::Fail).text("Vaultquake failed");
         let verdict = run.verdict.map_or(failed, |verdict| badge(verdict, true));
@@ -222,14 +240,16 @@ pub fn page(report: &SuiteReport, shards: &Shards) -> Block {
     let columns =
         [("Verdict", Short), ("Scenario", Short), ("Backend", Short), ("Took", Number), ("Result", Prose)];
     let runs = group![Table::new(&columns, rows).layout(Layout::Compact), not_run(report, usize::MAX)];
-    let (verdict, word) = gravest(report);
-    let head = group![
-        Lead.text(counts(report, shards)),
-        Normal.text(about(report, shards)),
-        Small.text(&report.summary)
-    ];
+    let (verdict, word) = gravest(report, slo);
+    let (counts, about) = (counts(report, shards), about(report, shards));
+    let head = match slo {
+        Some(slo) => group![slo::lead(slo), Small.text(format!("{counts}; {about}"))],
+        None => group![Lead.text(counts), Normal.text(about), Small.text(&report.summary)],
+    };
+    let title = slo.map_or("", |slo| slo.twin.as_ref().map_or(&report.suite, |twin| &twin.name));
     group![
-        banner(verdict.unwrap_or(Verdict::Fail), word, Text::default(), head),
+        banner(verdict.unwrap_or(Verdict::Fail), word, title.into(), head),
+        slo.map(|slo| slo::body(slo, Format::Html)),
         Main.titled("Last night, most serious results first", runs),
     ]
 }

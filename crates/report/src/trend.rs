@@ -1,14 +1,16 @@
 //! Runs in the order of time: for a terminal, and as the index page of a folder of runs.
 
 use crate::chart::trend_line;
-use crate::document::SectionKind::Main;
+use crate::document::SectionKind::{Folded, Main};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{self, Block, Layout, Span, Table, Text, each, group, row};
 use crate::styled_labels::badge;
 use crate::suite::Shards;
 use crate::{number_format, slo_labels, suite, summary_sentence};
-use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport, Verdict, counted};
+use vaultquake_model::{
+    Change, FigureTrend, PastRun, ScenarioTrend, SloReport, SuiteReport, Verdict, counted,
+};
 
 const METHOD: &str = "The band covers three deviations around the median of the earlier runs (scaled median \
                       absolute deviation). It needs at least five earlier runs. A ring marks a value that \
@@ -58,7 +60,7 @@ fn change(row: &FigureTrend) -> Text {
 /// The index page of a folder of runs: the last night, every run with its verdict and report, and every metric over
 /// time.
 pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String {
-    shards_index(runs, trends, suite, &Shards::default())
+    shards_index(runs, trends, suite, &Shards::default(), None)
 }
 
 /// The same for a suite that may have run in shards.
@@ -67,6 +69,7 @@ pub fn shards_index(
     trends: &[ScenarioTrend],
     suite: Option<&SuiteReport>,
     shards: &Shards,
+    slo: Option<&SloReport>,
 ) -> String {
     let rows = runs.iter().rev().map(|PastRun { folder, result, .. }| {
         let text = result.started_at.strftime("%Y-%m-%d %H:%M:%S").to_string();
@@ -81,13 +84,20 @@ pub fn shards_index(
         ("Result", Prose),
     ];
     let table = Table::new(&columns, rows).layout(Layout::Compact);
-    let page = group![
-        suite.map_or_else(|| Block::Title(counted(runs.len() as u64, "run")), |it| suite::page(it, shards)),
+    let head = suite
+        .map_or_else(|| Block::Title(counted(runs.len() as u64, "run")), |it| suite::page(it, shards, slo));
+    let metrics = group![
         Main.titled(format!("All {} runs in this folder, newest first", runs.len()), table),
         each(trends.iter().enumerate(), |(number, trend)| section(number, trend)),
         Block::Footer(METHOD),
     ];
-    document::html::render("Metrics across runs", &page)
+    match slo {
+        Some(_) => document::html::render(
+            "SLO report",
+            &group![head, Folded.titled("Metrics across all runs in this folder", metrics)],
+        ),
+        None => document::html::render("Metrics across runs", &group![head, metrics]),
+    }
 }
 
 fn section(number: usize, trend: &ScenarioTrend) -> Block {

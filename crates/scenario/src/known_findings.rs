@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
-    ACTIONS_ROW, Assertion, FIXED_IN, FaultKind, FindingConditions, InvariantId, KnownFinding,
+    ACTIONS_ROW, AND_EARLIER, Assertion, FIXED_IN, FaultKind, FindingConditions, InvariantId, KnownFinding,
     NodeRoleFilter, ONLY, PRODUCTS, Phase, Version, ViolationCode,
 };
 
@@ -42,7 +42,7 @@ struct RawFinding {
     #[schemars(with = "NameText")]
     server: Text,
     /// The exact versions on which it was seen, and optionally the one that ended it, as `fixed in 2.0.1`. A version
-    /// that is newer than all in the file inherits the findings of the newest.
+    /// that is newer than all in the file inherits the findings of the newest. With `and earlier`, older ones may show it too.
     #[schemars(length(min = 1))]
     versions: Spanned<Vec<Text>>,
     /// What it violates: an invariant, `actions`, or the sentence of an expectation as the report shows it.
@@ -218,6 +218,9 @@ fn row(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
 /// A complete version. Patterns and partial versions match no server.
 fn version(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let written = text.value.trim();
+    if written == AND_EARLIER {
+        return Some(written.to_owned());
+    }
     let prefix = [FIXED_IN, ONLY].into_iter().find(|prefix| written.starts_with(prefix)).unwrap_or_default();
     let version = written[prefix.len()..].trim_start_matches('v');
     let fine = Version::parse(version).is_some_and(|version| !version.is_series());

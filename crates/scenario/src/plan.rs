@@ -102,6 +102,11 @@ fn phases(scenario: &Scenario) -> Vec<String> {
     if let Some(abort) = &scenario.abort_when {
         lines.push(format!("the run stops early when no write is acknowledged for {}", abort.outage));
     }
+    for (requests, limit) in scenario.deployment.abort_on_errors.named() {
+        lines.extend(
+            limit.map(|limit| format!("the run stops early when more than {limit} % of the {requests} fail")),
+        );
+    }
     lines
 }
 

@@ -7,21 +7,21 @@ use crate::error_collector::ErrorCollector;
 use crate::misleading_characters::name_in_errors;
 use crate::raw::action::RawAction;
 use crate::raw::step::RawStep;
-use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
+use crate::raw::{RawRecovery, RawScenario};
 use crate::source_file::Source;
 use crate::spanned::Spanned;
 use crate::validate::client_path;
 use crate::validate::rule::RuleSet;
 use crate::validate::{
-    action, alert, assertion, audit, certificate, database, expect, fill, load, members, overrides, random,
-    seal, storage, timeline,
+    abort, action, alert, assertion, audit, certificate, database, expect, fill, load, members, overrides,
+    random, seal, storage, timeline,
 };
 use crate::yaml::Text;
 use crate::{detect_server_config, random_timeline, server_config, yaml};
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
-    AbortWhen, Action, ActionKind, Blueprint, Deployment, InvariantId, Load, Membership, RandomFaults,
-    Recovery, RestoreInto, Scenario, ScenarioFeatures, ServerConfig, ServerTuning, Span, Step,
+    Action, ActionKind, Blueprint, Deployment, InvariantId, Load, Membership, RandomFaults, Recovery,
+    RestoreInto, Scenario, ScenarioFeatures, ServerConfig, ServerTuning, Span, Step,
 };
 
 const WARM_UP_DEFAULT: Span = Span::from_secs(3);
@@ -168,7 +168,9 @@ fn check(
     let Disturbances { timeline, actions, random, possible } = disturbances(checker, raw, nodes);
     no_faults_beside_a_ramp(checker, raw, load.as_deref());
     let recovery = recovery(checker, raw.recovery.as_ref());
-    let abort_when = abort_when(checker, raw.abort_when.as_ref(), load.as_deref());
+    let abort_when = abort::outage(checker, raw.abort_when.as_ref(), load.as_deref());
+    let abort_on_errors =
+        raw.abort_when.as_ref().map(|raw| abort::error_limits(checker, &raw.value, load.as_deref()));
     let autopilot = members::autopilot(checker, raw.autopilot.as_ref());
     let features = ScenarioFeatures {
         blueprint: tested,
@@ -201,6 +203,7 @@ fn check(
         client_path,
         membership,
         rules: extras,
+        abort_on_errors: abort_on_errors.unwrap_or_default(),
         fill: fill?,
         load: load_options?,
         action_timeouts: action::timeouts(checker, raw_actions(raw)),
@@ -385,21 +388,6 @@ fn check_restore_into(checker: &mut ErrorCollector, raw: Option<&RawRecovery>, e
             "expect `snapshot-equal`, which takes a snapshot and restores it, or remove `restore_into`";
         checker.error(text, "`restore_into` needs a snapshot", help);
     }
-}
-
-/// Outer `None`: an error was found.
-fn abort_when(
-    checker: &mut ErrorCollector,
-    raw: Option<&Spanned<RawAbortWhen>>,
-    load: Option<&[Load]>,
-) -> Option<Option<AbortWhen>> {
-    let Some(raw) = raw else { return Some(None) };
-    if load.is_some_and(|load| !load.iter().any(|line| line.workload.stores_a_version())) {
-        let help = "it counts the time without an acknowledged write; add a write load, or remove it";
-        checker.error(raw, "`abort_when` needs a write load", help);
-    }
-    let outage = checker.positive_span(&raw.value.outage, "every run would stop immediately")?;
-    Some(Some(AbortWhen { outage }))
 }
 
 fn tags(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Vec<String>> {

@@ -10,7 +10,7 @@ use crate::raw::suite::{RawGroup, RawSuite, RawUpgradePair};
 use crate::source_file::Source;
 use crate::yaml::{self, Text, shorten};
 use std::path::{Path, PathBuf};
-use vaultquake_model::{Group, Span, Suite, SuiteBackend, UpgradePair};
+use vaultquake_model::{FailOn, Group, Span, Suite, SuiteBackend, SuitePolicy, UpgradePair};
 
 /// A longer time is a typing mistake.
 const WITHIN_MAX: Span = Span::from_secs(24 * 3600);
@@ -31,12 +31,17 @@ pub fn shipped_suites() -> Vec<PathBuf> {
 /// # Errors
 /// All errors in the suite file, without those in its scenarios.
 pub fn load_suite(path: &Path) -> Result<Suite, FileErrors> {
+    Ok(load_suite_and_policy(path)?.0)
+}
+
+/// The same, with how the suite is run and judged.
+pub fn load_suite_and_policy(path: &Path) -> Result<(Suite, SuitePolicy), FileErrors> {
     resolve(&Source::read(path)?, Paths::LookedUp)
 }
 
 /// Like [`load_suite`], from text. `path` is named in errors. Paths are relative to its folder and are not checked.
 pub fn suite_from_text(path: &Path, text: &str) -> Result<Suite, FileErrors> {
-    resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?, Paths::AsWritten)
+    Ok(resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?, Paths::AsWritten)?.0)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,15 +50,20 @@ enum Paths {
     AsWritten,
 }
 
-fn resolve(source: &Source, paths: Paths) -> Result<Suite, FileErrors> {
+fn resolve(source: &Source, paths: Paths) -> Result<(Suite, SuitePolicy), FileErrors> {
     name_in_errors(source, |source| parse_and_check(source, paths))
 }
 
-fn parse_and_check(source: &Source, paths: Paths) -> Result<Suite, FileErrors> {
+fn parse_and_check(source: &Source, paths: Paths) -> Result<(Suite, SuitePolicy), FileErrors> {
     let raw: RawSuite = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
     let suite = check(&mut checker, &raw, paths);
-    checker.finish(suite)
+    let values = FailOn::ALL.map(|value| (value.name(), value));
+    let fail_on =
+        raw.fail_on.as_ref().map_or(Some(FailOn::default()), |text| checker.one_of(text, "value", values));
+    let policy =
+        fail_on.map(|fail_on| SuitePolicy { fail_on, uses_spare_time: raw.use_spare_time == Some(true) });
+    checker.finish(suite.zip(policy))
 }
 
 fn check(checker: &mut ErrorCollector, raw: &RawSuite, paths: Paths) -> Option<Suite> {

@@ -4,7 +4,7 @@ use super::compare::runs;
 use std::path::Path;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
-use vaultquake_driver::run_index::{INDEX, write_suite};
+use vaultquake_driver::run_index::{INDEX, read_slo, write_suite};
 use vaultquake_driver::suite::Merged;
 use vaultquake_judge::compare;
 use vaultquake_model::record::{RunFolder, find_run_folders, read_suite};
@@ -30,7 +30,10 @@ pub fn trend(folder: &Path) -> Exit {
         return Exit::Pass;
     }
     let place = RunFolder::at(folder);
-    match place.write_whole(INDEX, report::index(&runs, &trends, read_suite(folder).as_ref()).as_bytes()) {
+    let suite = read_suite(folder);
+    let slo = suite.as_ref().and_then(|suite| read_slo(&place, suite));
+    let page = report::shards_index(&runs, &trends, suite.as_ref(), &report::Shards::default(), slo.as_ref());
+    match place.write_whole(INDEX, page.as_bytes()) {
         Ok(path) => {
             outln!("\nindex: {}", path.display());
             Exit::Pass
@@ -43,15 +46,15 @@ pub fn trend(folder: &Path) -> Exit {
 }
 
 fn merge_shards(folder: &Path, merged: &Merged) -> Exit {
-    let Merged { report: suite, shards, runs, unread } = merged;
+    let Merged { report: suite, shards, slo, runs, unread } = merged;
     for why in unread {
         errln!("vaultquake: skipped: {why}");
     }
     let trends = compare::trends(runs);
     outln!("{}", report::trends(&trends).trim());
     print_json(&trends);
-    outln!("\n{}", report::shards_terminal(suite, shards, wants_colour()));
-    if let Err(error) = write_suite(&RunFolder::at(folder), suite, shards, runs) {
+    outln!("\n{}", report::shards_terminal(suite, shards, slo.as_ref(), wants_colour()));
+    if let Err(error) = write_suite(&RunFolder::at(folder), suite, shards, slo.as_ref(), runs) {
         errln!("vaultquake: {error}");
         return Exit::Trouble;
     }

@@ -199,10 +199,13 @@ impl Outline<'_> {
             ("RPO", own.rpo),
             ("time to respond", own.time_to_respond),
         ];
-        let slo = self.options.slo.or(own.slo_percent).map(|percent| format!("SLO {percent} %"));
+        let slo = match self.options.slo.or(own.slo_percent) {
+            Some(percent) => format!("SLO {percent} %"),
+            None => format!("no SLO, so the forecast takes {} %", crate::forecast::SLO_DEFAULT),
+        };
         let limits = limits.into_iter().filter_map(|(name, limit)| Some(format!("{name} {}", limit?)));
         let rates =
             own.events_per_month.iter().map(|(event, rate)| format!("{}: {rate} a month", event.name()));
-        slo.into_iter().chain(limits).chain(rates).collect()
+        [slo].into_iter().chain(limits).chain(rates).collect()
     }
 }

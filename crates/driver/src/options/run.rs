@@ -28,6 +28,10 @@ pub struct RunOptions {
     /// For --like: show what the twin is made of, and which scenarios fit it; start nothing
     #[arg(long, requires = "like")]
     pub plan: bool,
+    /// For a suite with --like: the files before a change. Their twin takes turns with yours in the suite's first group
+    #[arg(value_parser = path_parser(), long, value_name = "PATH", requires = "like", conflicts_with = "shard")]
+    #[serde(skip)]
+    pub against: Vec<PathBuf>,
     /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
@@ -117,6 +121,13 @@ pub struct ServerChoice {
 }
 
 impl ServerChoice {
+    /// As far as its name shows it, before the program has been looked for.
+    pub fn product(&self) -> vaultquake_model::Product {
+        use vaultquake_model::Product::{OpenBao, Vault};
+        let name = self.server.split(['@', '=']).next().unwrap_or_default();
+        if name.contains(Vault.name()) && !name.contains(OpenBao.name()) { Vault } else { OpenBao }
+    }
+
     /// `None` if it is left to the twin.
     pub fn typed(&self) -> Option<String> {
         Some(self.server.clone()).filter(|server| !server.is_empty())

@@ -5,33 +5,35 @@
 //! * Everything that did not run is listed with the reason. By estimate, every night of the included suite fits its
 //!   time, and a rotation leaves out only the scenarios that need HashiCorp Vault. A test checks both.
 
+mod history;
+mod launcher;
 mod plan;
 mod runner;
 mod shards;
+mod terms;
 
 pub use shards::Merged;
 
 use crate::accept_file::AcceptFile;
-use crate::error::CommandError;
+use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::interrupts::Interrupts;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions, Shard};
 use crate::progress_output::Console;
-use crate::twin::Twin;
 use crate::twin_of_run::{TwinOfRun, show_plan};
 use crate::writable_folders::check_out;
-use plan::{Night, Plan, SuiteEntry, expand_suite_with};
+use launcher::{Launcher, put_on_twin};
+use plan::{LoadedSuite, Night, Plan};
 use runner::SuiteRunner;
 use std::fmt::Write;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
 use vaultquake_model::error::Result;
-use vaultquake_model::{LeftOut, LeftOutFor, Span, SuiteBackend, bail, counted};
-use vaultquake_scenario::is_suite;
+use vaultquake_model::{FailOn, LeftOut, LeftOutFor, Product, Span, SuiteBackend, counted};
+use vaultquake_scenario::{is_suite, shipped_name};
 
 /// Runs the suite that the command line names. `None` if it names no suite.
 pub fn run(options: &RunOptions) -> Option<Exit> {
@@ -40,7 +42,8 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
         Some(Exit::Usage)
     };
     let Some(path) = options.paths.iter().find(|path| is_suite(path)) else {
-        return options.date.and_then(|_| refused(&"--date works only with a suite, and none was named"));
+        let flag = options.date.map(|_| "--date").or(options.against.first().map(|_| "--against"))?;
+        return refused(&format!("{flag} works only with a suite, and none was named"));
     };
     if let Some(why) = conflicting_option(options) {
         return refused(&why);
@@ -50,32 +53,78 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     {
         return refused(&format!("--server: {error}"));
     }
-    Some(
-        match expand_suite_with(path, Night::new(options.seed, options.date), &options.rules, options.shard) {
-            Ok(plan) => match check_out(&options.out) {
-                Ok(()) => run_plan(plan, options).unwrap_or_else(CommandError::report),
-                Err(why) => {
-                    errln!("vaultquake: {why}");
-                    Exit::Trouble
-                }
-            },
-            Err(errors) => {
-                errln!("{errors}");
-                Exit::Usage
-            }
-        },
-    )
+    if let Some(Err(error)) = options.to.as_ref().map(|to| to.parse::<ServerSpec>()) {
+        return refused(&format!("--to: {error}"));
+    }
+    Some(match LoadedSuite::read(path, &options.rules) {
+        Ok(suite) => {
+            run_suite(suite, shipped_name(path).is_some(), options).unwrap_or_else(CommandError::report)
+        }
+        Err(errors) => {
+            errln!("{errors}");
+            Exit::Usage
+        }
+    })
 }
 
-fn run_plan(mut plan: Plan, options: &RunOptions) -> Result<Exit, CommandError> {
-    if let Some(file) = &options.accept {
-        let accepted = AcceptFile::from_option(Some(file))?.violations;
-        plan.tonight.iter_mut().for_each(|entry| entry.planned.accept(&accepted));
+fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Result<Exit, CommandError> {
+    if typed.to.is_some() && !suite.has_upgrade() {
+        return Err(usage("--to works only with upgrade scenarios, and the suite has none"));
     }
+    if !typed.against.is_empty() && suite.policy.fail_on != FailOn::News {
+        return Err(usage(
+            "--against looks for regressions, which fail only a suite with `fail_on: news`: add that line",
+        ));
+    }
+    check_out(&typed.out).map_err(CommandError::setup)?;
+    let accepted = AcceptFile::from_option(typed.accept.as_deref())?;
     let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
-    let TwinOfRun { options, twin, snapshot } = TwinOfRun::read(options, &terminal, &interrupts)?;
+    let cluster = TwinOfRun::read(typed, &terminal, &interrupts)?;
+    let against = (!typed.against.is_empty()).then(|| {
+        let mut options = RunOptions { out: typed.out.join("against/runs"), ..typed.clone() };
+        options.like.like.clone_from(&typed.against);
+        let read = TwinOfRun::read(&options, &terminal, &interrupts);
+        read.map_err(|error| CommandError { why: error.why.replacen("--like", "--against", 1), ..error })
+    });
+    let against = against.transpose()?.map(|cluster| Launcher::new(cluster, terminal.clone()));
+    let mut plan = plan_for(&cluster, suite, is_built_in, &terminal).map_err(usage)?;
+    if typed.plan {
+        return Ok(show_plan(
+            plan.tonight.iter().map(|entry| (&entry.planned, entry.item.backend == SuiteBackend::Process)),
+        ));
+    }
+    if typed.accept.is_some() {
+        plan.tonight
+            .iter_mut()
+            .chain(&mut plan.spare)
+            .for_each(|entry| entry.planned.accept(&accepted.violations));
+    }
+    let terms = terms::terms(&plan, &cluster, accepted.checks, is_built_in);
+    let _lock = terminal.lock_machine()?;
+    let mut runner =
+        SuiteRunner::new(plan, terms, Launcher::new(cluster, terminal.clone()), against, terminal)?;
+    runner.run_all(&interrupts).map_err(CommandError::setup)?;
+    Ok(runner.end())
+}
+
+/// The versions that the built-in suite names are those of OpenBao, and give way to the user's.
+fn plan_for(
+    cluster: &TwinOfRun,
+    mut suite: LoadedSuite,
+    is_built_in: bool,
+    terminal: &Console,
+) -> Result<Plan> {
+    let TwinOfRun { options, twin, .. } = cluster;
+    let product = options.server.product();
+    if is_built_in {
+        suite.keep_to(product);
+    }
+    if options.to.is_some() || is_built_in && (twin.is_whole() || product != Product::OpenBao) {
+        suite.upgrade_from(&options.server.server, product, options.to.clone());
+    }
+    let mut plan = suite.plan(Night::new(options.seed, options.date), options.shard)?;
     plan.tonight.retain_mut(|entry| {
-        let Err(why) = put_on_twin(entry, &twin) else { return true };
+        let Err(why) = put_on_twin(entry, twin) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
             let reason = LeftOutFor::Unsupported;
             terminal.line(&format!("not run: {}: {}: {why}", entry.item, reason.words()));
@@ -83,26 +132,7 @@ fn run_plan(mut plan: Plan, options: &RunOptions) -> Result<Exit, CommandError> 
         }
         false
     });
-    if options.plan {
-        return Ok(show_plan(
-            plan.tonight.iter().map(|entry| (&entry.planned, entry.item.backend == SuiteBackend::Process)),
-        ));
-    }
-    SuiteRunner::run(plan, &options, snapshot, terminal, &interrupts)
-}
-
-fn put_on_twin(SuiteEntry { item, planned, .. }: &mut SuiteEntry, twin: &Arc<Twin>) -> Result<()> {
-    if let Some(own) = twin.spec.server.as_ref().filter(|_| twin.is_whole()) {
-        let named = item.upgrade.as_ref().map(|pair| &pair.from).or(item.server.as_ref());
-        if let Some(named) = named.filter(|named| *named != own) {
-            bail!("the suite runs it on {named}, and your cluster runs {own}");
-        }
-        if planned.scenario.replaces_versions() && item.upgrade.is_none() {
-            bail!("it upgrades your cluster; its group can name the next version in `upgrades`");
-        }
-    }
-    planned.use_twin(twin)?;
-    twin.fit(&mut planned.scenario, item.backend)
+    Ok(plan)
 }
 
 /// Options that would contradict the suite file.
@@ -114,8 +144,8 @@ fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
             "the suite file selects the backends: remove --backend and --cluster",
         ),
         (
-            options.from.is_some() || options.to.is_some(),
-            "the suite file selects the versions for upgrades: remove --from and --to",
+            options.from.is_some(),
+            "a suite upgrades from the version of --server or of its file: remove --from",
         ),
         (options.tag.is_some(), "the suite file selects the scenarios: remove --tag"),
         (
@@ -138,7 +168,7 @@ pub(crate) fn preview(
     date: Option<jiff::civil::Date>,
     shard: Option<Shard>,
 ) -> Result<(String, Vec<(LoadedScenario, u64)>)> {
-    let plan = expand_suite_with(path, Night::new(seed, date), &[], shard)?;
+    let plan = LoadedSuite::read(path, &[])?.plan(Night::new(seed, date), shard)?;
     Ok((describe(&plan), plan.tonight.into_iter().map(|entry| (entry.planned, entry.seed)).collect()))
 }
 
@@ -187,7 +217,8 @@ fn describe(plan: &Plan) -> String {
         }
     }
     if !plan.left_out.is_empty() {
-        let _ = writeln!(text, "\nnot tonight: scheduled for another night");
+        let unless = if plan.policy.uses_spare_time { ", unless time is left" } else { "" };
+        let _ = writeln!(text, "\nnot tonight: scheduled for another night{unless}");
         for left in &plan.left_out {
             let _ = writeln!(text, "  {:<16} {}; {}", left.item.group, left.item, left.why);
         }

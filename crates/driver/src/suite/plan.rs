@@ -7,9 +7,12 @@ use jiff::civil::Date;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use vaultquake_configcheck::Release;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{Group, LeftOut, LeftOutFor, Suite, SuiteItem, UpgradePair, bail};
-use vaultquake_scenario::{estimated_duration, load_suite};
+use vaultquake_model::{
+    Group, LeftOut, LeftOutFor, Product, Suite, SuiteItem, SuitePolicy, UpgradePair, bail,
+};
+use vaultquake_scenario::{estimated_duration, load_suite_and_policy};
 
 /// The night for which the rotation and the seeds are determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,14 +46,21 @@ pub struct SuiteEntry {
     pub seed: u64,
     /// Estimated duration.
     pub estimate: Duration,
+    /// Whether it upgrades to a version that nobody has named, and that this machine may not get.
+    pub has_guessed_upgrade: bool,
 }
 
 pub struct Plan {
     pub suite: Suite,
+    pub policy: SuitePolicy,
+    /// The first scenario of the suite, even if it does not run tonight. Its blueprint has the promises of the night.
+    pub first: Option<LoadedScenario>,
     pub night: Night,
     pub tonight: Vec<SuiteEntry>,
     /// Runs that are scheduled for another night.
     pub left_out: Vec<LeftOut>,
+    /// Those of them that may run if time is left, first those whose turn is furthest away.
+    pub spare: Vec<SuiteEntry>,
     /// Number of nights in a full rotation.
     pub nights: u64,
     /// With `--shard`, `tonight` has only the runs of that shard.
@@ -58,59 +68,100 @@ pub struct Plan {
 }
 
 /// A suite with its scenarios. Every night can be planned from it.
-struct LoadedSuite {
+pub struct LoadedSuite {
+    pub policy: SuitePolicy,
+    has_guessed_upgrade: bool,
     suite: Suite,
     groups: Vec<Vec<(SuiteItem, LoadedScenario)>>,
 }
 
-/// # Errors
-/// All errors in the suite and its scenarios, formatted for the terminal.
-pub fn expand_suite_with(path: &Path, night: Night, rules: &[PathBuf], shard: Option<Shard>) -> Result<Plan> {
-    let loaded = read(path, rules)?;
-    match shard {
-        Some(shard) => loaded.in_shard(night, shard),
-        None => Ok(loaded.in_night(night)),
-    }
-}
-
 #[cfg(test)]
 pub fn expand_suite(path: &Path, night: Night) -> Result<Plan> {
-    expand_suite_with(path, night, &[], None)
-}
-
-fn read(path: &Path, rules: &[PathBuf]) -> Result<LoadedSuite> {
-    let suite = load_suite(path)?;
-    let groups = suite.groups.iter().map(|group| items(group, rules)).collect::<Result<_, _>>();
-    let groups = groups.explain(|error| format!("{}: {error}", path.display()))?;
-    Ok(LoadedSuite { suite, groups })
+    LoadedSuite::read(path, &[])?.plan(night, None)
 }
 
 impl LoadedSuite {
+    /// # Errors
+    /// All errors in the suite and its scenarios, formatted for the terminal.
+    pub fn read(path: &Path, rules: &[PathBuf]) -> Result<Self> {
+        let (suite, policy) = load_suite_and_policy(path)?;
+        let groups = suite.groups.iter().map(|group| items(group, rules)).collect::<Result<_, _>>();
+        let groups = groups.explain(|error| format!("{}: {error}", path.display()))?;
+        Ok(Self { suite, policy, groups, has_guessed_upgrade: false })
+    }
+
+    pub fn has_upgrade(&self) -> bool {
+        self.groups.iter().flatten().any(|(_, planned)| planned.scenario.replaces_versions())
+    }
+
+    /// Makes every upgrade one of the server under test: to `to`, or else to the newest known release of its product.
+    pub fn upgrade_from(&mut self, server: &str, product: Product, to: Option<String>) {
+        self.has_guessed_upgrade = to.is_none();
+        let pair =
+            UpgradePair { from: server.into(), to: to.unwrap_or_else(|| Release::newest(product).spec()) };
+        for items in &mut self.groups {
+            let mut seen = BTreeSet::new();
+            items.retain_mut(|(item, planned)| {
+                item.upgrade = planned.scenario.replaces_versions().then(|| pair.clone());
+                seen.insert(item.to_string())
+            });
+        }
+    }
+
+    /// Runs the groups that name a release of another product on the server under test.
+    pub fn keep_to(&mut self, product: Product) {
+        for (item, _) in self.groups.iter_mut().flatten() {
+            item.server.take_if(|server| !server.starts_with(product.name()));
+        }
+    }
+
+    pub fn plan(self, night: Night, shard: Option<Shard>) -> Result<Plan> {
+        match shard {
+            Some(shard) => self.in_shard(night, shard),
+            None => Ok(self.in_night(night)),
+        }
+    }
+
     fn in_night(&self, night: Night) -> Plan {
-        let (mut tonight, mut left_out, mut nights) = (Vec::new(), Vec::new(), 1);
+        let (mut tonight, mut left_out, mut spare, mut nights) = (Vec::new(), Vec::new(), Vec::new(), 1);
         for (group, items) in self.suite.groups.iter().zip(&self.groups) {
             let count = items.len();
             nights = nights.max(group.nights(count));
             for (place, (item, planned)) in items.iter().enumerate() {
-                let why = match group.turn_in(place, count, night.number) {
+                let entry = |repetition: u16| SuiteEntry {
+                    item: item.clone(),
+                    planned: planned.clone(),
+                    seed: night.first_seed.saturating_add(repetition.into()),
+                    estimate: estimated_duration(&planned.scenario, item.backend).0,
+                    has_guessed_upgrade: self.has_guessed_upgrade && item.upgrade.is_some(),
+                };
+                let turn = group.turn_in(place, count, night.number);
+                let why = match turn {
                     0 => {
-                        let estimate = estimated_duration(&planned.scenario, item.backend).0;
-                        tonight.extend((0..u64::from(group.repeat)).map(|one| SuiteEntry {
-                            item: item.clone(),
-                            planned: planned.clone(),
-                            seed: night.first_seed.saturating_add(one),
-                            estimate,
-                        }));
+                        tonight.extend((0..group.repeat).map(entry));
                         continue;
                     }
                     1 => "it is scheduled for tomorrow night".to_owned(),
                     later => format!("it is scheduled in {later} nights"),
                 };
                 left_out.push(LeftOut { item: item.clone(), reason: LeftOutFor::Rotation, why });
+                spare.extend(self.policy.uses_spare_time.then(|| (turn, entry(0))));
             }
         }
         let (tonight, left_out) = each_once(tonight, left_out);
-        Plan { suite: self.suite.clone(), night, tonight, left_out, nights, split: None }
+        spare.retain(|(_, entry)| left_out.iter().any(|left| left.item == entry.item));
+        spare.sort_by_key(|(turn, _)| std::cmp::Reverse(*turn));
+        Plan {
+            suite: self.suite.clone(),
+            policy: self.policy,
+            first: self.groups.iter().flatten().next().map(|(_, planned)| planned.clone()),
+            night,
+            tonight,
+            left_out,
+            spare: spare.into_iter().map(|(_, entry)| entry).collect(),
+            nights,
+            split: None,
+        }
     }
 
     /// Shards have no rotation, so the date changes only their seeds.
@@ -206,9 +257,26 @@ mod tests {
     fn shipped(night: u64) -> Plan {
         static READ: LazyLock<LoadedSuite> = LazyLock::new(|| {
             let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
-            read(&path, &[]).unwrap_or_else(|error| panic!("{error}"))
+            LoadedSuite::read(&path, &[]).unwrap_or_else(|error| panic!("{error}"))
         });
         READ.in_night(Night { number: night, first_seed: 1 })
+    }
+
+    #[test]
+    fn a_night_of_vault_runs_and_upgrades_only_vault() {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
+        let mut suite = LoadedSuite::read(&path, &[]).unwrap();
+        suite.keep_to(Product::Vault);
+        suite.upgrade_from("vault@1.19.0", Product::Vault, Some("vault@1.21.4".into()));
+        let plan = suite.in_night(Night { number: 1, first_seed: 1 });
+        let items =
+            Vec::from_iter(plan.tonight.iter().chain(&plan.spare).map(|entry| entry.item.to_string()))
+                .join("\n");
+        assert!(
+            items.contains("rolling on process, vault@1.19.0 → vault@1.21.4") && !items.contains("openbao@"),
+            "{items}"
+        );
+        assert_eq!(plan.spare.len(), plan.left_out.len());
     }
 
     #[test]
@@ -253,7 +321,7 @@ mod tests {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
         let of = |number: u16, count| {
             let night = Night { number: number.into(), first_seed: 1 };
-            expand_suite_with(&path, night, &[], Some(Shard { number, count })).unwrap()
+            LoadedSuite::read(&path, &[]).unwrap().plan(night, Some(Shard { number, count })).unwrap()
         };
         let (whole, halves) = (of(1, 1), [of(1, 2), of(2, 2)]);
         assert!(whole.left_out.is_empty() && whole.tonight.len() > shipped(0).tonight.len());

@@ -1,92 +1,65 @@
 //! Runs the entries of a night one after the other until the time is over, and saves the results after each run.
 
+use super::history::HistoryFile;
+use super::launcher::{Launcher, put_on_twin};
 use super::plan::{Plan, SuiteEntry, fits};
 use super::rounded;
 use super::shards::{ShardFile, Split};
-use crate::client_programs::{SearchPath, find_programs};
 use crate::error::CommandError;
-use crate::execute_run::{HarnessError, RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{outln, wants_colour};
 use crate::interrupts::Interrupts;
-use crate::options::{Backend, RunOptions};
-use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
-use crate::rehearse::CheckedSnapshot;
 use crate::run_index::write_suite;
-use crate::server_under_test::{ServerUnderTest, resolve_server};
-use crate::storage;
-use crate::upgrade_versions::{resolve_versions, version_before};
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use vaultquake_judge::night::NightEvidence;
 use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
-use vaultquake_model::{
-    LeftOut, LeftOutFor, SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, UpgradePair,
-};
+use vaultquake_model::{LeftOut, LeftOutFor, SuiteEnd, SuiteItem, SuiteReport, Verdict};
 use vaultquake_report as report;
-use vaultquake_run::runner::{ParallelRuns, Stop};
+use vaultquake_run::runner::Stop;
 
-/// What an entry runs against: the backend, the version, or the pair of versions, and whether the scenario needs a pair.
-type ServerKey = (SuiteBackend, Option<String>, Option<UpgradePair>, bool);
-
-pub struct SuiteRunner<'a> {
-    options: &'a RunOptions,
+pub struct SuiteRunner {
     terminal: Arc<Console>,
-    search_path: SearchPath,
-    /// Every entry runs on a copy of it.
-    snapshot: Option<CheckedSnapshot>,
-    /// Found once for all entries that share it, or the reason why it is missing.
-    servers: BTreeMap<ServerKey, Result<ServerUnderTest, SkipReason>>,
+    launcher: Launcher,
+    /// For the twin of `--against`.
+    against: Option<Launcher>,
+    waiting: VecDeque<SuiteEntry>,
+    spare: VecDeque<SuiteEntry>,
     began: Instant,
-    within: Duration,
     /// The estimated and the actual duration of the runs that ended.
     estimated: Duration,
     took: Duration,
     /// Does not yet list the entries that were not reached.
     report: SuiteReport,
+    evidence: NightEvidence,
+    history: HistoryFile,
+    /// That of this suite and cluster in the history.
+    history_key: String,
     split: Option<Split>,
-    exits: Vec<Exit>,
 }
 
-/// Why an entry does not run.
-#[derive(Clone)]
-struct SkipReason {
-    /// This machine lacks something. The entry is skipped and is not an error.
-    missing: bool,
-    words: String,
-}
-
-impl From<CommandError> for SkipReason {
-    fn from(error: CommandError) -> Self {
-        Self { missing: error.missing, words: error.why }
-    }
-}
-
-/// The server for an entry, or the reason why there is none.
-enum Ready<'s> {
-    Go(&'s ServerUnderTest),
-    Not(SkipReason),
-}
-
-impl<'a> SuiteRunner<'a> {
-    pub fn run(
+impl SuiteRunner {
+    pub fn new(
         plan: Plan,
-        options: &'a RunOptions,
-        snapshot: Option<CheckedSnapshot>,
+        mut evidence: NightEvidence,
+        launcher: Launcher,
+        against: Option<Launcher>,
         terminal: Arc<Console>,
-        interrupts: &Interrupts,
-    ) -> Result<Exit, CommandError> {
-        let _lock = terminal.lock_machine()?;
-        let (mut runner, tonight) = SuiteRunner::begin(plan, options, terminal);
-        runner.snapshot = snapshot;
-        runner.run_all(tonight, interrupts).map_err(CommandError::setup)?;
-        Ok(runner.end())
-    }
-
-    fn begin(plan: Plan, options: &'a RunOptions, terminal: Arc<Console>) -> (Self, Vec<SuiteEntry>) {
-        let Plan { suite, night, tonight, left_out, split, .. } = plan;
+    ) -> Result<Self, CommandError> {
+        let Plan { suite, night, tonight, left_out, mut spare, split, .. } = plan;
+        let (options, twin) = (&launcher.cluster.options, &launcher.cluster.twin);
+        let shard = split.as_ref().map(|split| split.for_report().label);
+        let names =
+            [Some(&*suite.name), twin.name(), Some(options.server.product().name()), shard.as_deref()];
+        let history_key = Vec::from_iter(names.into_iter().flatten()).join(", ");
+        let history = HistoryFile::read(&options.out).map_err(CommandError::setup)?;
+        evidence.history = history.histories.get(&history_key).cloned().unwrap_or_default();
+        evidence.against = against.as_ref().map(|_| Vec::new());
+        spare.sort_by_cached_key(|entry| {
+            evidence.history.items.get(&entry.item.to_string()).map(|item| item.last_run)
+        });
         let report = SuiteReport {
             version: 1,
             suite: suite.name,
@@ -101,40 +74,38 @@ impl<'a> SuiteRunner<'a> {
             runs: Vec::new(),
             left_out,
         };
-        let runner = SuiteRunner {
-            options,
+        Ok(Self {
             terminal,
-            search_path: SearchPath::of_this_machine(),
-            snapshot: None,
-            servers: BTreeMap::new(),
+            launcher,
+            against,
+            waiting: tonight.into(),
+            spare: spare.into(),
             began: Instant::now(),
-            within: suite.within.0,
             estimated: Duration::ZERO,
             took: Duration::ZERO,
             report,
+            evidence,
+            history,
+            history_key,
             split,
-            exits: Vec::new(),
-        };
-        (runner, tonight)
+        })
     }
 
     /// # Errors
     /// The results cannot be written. Without them, nobody would see the outcome of the night.
-    fn run_all(&mut self, tonight: Vec<SuiteEntry>, interrupts: &Interrupts) -> Result<(), RecordError> {
-        let count = tonight.len();
-        self.write(&tonight)?;
-        for place in 0..count {
-            let (entry, rest) = (&tonight[place], &tonight[place + 1..]);
+    pub fn run_all(&mut self, interrupts: &Interrupts) -> Result<(), RecordError> {
+        loop {
+            self.write()?;
             let stop = Stop::default();
-            let Some(_registered) = interrupts.register(&stop) else {
-                self.report.end = SuiteEnd::Interrupted;
-                return self.write(&tonight[place..]);
-            };
-            self.run_entry(entry, place + 1, count, &stop);
-            self.write(rest)?;
+            let Some(_registered) = interrupts.register(&stop) else { break };
+            let Some(entry) = self.waiting.pop_front().or_else(|| self.take_spare()) else { break };
+            match self.run_entry(&entry, &stop, interrupts) {
+                Ok(()) => self.repeat_if_useful(entry),
+                Err((reason, why)) => self.leave_out(&entry.item, reason, why),
+            }
         }
         self.report.end = if interrupts.caught() { SuiteEnd::Interrupted } else { SuiteEnd::Whole };
-        self.write(&[])
+        self.write()
     }
 
     /// How much longer than estimated the runs of tonight took. On a busy machine the last run would otherwise end too late.
@@ -145,214 +116,174 @@ impl<'a> SuiteRunner<'a> {
         }
     }
 
-    fn run_entry(&mut self, entry: &SuiteEntry, number: usize, count: usize, stop: &Stop) {
-        let left = self.within.saturating_sub(self.began.elapsed());
-        let about = entry.estimate.mul_f64(self.pace());
-        let (fits, about) = (fits(self.began.elapsed(), about, self.within), rounded(about));
-        if !fits {
-            let why = format!("it takes about {about}, but only {} were left", rounded(left));
-            return self.leave_out(&entry.item, LeftOutFor::Budget, why);
-        }
-        self.terminal.line(&format!(
-            "{number} of {count}: {}, about {about}; {} of {} are left",
-            entry.item,
-            rounded(left),
-            self.report.within
-        ));
-        let mut entry = entry.clone();
-        let mut options = self.options.clone();
-        options.backend = match entry.item.backend {
-            SuiteBackend::Process => Backend::Process,
-            SuiteBackend::Docker => Backend::Docker,
-        };
-        if let Some(UpgradePair { from, to }) = entry.item.upgrade.clone() {
-            (options.from, options.to) = (Some(from), Some(to));
-        }
-        if let Some(server) = &entry.item.server {
-            options.server.server = server.clone();
-        }
-        let began = Instant::now();
-        let (terminal, search_path) = (self.terminal.clone(), &self.search_path);
-        let done = match prepare_entry(&mut self.servers, &mut entry, &options, search_path, &terminal) {
-            Ready::Not(why) if why.missing => {
-                return self.leave_out(&entry.item, LeftOutFor::Skipped, why.words);
-            }
-            Ready::Not(why) => {
-                terminal.line(&format!("{}: {}", entry.item, why.words));
-                RunOutcome::HarnessError(why.words.into())
-            }
-            Ready::Go(target) => {
-                let job = Job { place: number, planned: &entry.planned, seed: entry.seed };
-                execute_run(
-                    &options,
-                    &job,
-                    target,
-                    self.snapshot.as_ref(),
-                    &terminal,
-                    &ParallelRuns::at_once(1),
-                    stop,
-                )
-            }
-        };
-        let took_ms = began.elapsed().as_secs_f64() * 1e3;
-        // A run that never started says nothing about the pace.
-        if let RunOutcome::Judged { .. } = done {
-            self.estimated += entry.estimate;
-            self.took += began.elapsed();
-        }
-        match done {
-            RunOutcome::Unsupported(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why),
-            RunOutcome::HarnessError(HarnessError { message: why, .. }) | RunOutcome::FileFailed(why, _) => {
-                self.ended(entry, Exit::Trouble, None, why, None, took_ms)
-            }
-            RunOutcome::WrongKeys(why) => self.ended(entry, Exit::Usage, None, why, None, took_ms),
-            RunOutcome::Judged { result, exit, folder, harness_failed } => {
-                let verdict = harness_failed.is_none().then_some(result.verdict);
-                let summary = harness_failed.unwrap_or_else(|| report::said(&result));
-                let folder = folder.file_name().map(|name| name.to_string_lossy().into_owned());
-                self.ended(entry, exit, verdict, summary, folder, took_ms);
+    fn takes_turns(&self, entry: &SuiteEntry) -> bool {
+        self.against.is_some() && entry.item.group == self.evidence.benchmark
+    }
+
+    fn time_for(&self, entry: &SuiteEntry) -> Duration {
+        entry.estimate.mul_f64(self.pace()) * if self.takes_turns(entry) { 2 } else { 1 }
+    }
+
+    fn has_time(&self, time: Duration) -> bool {
+        fits(self.began.elapsed(), time, self.report.within.0)
+    }
+
+    /// One that leaves time for its repeat. None if no run has started, because more would fail in the same way.
+    fn take_spare(&mut self) -> Option<SuiteEntry> {
+        self.report.runs.iter().find_map(|run| run.verdict)?;
+        loop {
+            let place = self.spare.iter().position(|entry| self.has_time(2 * self.time_for(entry)))?;
+            let mut entry = self.spare.remove(place)?;
+            self.report.left_out.retain(|left| left.item != entry.item);
+            match put_on_twin(&mut entry, &self.launcher.cluster.twin) {
+                Ok(()) => return Some(entry),
+                Err(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why.into()),
             }
         }
     }
 
-    fn ended(
+    fn run_entry(
         &mut self,
-        entry: SuiteEntry,
-        exit: Exit,
-        verdict: Option<vaultquake_model::Verdict>,
-        summary: String,
-        folder: Option<String>,
-        took_ms: f64,
-    ) {
-        self.exits.push(exit);
-        self.report.runs.push(SuiteRun {
-            item: entry.item,
-            seed: entry.seed,
-            verdict,
-            said: summary,
-            folder,
-            took_ms,
-        });
+        entry: &SuiteEntry,
+        stop: &Stop,
+        interrupts: &Interrupts,
+    ) -> Result<(), (LeftOutFor, String)> {
+        let (within, time) = (self.report.within, self.time_for(entry));
+        let (left, about) = (rounded(within.0.saturating_sub(self.began.elapsed())), rounded(time));
+        if !self.has_time(time) {
+            return Err((LeftOutFor::Budget, format!("it takes about {about}, but only {left} were left")));
+        }
+        let number = self.report.runs.len() + 1;
+        let count = number + self.waiting.len();
+        self.terminal.line(&format!(
+            "{number} of {count}: {}, about {about}; {left} of {within} are left",
+            entry.item
+        ));
+        let run = self.launcher.run(entry.clone(), stop)?;
+        // A run that never started says nothing about the pace.
+        if run.listed.folder.is_some() {
+            self.estimated += entry.estimate;
+            self.took += Duration::from_secs_f64(run.listed.took_ms / 1e3);
+        }
+        self.report.runs.push(run.listed.clone());
+        self.evidence.runs.push(run);
+        if self.takes_turns(entry) {
+            self.run_baseline(entry.clone(), interrupts);
+        }
+        Ok(())
+    }
+
+    fn run_baseline(&mut self, mut entry: SuiteEntry, interrupts: &Interrupts) {
+        let stop = Stop::default();
+        let (Some(launcher), Some(_registered)) = (&mut self.against, interrupts.register(&stop)) else {
+            return;
+        };
+        self.terminal.line(&format!("{} with the files of --against", entry.item));
+        let fitted = put_on_twin(&mut entry, &launcher.cluster.twin).map_err(String::from);
+        match fitted.and_then(|()| launcher.run(entry, &stop).map_err(|(_, why)| why)) {
+            Ok(run) => self.evidence.against.get_or_insert_default().push(run),
+            Err(why) => self.terminal.line(&format!("not run with --against: {why}")),
+        }
+    }
+
+    /// A failure is repeated with its seed, which decides its random faults.
+    fn repeat_if_useful(&mut self, entry: SuiteEntry) {
+        if self.waiting.front().is_none_or(|next| next.item != entry.item)
+            && self.has_time(self.time_for(&entry))
+            && self.evidence.wants_repeat(&self.report, &entry.item)
+        {
+            self.terminal.line(&format!("{} is repeated, to tell news from chance", entry.item));
+            let has_failed = self.report.runs.last().is_some_and(|run| run.verdict == Some(Verdict::Fail));
+            self.waiting
+                .push_front(SuiteEntry { seed: entry.seed.saturating_add((!has_failed).into()), ..entry });
+        }
     }
 
     /// Lists the item once, even if it was to run several times.
     fn leave_out(&mut self, item: &SuiteItem, reason: LeftOutFor, why: String) {
-        if self.report.left_out.iter().any(|left| left.item == *item && left.reason == reason) {
-            return;
+        if !self.report.left_out.iter().any(|left| left.item == *item && left.reason == reason) {
+            self.terminal.line(&format!("not run: {item}: {}: {why}", reason.words()));
+            self.report.left_out.push(LeftOut { item: item.clone(), reason, why });
         }
-        self.terminal.line(&format!("not run: {item}: {}: {why}", reason.words()));
-        if reason == LeftOutFor::Skipped && self.options.deny_skips {
-            self.exits.push(Exit::Trouble);
-        }
-        self.report.left_out.push(LeftOut { item: item.clone(), reason, why });
     }
 
-    /// Writes the results so far: for programs, for pull requests, and as the index page of the folder.
-    fn write(&mut self, not_reached: &[SuiteEntry]) -> Result<(), RecordError> {
-        self.report.elapsed_ms = self.began.elapsed().as_secs_f64() * 1e3;
-        let mut report = self.report.clone();
+    /// With the entries that were not reached.
+    fn report_so_far(&self) -> SuiteReport {
+        let mut report =
+            SuiteReport { elapsed_ms: self.began.elapsed().as_secs_f64() * 1e3, ..self.report.clone() };
         let reason = match report.end {
             SuiteEnd::UnderWay => LeftOutFor::NotReached,
             _ => LeftOutFor::Interrupted,
         };
-        for entry in not_reached {
+        for entry in &self.waiting {
             if !report.left_out.iter().any(|left| left.item == entry.item) {
                 report.left_out.push(LeftOut { item: entry.item.clone(), reason, why: String::new() });
             }
         }
-        std::fs::create_dir_all(&self.options.out)
-            .map_err(|source| RecordError { path: self.options.out.clone(), source })?;
-        let folder = RunFolder::at(&self.options.out);
+        report
+    }
+
+    /// Writes the results so far: for programs, for pull requests, as the index page, and for the next night.
+    fn write(&mut self) -> Result<(), RecordError> {
+        let (report, out) = (self.report_so_far(), &self.launcher.cluster.options.out);
+        std::fs::create_dir_all(out).map_err(|source| RecordError { path: out.clone(), source })?;
+        let (folder, slo) = (RunFolder::at(out), self.evidence.judge(&report));
         if let Some(split) = &self.split {
-            let file = ShardFile { split: split.clone(), report: report.clone() };
+            let file = ShardFile { split: split.clone(), report: report.clone(), slo: Some(slo.clone()) };
             folder.write_whole(
                 &split.file_name(),
                 &serde_json::to_vec_pretty(&file).expect("model types serialise"),
             )?;
         }
-        write_suite(&folder, &report, &self.shards(), &find_past_runs(folder.root()).0)?;
-        self.report.left_out = match report.end {
-            SuiteEnd::UnderWay => std::mem::take(&mut self.report.left_out),
-            _ => report.left_out,
-        };
-        Ok(())
+        write_suite(&folder, &report, &self.shards(), Some(&slo), &find_past_runs(folder.root()).0)?;
+        self.history.histories.insert(self.history_key.clone(), self.evidence.remember(&report, &slo));
+        self.history.write(&folder)
     }
 
     fn shards(&self) -> report::Shards {
         self.split.as_ref().map(Split::for_report).unwrap_or_default()
     }
 
-    fn end(self) -> Exit {
-        outln!("\n{}", report::shards_terminal(&self.report, &self.shards(), wants_colour()));
-        outln!("index: {}", self.options.out.join("index.html").display());
-        if self.report.end == SuiteEnd::Interrupted {
-            return Exit::Interrupted;
+    pub fn end(self) -> Exit {
+        let (report, options) = (self.report_so_far(), &self.launcher.cluster.options);
+        let slo = self.evidence.judge(&report);
+        outln!("\n{}", report::shards_terminal(&report, &self.shards(), Some(&slo), wants_colour()));
+        outln!("index: {}", options.out.join("index.html").display());
+        if report.end == SuiteEnd::Interrupted {
+            Exit::Interrupted
+        } else if self.launcher.has_wrong_keys {
+            Exit::Usage
+        } else if options.deny_skips && report.left_out.iter().any(|left| left.reason == LeftOutFor::Skipped)
+        {
+            Exit::Trouble
+        } else {
+            slo.verdict.map_or(Exit::Trouble, Exit::from)
         }
-        Exit::worst(self.exits)
-    }
-}
-
-/// Finds the server for the entry and everything else that its scenario needs.
-fn prepare_entry<'s>(
-    servers: &'s mut BTreeMap<ServerKey, Result<ServerUnderTest, SkipReason>>,
-    entry: &mut SuiteEntry,
-    options: &RunOptions,
-    search_path: &SearchPath,
-    terminal: &Console,
-) -> Ready<'s> {
-    let mut progress = |text: &str| terminal.line(text);
-    let replaces = entry.planned.scenario.replaces_versions();
-    // A server given by its path has no known version before it, and only the suite can name one.
-    let server = &options.server.server;
-    if replaces && options.from.is_none() && version_before(server).is_err() {
-        let words = format!("no version before {server} is known; the group can name one in `upgrades`");
-        return Ready::Not(SkipReason { missing: true, words });
-    }
-    let key = (entry.item.backend, entry.item.server.clone(), entry.item.upgrade.clone(), replaces);
-    let found = match servers.entry(key) {
-        Entry::Occupied(found) => found.into_mut(),
-        Entry::Vacant(place) => {
-            let found = if replaces {
-                resolve_versions(options, &mut progress)
-            } else {
-                resolve_server(options, &mut progress)
-            };
-            place.insert(found.map_err(SkipReason::from))
-        }
-    };
-    let target = match found {
-        Ok(target) => target,
-        Err(why) => return Ready::Not(why.clone()),
-    };
-    if let Err(error) = storage::apply(options, &mut entry.planned.scenario, &mut progress) {
-        return Ready::Not(SkipReason { missing: false, words: error.into() });
-    }
-    if let Err(error) = storage::check_consul(&entry.planned.scenario, target) {
-        return Ready::Not(SkipReason { missing: true, words: error.into() });
-    }
-    if storage::needs_postgres(&entry.planned.scenario, options)
-        && target.postgres.is_none()
-        && let Err(error) = target.find_postgres(&mut progress)
-    {
-        return Ready::Not(error.into());
-    }
-    match find_programs(&mut entry.planned.scenario, target.program.as_deref(), search_path) {
-        Ok(()) => Ready::Go(target),
-        Err(error) => Ready::Not(SkipReason { missing: true, words: error.into() }),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::options::ServerChoice;
+    use crate::options::{RunOptions, ServerChoice};
     use crate::suite::plan::{Night, expand_suite};
+    use crate::twin_of_run::TwinOfRun;
     use std::path::Path;
     use vaultquake_model::record::read_suite;
 
     fn with_server(server: &str, out: &Path) -> RunOptions {
         let server = ServerChoice { server: server.to_owned(), allow_unpinned: false };
         RunOptions { server, out: out.to_owned(), ..RunOptions::default() }
+    }
+
+    /// Each scenario runs once.
+    fn begin(mut plan: Plan, options: RunOptions) -> SuiteRunner {
+        plan.tonight.dedup_by(|next, entry| next.item == entry.item);
+        let launcher =
+            Launcher::new(TwinOfRun { options, twin: Arc::default(), snapshot: None }, Console::new());
+        SuiteRunner::new(plan, NightEvidence::default(), launcher, None, Console::new())
+            .map_err(|error| error.why)
+            .unwrap()
     }
 
     /// A night with a server that this machine does not have.
@@ -363,9 +294,9 @@ mod tests {
         let mut plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
         plan.suite.within = vaultquake_model::Span::from_secs(within);
         plan.tonight.retain(|entry| !entry.planned.scenario.replaces_versions());
-        plan.tonight.truncate(3);
-        let (mut runner, tonight) = SuiteRunner::begin(plan, &options, Console::new());
-        runner.run_all(tonight, &Interrupts::listen().unwrap()).unwrap();
+        let mut runner = begin(plan, options);
+        runner.waiting.truncate(3);
+        runner.run_all(&Interrupts::listen().unwrap()).unwrap();
         check(&runner, out.path());
         runner.end()
     }
@@ -404,9 +335,9 @@ mod tests {
         let mut plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
         plan.tonight
             .retain(|entry| entry.planned.scenario.replaces_versions() && entry.item.upgrade.is_none());
-        let (mut runner, tonight) = SuiteRunner::begin(plan, &options, Console::new());
-        assert!(!tonight.is_empty());
-        runner.run_all(tonight, &Interrupts::listen().unwrap()).unwrap();
+        let mut runner = begin(plan, options);
+        assert!(!runner.waiting.is_empty());
+        runner.run_all(&Interrupts::listen().unwrap()).unwrap();
         let why = |left: &LeftOut| {
             left.reason == LeftOutFor::Skipped && left.why.contains("no version before vault=")
         };
@@ -419,7 +350,7 @@ mod tests {
         let suite = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/nightly.yaml");
         let options = RunOptions::default();
         let plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
-        let (mut runner, _) = SuiteRunner::begin(plan, &options, Console::new());
+        let mut runner = begin(plan, options);
         (runner.estimated, runner.took) = (Duration::from_secs(100), Duration::from_secs(150));
         assert_eq!(runner.pace(), 1.5);
         runner.took = Duration::from_secs(50);
@@ -432,12 +363,12 @@ mod tests {
         let out = tempfile::tempdir().unwrap();
         let options = RunOptions { out: out.path().to_owned(), ..RunOptions::default() };
         let plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
-        let (mut runner, tonight) = SuiteRunner::begin(plan, &options, Console::new());
-        runner.write(&tonight[1..]).unwrap();
+        let mut runner = begin(plan, options);
+        runner.write().unwrap();
         let report = read_suite(out.path()).unwrap();
         assert_eq!(report.end, SuiteEnd::UnderWay);
         let unreached = report.left_out.iter().filter(|left| left.reason == LeftOutFor::NotReached).count();
-        assert_eq!(unreached, tonight.len() - 1);
+        assert_eq!(unreached, runner.waiting.len());
         // The rest of the night continues without them.
         assert!(runner.report.left_out.iter().all(|left| left.reason == LeftOutFor::Rotation));
     }

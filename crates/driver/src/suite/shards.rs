@@ -6,8 +6,9 @@ use jiff::SignedDuration;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use vaultquake_judge::night::merge_shards;
 use vaultquake_model::record::{RunFolder, find_past_runs, read_suite};
-use vaultquake_model::{LeftOut, LeftOutFor, PastRun, SuiteEnd, SuiteItem, SuiteReport};
+use vaultquake_model::{LeftOut, LeftOutFor, PastRun, SloReport, SuiteEnd, SuiteItem, SuiteReport, Verdict};
 use vaultquake_report::Shards;
 
 const FILE_PREFIX: &str = "suite-shard-";
@@ -39,12 +40,15 @@ impl Split {
 pub struct ShardFile {
     pub split: Split,
     pub report: SuiteReport,
+    /// Files of format 1 have none.
+    pub slo: Option<SloReport>,
 }
 
 /// The shards in or below one folder, as if one command had run them.
 pub struct Merged {
     pub report: SuiteReport,
     pub shards: Shards,
+    pub slo: Option<SloReport>,
     /// Each names its folder relative to the common one.
     pub runs: Vec<PastRun>,
     /// Why runs could not be read.
@@ -80,11 +84,15 @@ impl Merged {
         folders.push(Path::new(""));
         let (runs, unread) = runs_in(root, folders);
         let label = format!("{} of {} shards", by_number.len(), newest.split.shard.count);
-        Some(Self { report, shards: Shards { label, gaps }, runs, unread })
+        let slo = merge_slo(&by_number, gaps.is_empty());
+        Some(Self { report, slo, shards: Shards { label, gaps }, runs, unread })
     }
 
-    /// What the worst run gives. With a gap it is inconclusive at best.
+    /// What the worst shard gives. With a gap it is inconclusive at best.
     pub fn exit(&self) -> Exit {
+        if let Some(slo) = &self.slo {
+            return slo.verdict.map_or(Exit::Trouble, Exit::from);
+        }
         let of_runs = self.report.runs.iter().map(|run| run.verdict.map_or(Exit::Trouble, Exit::from));
         Exit::worst(of_runs.chain(self.shards.gaps.first().map(|_| Exit::Inconclusive)))
     }
@@ -158,6 +166,21 @@ fn merge(
     all
 }
 
+fn merge_slo(by_number: &BTreeMap<u16, (&Path, &ShardFile)>, is_complete: bool) -> Option<SloReport> {
+    let mut reports = Vec::new();
+    for (folder, file) in by_number.values() {
+        let mut slo = file.slo.clone()?;
+        slo.findings
+            .iter_mut()
+            .flat_map(|finding| &mut finding.folder)
+            .for_each(|name| *name = below(folder, name));
+        reports.push(slo);
+    }
+    let all = reports.into_iter().reduce(merge_shards)?;
+    let at_best = if is_complete { Verdict::Pass } else { Verdict::Inconclusive };
+    Some(SloReport { verdict: all.verdict.map(|verdict| verdict.max(at_best)), ..all })
+}
+
 /// Oldest first, and why others could not be read.
 fn runs_in(root: &Path, mut folders: Vec<&Path>) -> (Vec<PastRun>, Vec<String>) {
     folders.sort();
@@ -175,7 +198,7 @@ fn runs_in(root: &Path, mut folders: Vec<&Path>) -> (Vec<PastRun>, Vec<String>) 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::{Span, SuiteBackend, SuiteRun, Verdict};
+    use vaultquake_model::{Span, SuiteBackend, SuiteRun};
 
     /// Writes the file of one of two shards, which began so many days after the first night.
     fn write(folder: &Path, number: u16, verdict: Verdict, day: u64) {
@@ -211,7 +234,7 @@ mod tests {
         let split = Split { shard: Shard { number, count: 2 }, items: vec![vec![item(1)], vec![item(2)]] };
         std::fs::create_dir_all(folder).unwrap();
         let path = folder.join(split.file_name());
-        std::fs::write(path, serde_json::to_vec(&ShardFile { split, report }).unwrap()).unwrap();
+        std::fs::write(path, serde_json::to_vec(&ShardFile { split, report, slo: None }).unwrap()).unwrap();
     }
 
     #[test]

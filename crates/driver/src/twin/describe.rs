@@ -19,8 +19,8 @@ use vaultquake_intake::{
 };
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{
-    AuditDevice, AuditKind, BalancerKind, ConfigFile, FileDifference, Fill, Product, Span, Storage,
-    TrafficSource, TwinSettings, Version, bail, counted,
+    AuditDevice, AuditKind, BalancerKind, Bound, Comparison, ConfigFile, FileDifference, Fill, Objective,
+    ObjectiveId, Product, Span, Storage, TrafficSource, TwinSettings, Unit, Version, bail, counted,
 };
 use vaultquake_rehearsal::snapshot::SnapshotSeen;
 use vaultquake_scenario::{ClusterData, ClusterSpec, FailoverTiming, Voters};
@@ -262,7 +262,9 @@ impl<'d> Description<'d> {
         let [election, switch] = [election_s(deployment), switch_s(deployment)].map(Span::from_secs);
         spec.timing = FailoverTiming { election, switch };
         spec.promised_failover = deployment.promises.failover;
-        spec.promised_availability_percent = deployment.promises.slo_percent;
+        spec.promises = objectives(&deployment.promises);
+        spec.failures_per_month =
+            deployment.promises.events_per_month.get(&intake::Event::LeaderLost).copied();
         spec.autopilot = operations
             .autopilot()
             .filter(|_| storage.is_raft())
@@ -406,6 +408,25 @@ impl<'d> Description<'d> {
         }
         seal.is_none().then(|| stated.unwrap_or_default())
     }
+}
+
+fn objectives(promises: &intake::Promises) -> Vec<Objective> {
+    let availability = promises.slo_percent.map(|value| Objective {
+        id: ObjectiveId::Availability.name().into(),
+        target: Bound { comparison: Comparison::AtLeast, value, unit: Unit::Percent },
+        source: promises
+            .slo_file
+            .as_ref()
+            .map_or(ClusterSpec::PROMISED_BY.into(), |file| format!("your {}", file_name(file))),
+        words: None,
+    });
+    let latencies = promises.read_latency.iter().map(|(percentile, limit)| Objective {
+        id: format!("read.{percentile}"),
+        target: Bound { comparison: Comparison::AtMost, value: limit.as_ms(), unit: Unit::Ms },
+        source: ClusterSpec::PROMISED_BY.into(),
+        words: None,
+    });
+    availability.into_iter().chain(latencies).collect()
 }
 
 fn file_name(path: &Path) -> String {

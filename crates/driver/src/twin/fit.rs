@@ -25,6 +25,11 @@ impl Twin {
         self.spec.twin.is_some()
     }
 
+    /// That of the cluster.
+    pub fn name(&self) -> Option<&str> {
+        self.origins.as_ref().filter(|_| self.is_whole()).map(|origins| &*origins.settled.name)
+    }
+
     /// Reads the scenario for this cluster. `None` if that changes nothing.
     ///
     /// # Errors

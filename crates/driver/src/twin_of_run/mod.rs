@@ -113,6 +113,7 @@ pub(crate) fn show_plan<'s>(scenarios: impl Iterator<Item = (&'s LoadedScenario,
         twin.place(&mut placed, has_processes, &twin.named_server());
         let own = placed.deployment.provenance.unwrap_or_default();
         match groups.iter_mut().find(|(other, _)| *other == own) {
+            Some((_, names)) if names.last() == Some(&&*scenario.name) => {}
             Some((_, names)) => names.push(&scenario.name),
             None => groups.push((own, vec![&scenario.name])),
         }

@@ -3,11 +3,13 @@
 mod entry;
 mod facts;
 mod schema;
+mod slo_files;
 mod sources;
 #[cfg(test)]
 mod tests;
 
 pub use schema::promises_schema;
+pub(crate) use slo_files::add_objectives;
 
 use crate::tree::normalised;
 use crate::{Event, Facts, Promises, TwinSources};
@@ -17,12 +19,13 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::nearest;
 use vaultquake_input::{InputError, line_and_message, read_text};
-use vaultquake_model::fits_glob;
+use vaultquake_model::{Span, fits_glob};
 
-const KEYS: [&str; 32] = [
+const KEYS: [&str; 33] = [
     "kind",
     "slo",
     "failover",
+    "read_latency",
     "rto",
     "rpo",
     "time_to_respond",
@@ -74,6 +77,8 @@ impl PromisesFile {
         Self {
             promises: Promises {
                 slo_percent: own.slo_percent.or(other.slo_percent),
+                slo_file: None,
+                read_latency: if own.read_latency.is_empty() { other.read_latency } else { own.read_latency },
                 failover: own.failover.or(other.failover),
                 rto: own.rto.or(other.rto),
                 rpo: own.rpo.or(other.rpo),
@@ -161,6 +166,8 @@ pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputEr
     Ok(PromisesFile {
         promises: Promises {
             slo_percent: file.optional("slo", slo)?,
+            slo_file: None,
+            read_latency: file.optional("read_latency", read_latency)?.unwrap_or_default(),
             failover: file.optional("failover", Entry::span)?,
             rto: file.optional("rto", Entry::span)?,
             rpo: file.optional("rpo", Entry::span)?,
@@ -179,6 +186,16 @@ fn slo(entry: Entry) -> Result<f64, InputError> {
     // 0.9995 is meant as a ratio, and as a percentage it would be met by any deployment.
     let percent = percent.filter(|percent| *percent > 1.0 && *percent < 100.0);
     percent.ok_or_else(|| entry.must_be("a percentage above 1 and below 100; write for example `slo: 99.95`"))
+}
+
+fn read_latency(limits: Entry) -> Result<BTreeMap<String, Span>, InputError> {
+    if !limits.value.is_object() {
+        return Err(
+            limits.must_be("a time for each percentile; write for example `read_latency: { p99: 5ms }`")
+        );
+    }
+    limits.allow_only(&Promises::PERCENTILES)?;
+    limits.entries().map(|limit| Ok((limit.key.to_owned(), limit.span()?))).collect()
 }
 
 fn rates(rates: Entry) -> Result<BTreeMap<Event, f64>, InputError> {

@@ -24,6 +24,7 @@ pub fn promises_schema() -> Value {
         "fails_open": flag,
         "closes_connections": flag,
     }));
+    let latencies = json!({ "type": "object", "propertyNames": { "enum": crate::Promises::PERCENTILES }, "additionalProperties": time });
     let rates =
         mapping(Value::from_iter(Event::ALL.map(|event| (event.name(), json!({ "type": "number" })))));
     let devices =
@@ -37,6 +38,7 @@ pub fn promises_schema() -> Value {
         "slo": key(&json!({ "type": ["number", "string"] }), "The promised availability in percent."),
         "failover": key(&time, "The longest outage that one event may cause, such as `30s`."),
         "rto": key(&time, "The longest time for a restore from the backup, such as `1h`."),
+        "read_latency": key(&latencies, "The longest time for a read at each percentile, such as `{ p99: 5ms }`. Twins test it."),
         "rpo": key(&time, "The longest time of which the writes may be lost, such as `6h`."),
         "time_to_respond": key(&time, "The time from a page to the repair, such as `15m`."),
         "events_per_month": key(&rates, "How often each kind of event happens in a month."),

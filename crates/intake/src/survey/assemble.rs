@@ -73,6 +73,7 @@ fn with_facts(
     let mut deployment = begin(name, deployed, facts, &nodes);
     deployment.aliases = choices(&site).into();
     deployment.promises = stated.promises.clone();
+    crate::stated::add_objectives(&mut deployment, files.iter().filter_map(|file| file.source()));
     deployment.twin = stated.twin.clone();
 
     let trusts_loose = is_plain && doubt.is_none() && !files.iter().any(|file| file.is_foreign());

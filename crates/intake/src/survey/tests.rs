@@ -382,3 +382,23 @@ fn a_statement_removes_only_the_findings_that_repeat_the_corrected_fact() {
     let found = codes(&one(&[("vault/values.yaml", values), ("vaultquake.yaml", "nodes: 3")]));
     assert!(found.contains(&"no-retry-join") && !found.contains(&"too-few-replicas"), "{found:?}");
 }
+
+#[test]
+fn only_the_servers_availability_is_read_from_sloth_and_openslo() {
+    let sloth = "version: prometheus/v1\nservice: vault\nslos: [{ name: has-a-leader, objective: 99.99 }]\n";
+    let object = "kind: PrometheusServiceLevel\nspec: { service: vault, slos: [{ name: errors, objective: 99.99 }] }\n";
+    let open = "apiVersion: openslo/v1\nmetadata: { name: available }\nspec: { service: vault, objectives: [{ target: 0.9999 }] }\n";
+    let read = |text: &str, stated: &str| {
+        let deployment = one(&[
+            ("vault.hcl", &sound()),
+            ("slo.yaml", text),
+            ("vaultquake.yaml", &format!("kind: deployment\n{stated}")),
+        ]);
+        deployment.promises.slo_percent
+    };
+    for text in [sloth, object, open] {
+        assert_eq!((read(text, ""), read(text, "slo: 99.5")), (Some(99.99), Some(99.5)));
+        assert_eq!(read(&text.replace("vault", "vaultwarden"), ""), None);
+        assert_eq!(read(&text.replace("name: ", "name: latency-"), ""), None);
+    }
+}

@@ -22,7 +22,7 @@ const OF_SERVER_CONFIG: [&str; 7] = [
 const OF_CLIENT_CONFIG: &str = "configuration of ";
 
 /// The value of each option, by its name.
-type Settings = BTreeMap<String, String>;
+pub type Settings = BTreeMap<String, String>;
 
 /// One line for each option that differs. `None` if the runs of one set differ among themselves, or if only one set has
 /// the user's configuration.
@@ -63,7 +63,7 @@ pub fn without_settings(info: &RunInfo) -> RunInfo {
 }
 
 /// A run records the path of a balancer's or a client's file, but not its text.
-fn settings(scenario: &Scenario) -> Settings {
+pub fn settings(scenario: &Scenario) -> Settings {
     let (mut settings, deployment) = (Settings::new(), &scenario.deployment);
     if let Some(config) = &deployment.config {
         add_options(&mut settings, "", &config.options);
@@ -124,7 +124,7 @@ fn text_of(value: &Value) -> String {
 }
 
 /// Keeps the end, in which paths differ.
-fn shown(value: Option<&String>) -> String {
+pub fn shown(value: Option<&String>) -> String {
     let Some(value) = value else { return "not set".to_owned() };
     match value.char_indices().rev().nth(VALUE_CHARACTERS_MAX) {
         Some((start, _)) => format!("…{}", &value[start..]),

@@ -59,7 +59,7 @@ fn is_only_close(row: &ObjectiveRow) -> bool {
     }
 }
 
-fn direction(target: &str) -> Direction {
+pub fn direction(target: &str) -> Direction {
     match target.parse::<Bound>().map(|bound| (bound.comparison, bound.value)) {
         Ok((Comparison::Less | Comparison::AtMost, _)) => Direction::Lower,
         Ok((Comparison::More | Comparison::AtLeast, _)) => Direction::Higher,

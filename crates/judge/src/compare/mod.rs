@@ -11,11 +11,11 @@
 //!   its interval. A metric from a disturbed machine is shown and does not count.
 
 mod comparable_runs;
-mod experiment;
+pub(crate) mod experiment;
 mod metric_ranges;
 pub(crate) mod metrics;
 mod trends;
-mod two_sample;
+pub(crate) mod two_sample;
 
 pub use metric_ranges::spreads;
 pub use trends::trends;

@@ -13,7 +13,7 @@ use vaultquake_model::{
 };
 
 /// The accepted share of false differences: 1 in 20.
-const CHANCE_MAX: f64 = 0.05;
+pub const CHANCE_MAX: f64 = 0.05;
 /// The load decides the number of leases, and timing the size of Raft's log.
 const USAGE: [(&str, Gauge); 4] = [
     ("server.memory", Gauge::Memory),
@@ -174,7 +174,7 @@ fn figure(id: &str, unit: &str, direction: Direction, a: &[f64], b: &[f64]) -> F
 }
 
 /// How likely two sets of the same kind would differ at least this much.
-fn chance(a: &[f64], b: &[f64]) -> f64 {
+pub fn chance(a: &[f64], b: &[f64]) -> f64 {
     // Equal values cannot be ranked.
     if a.iter().chain(b).all(|value| *value == a[0]) {
         return 1.0;

@@ -6,8 +6,8 @@ use super::{Checked, finding_conditions};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    FindingConditions, InheritedFinding, InvariantMetrics, InvariantRow, KnownFinding, RunInfo, Verdict,
-    Violation,
+    AND_EARLIER, FindingConditions, InheritedFinding, InvariantMetrics, InvariantRow, KnownFinding, RunInfo,
+    Server, Verdict, Version, Violation,
 };
 
 /// A longer list is cut, and the note says by how much. This keeps reports readable and results small.
@@ -16,8 +16,10 @@ const LISTED_VIOLATIONS_MAX: usize = 100;
 /// The known findings for the server of this run.
 pub struct KnownFindings<'a> {
     findings: Vec<&'a KnownFinding>,
-    /// By id, those that are listed only for an older version, with that version.
+    /// By id, those that are listed only for another version, with that version.
     inherited: BTreeMap<&'a str, String>,
+    /// Those that were first seen in a later release. This one need not have them.
+    optional: Vec<&'a str>,
     scenario: &'a str,
     /// Whether the run is valid. Only then must every `always` finding occur.
     valid: bool,
@@ -47,21 +49,34 @@ impl<'a> KnownFindings<'a> {
         let servers = info.servers();
         let older: Vec<_> =
             servers.all().iter().filter_map(|server| server.inherits_from(listed())).collect();
-        let (mut findings, mut inherited) = (Vec::new(), BTreeMap::new());
+        let (mut findings, mut inherited, mut optional) = (Vec::new(), BTreeMap::new(), Vec::new());
         for finding in &info.known_findings {
             if servers.all().iter().any(|server| finding.applies_to(server)) {
                 findings.push(finding);
             } else if let Some(older) = older.iter().find(|older| finding.concerns(older)) {
                 findings.push(finding);
                 inherited.insert(finding.id.as_str(), older.version.clone());
+            } else if let Some(later) = later_release(finding, &info.server) {
+                findings.push(finding);
+                inherited.insert(finding.id.as_str(), later.to_owned());
+                optional.push(finding.id.as_str());
             }
         }
-        Self { findings, inherited, scenario: &info.scenario.name, valid, fits: Box::new(fits) }
+        Self { findings, inherited, optional, scenario: &info.scenario.name, valid, fits: Box::new(fits) }
     }
 
     fn excuses(&self, finding: &KnownFinding, violation: &Violation) -> bool {
         finding.describes(violation) && (self.fits)(&finding.when, violation)
     }
+}
+
+/// The first listed release of a finding that earlier ones may have too, if the server is one of those.
+fn later_release<'f>(finding: &'f KnownFinding, server: &Server) -> Option<&'f str> {
+    let (first, name) =
+        finding.versions.iter().filter_map(|name| Some((Version::parse(name)?, name))).min()?;
+    let reaches_back =
+        finding.server == server.product && finding.versions.iter().any(|name| name == AND_EARLIER);
+    (reaches_back && first > Version::parse(&server.version)?).then_some(name)
 }
 
 /// Makes a row from the result of a checker, and counts the violations that are not known.
@@ -109,7 +124,11 @@ pub fn judged(
         let here = finding.scenarios.iter().any(|scenario| scenario == knowledge.scenario);
         // Compares the texts again, because a violation can match several findings but names only the first.
         let seen = found.violations.iter().any(|violation| knowledge.excuses(finding, violation));
-        let missing = finding.always && was_judged && here && !seen;
+        let missing = finding.always
+            && was_judged
+            && here
+            && !seen
+            && !knowledge.optional.contains(&finding.id.as_str());
         match knowledge.inherited.get(finding.id.as_str()) {
             // A violation that no entry matches may be the same problem in another form.
             Some(from) if seen || missing && unknown == 0 => {
@@ -249,6 +268,16 @@ mod tests {
 
     fn of_versions(versions: &[&str]) -> KnownFinding {
         KnownFinding { versions: versions.iter().map(ToString::to_string).collect(), ..finding(true) }
+    }
+
+    #[test]
+    fn an_earlier_release_may_show_a_finding_that_says_so_and_need_not() {
+        let with = |summaries| row(summaries, of_versions(&["2.8.0", AND_EARLIER]), Verdict::Pass).0;
+        assert_eq!(
+            (with(&["both answer"]).verdict, with(&["something else"]).verdict),
+            (Verdict::Pass, Verdict::Fail)
+        );
+        assert_eq!((with(&[]).verdict, with(&[]).note.as_str()), (Verdict::Pass, ""));
     }
 
     #[test]

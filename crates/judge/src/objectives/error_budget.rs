@@ -5,11 +5,10 @@ use super::measurement::Measurement;
 use crate::facts::{Facts, Part};
 use crate::history::Counts;
 use vaultquake_model::{
-    Account, Bound, Budget, ERROR_BUDGET_ROW, InvariantId, InvariantRow, ObjectiveId, ObjectiveRow, Unit,
-    Verdict,
+    Account, Bound, Budget, ERROR_BUDGET_ROW, ErrorBudget, InvariantId, InvariantRow, ObjectiveId,
+    ObjectiveRow, Unit, Verdict,
 };
 
-const MONTH_MS: f64 = 30.0 * 86.4e6;
 /// A route is back if none of its requests failed for this long before its last one.
 const BACK_FOR_MS: f64 = 2_000.0;
 
@@ -23,7 +22,7 @@ pub fn budget(facts: &Facts) -> Option<Budget> {
         return None;
     }
     let target_percent = objective.target.value;
-    let month_budget_ms = MONTH_MS * (1.0 - target_percent / 100.0);
+    let month_budget_ms = ErrorBudget { target_percent }.month_s() * 1e3;
     let faults = facts.disturbing_faults().count();
     if faults == 0 {
         return None;
@@ -36,14 +35,14 @@ pub fn budget(facts: &Facts) -> Option<Budget> {
         _ if month_budget_ms <= 0.0 => 100.0,
         _ => burned_ms * 100.0 / month_budget_ms,
     };
-    let lost_share = burned_ms / faults as f64 * assumed_failures_per_month / MONTH_MS;
+    let lost_s = burned_ms / 1e3 / faults as f64 * assumed_failures_per_month;
     Some(Budget {
         target_percent,
         month_budget_ms,
         burned_ms,
         burned_share_percent,
         assumed_failures_per_month,
-        projected_month_percent: (100.0 * (1.0 - lost_share)).max(0.0),
+        projected_month_percent: ErrorBudget::availability_percent(lost_s),
     })
 }
 

@@ -83,6 +83,8 @@ pub struct LoadEngine {
     /// The successful operations of the loads that were due since `counted_from_us`: first all others, then
     /// writes.
     successes: [AtomicUsize; 2],
+    /// For reads and for writes of secrets: those that were served, and those that were not.
+    outcomes: [[AtomicUsize; 2]; 2],
 }
 
 /// A load that is running. Dropping it stops the load.
@@ -164,6 +166,7 @@ impl LoadEngine {
             last_write_ack_us: AtomicU64::new(0),
             counted_from_us: AtomicU64::new(0),
             successes: Default::default(),
+            outcomes: Default::default(),
         })
     }
 
@@ -330,6 +333,11 @@ impl LoadEngine {
         self.successes[usize::from(writes)].load(Ordering::Relaxed)
     }
 
+    /// For reads and for writes of secrets: how many were served so far, and how many were not.
+    pub fn outcomes(&self) -> [[usize; 2]; 2] {
+        self.outcomes.each_ref().map(|counts| counts.each_ref().map(|count| count.load(Ordering::Relaxed)))
+    }
+
     pub fn last_write_ack_us(&self) -> u64 {
         self.last_write_ack_us.load(Ordering::Relaxed)
     }
@@ -444,6 +452,11 @@ impl LoadEngine {
             && operation.due_us >= self.counted_from_us.load(Ordering::Relaxed)
         {
             self.successes[usize::from(op.stores_a_version())].fetch_add(1, Ordering::Relaxed);
+        }
+        if load.is_some() && (op.reads_a_secret() || op.stores_a_version()) {
+            let has_failed = !operation.is_ok() && operation.error != Some(ErrorKind::CasConflict);
+            self.outcomes[usize::from(op.stores_a_version())][usize::from(has_failed)]
+                .fetch_add(1, Ordering::Relaxed);
         }
         if operation.is_ok() && op.stores_a_version() {
             if let Some(key) = operation.key {

@@ -3,8 +3,10 @@
 pub(crate) mod chart_data;
 pub(crate) mod comparison;
 pub(crate) mod conformance;
+pub(crate) mod error_budget;
 pub(crate) mod growth;
 pub(crate) mod incident;
+pub(crate) mod night;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
 

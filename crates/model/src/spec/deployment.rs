@@ -42,6 +42,8 @@ pub struct Deployment {
     pub membership: Membership,
     #[serde(skip_serializing_if = "RuleExtras::is_empty")]
     pub rules: RuleExtras,
+    #[serde(skip_serializing_if = "ErrorLimits::is_empty")]
+    pub abort_on_errors: ErrorLimits,
     /// The length of a long run (`--for`). The steady phase or the random faults are already stretched to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stretched_to: Option<Span>,
@@ -54,6 +56,27 @@ pub struct Deployment {
     /// Present when the command line gives the cluster anything of the user's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provenance: Option<Provenance>,
+}
+
+/// The percentages of failed requests above which `abort_when` stops a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ErrorLimits {
+    pub reads: Option<f64>,
+    pub writes: Option<f64>,
+}
+
+impl ErrorLimits {
+    /// The time over which requests are counted.
+    pub const WINDOW: Span = Span::from_secs(10);
+
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Each with the name of its requests.
+    pub fn named(self) -> [(&'static str, Option<f64>); 2] {
+        [("reads", self.reads), ("writes", self.writes)]
+    }
 }
 
 /// What a twin has, and no scenario file can say.

@@ -258,6 +258,7 @@ pub enum Layout {
     Rules,
     Incidents,
     Cases,
+    Slo,
 }
 
 #[derive(Default)]

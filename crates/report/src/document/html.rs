@@ -87,6 +87,7 @@ fn table(table: &Table, label: &str) -> String {
         Layout::Cards => ("cards plain", true),
         Layout::Rules => ("cards rules", true),
         Layout::Incidents => ("cards incidents", true),
+        Layout::Slo => ("cards slo", true),
         Layout::Cases => ("cards cases", true),
     };
     let class = |shape: Shape| match shape {

@@ -5,11 +5,10 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Autopilot, Blueprint, Bound, Comparison, FaultKind, NodeId, Objective, ObjectiveId, Placement, Route,
-    Scenario, Span, Step, Target, Unit, bail,
+    Autopilot, Blueprint, FaultKind, NodeId, Objective, ObjectiveId, Placement, Route, Scenario, Span, Step,
+    Target, bail,
 };
 
-const PROMISED_BY: &str = "your vaultquake.yaml";
 /// Between the end of the dead voters and the scenario's first step.
 const AFTER_DEAD_VOTERS: Span = Span::from_secs(5);
 /// For a new leader to read its store, and for requests to show that it serves.
@@ -119,13 +118,11 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
             objective.source = Objective::DEFAULT_SOURCE.into();
         }
     }
-    let mut limits = Vec::new();
-    if let Some(value) = cluster.promised_availability_percent {
-        let limit = Bound { comparison: Comparison::AtLeast, value, unit: Unit::Percent };
-        limits.push((ObjectiveId::Availability.name().to_owned(), limit));
+    if let Some(failures) = cluster.failures_per_month {
+        scenario.blueprint.assumed_failures_per_month = failures;
     }
-    if let Some(time) = cluster.promised_failover {
-        let limit = Bound { comparison: Comparison::AtMost, value: time.0.as_secs_f64(), unit: Unit::S };
+    let mut limits = cluster.promises.clone();
+    if cluster.promised_failover.is_some() {
         let is_an_outage = |id: &&String| {
             matches!(ObjectiveId::from_id(id), Some(ObjectiveId::FailoverMttr | ObjectiveId::FailoverRto))
         };
@@ -137,18 +134,15 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
         {
             scenario.expect.push(of_clients);
         }
-        limits.extend(scenario.expect.iter().filter(is_an_outage).map(|id| (id.clone(), limit)));
+        limits.extend(
+            scenario.expect.iter().filter(is_an_outage).filter_map(|id| cluster.failover_promise(id)),
+        );
     }
-    for (id, target) in limits {
-        if is_built_in || !scenario.replaced.objectives.contains_key(&id) {
-            scenario.blueprint.objectives.retain(|objective| objective.id != id);
-            scenario.replaced.objectives.insert(id.clone(), None);
-            scenario.blueprint.objectives.push(Objective {
-                id,
-                target,
-                source: PROMISED_BY.into(),
-                words: None,
-            });
+    for promise in limits {
+        if is_built_in || !scenario.replaced.objectives.contains_key(&promise.id) {
+            scenario.blueprint.objectives.retain(|objective| objective.id != promise.id);
+            scenario.replaced.objectives.insert(promise.id.clone(), None);
+            scenario.blueprint.objectives.push(promise);
         }
     }
 }

@@ -10,7 +10,8 @@ pub(crate) use fit::{fit_blueprint, fit_scenario};
 
 use std::path::PathBuf;
 use vaultquake_model::{
-    AuditDevice, Autopilot, BalancerKind, Fill, NodeHost, ServerConfig, Span, TrafficSource, TwinSettings,
+    AuditDevice, Autopilot, BalancerKind, Bound, Comparison, Fill, NodeHost, Objective, ServerConfig, Span,
+    TrafficSource, TwinSettings, Unit,
 };
 
 /// A part that is absent is left to the scenario.
@@ -39,7 +40,25 @@ pub struct ClusterSpec {
     pub data: ClusterData,
     /// The longest outage that one event may cause.
     pub promised_failover: Option<Span>,
-    pub promised_availability_percent: Option<f64>,
+    /// Of availability and latency.
+    pub promises: Vec<Objective>,
+    /// How often the leader is lost.
+    pub failures_per_month: Option<f64>,
+}
+
+impl ClusterSpec {
+    /// The source of a promise that no other file makes.
+    pub const PROMISED_BY: &str = "your vaultquake.yaml";
+
+    /// The promised failover time, as the limit of the objective with this id.
+    pub fn failover_promise(&self, id: &str) -> Option<Objective> {
+        let target = Bound {
+            comparison: Comparison::AtMost,
+            value: self.promised_failover?.0.as_secs_f64(),
+            unit: Unit::S,
+        };
+        Some(Objective { id: id.into(), target, source: Self::PROMISED_BY.into(), words: None })
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]

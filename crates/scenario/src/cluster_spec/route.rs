@@ -24,7 +24,8 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
     if scenario.load.iter().any(|load| load.route.is_service()) {
         return;
     }
-    let measures_speed = scenario.asks_for_exclusive_use();
+    let is_undisturbed = scenario.possible_steps().next().is_none() && scenario.actions.is_empty();
+    let measures_speed = is_undisturbed || scenario.asks_for_exclusive_use();
     let first = |fits: fn(Workload) -> bool| scenario.load.iter().position(|load| fits(load.workload));
     let (reads, writes) = (first(Workload::reads_a_secret), first(Workload::stores_a_version));
     for index in reads.into_iter().chain(writes) {

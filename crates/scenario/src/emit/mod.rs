@@ -57,7 +57,13 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     );
     let own = scenario.own_expectations.iter().map(expectation);
     file.set("expect", Node::List(expect.iter().map(|id| json!(id).into()).chain(own).collect()));
-    file.merge(map! { "abort_when" => scenario.abort_when, "tags" => scenario.tags });
+    let [reads, writes] =
+        scenario.deployment.abort_on_errors.named().map(|(_, limit)| Some(format!("> {} %", limit?)));
+    let outage = scenario.abort_when.as_ref().map(|abort| abort.outage);
+    if outage.is_some() || !scenario.deployment.abort_on_errors.is_empty() {
+        file.set("abort_when", map! { "outage" => outage, "read.errors" => reads, "write.errors" => writes });
+    }
+    file.merge(map! { "tags" => scenario.tags });
     Ok(file.to_file(notes))
 }
 

@@ -404,8 +404,16 @@ pub(super) struct RawRecovery {
 #[schemars(rename = "abort-when")]
 pub(super) struct RawAbortWhen {
     /// Stops the run when no write was acknowledged for this long.
-    #[schemars(with = "DurationText")]
-    pub outage: Text,
+    #[schemars(with = "Option<DurationText>")]
+    pub outage: Option<Text>,
+    /// Stops the run when clearly more reads of secrets than this have failed in the last 10 s, such as `> 5 %`.
+    #[serde(rename = "read.errors")]
+    #[schemars(with = "Option<BoundText>")]
+    pub read_errors: Option<Text>,
+    /// The same for writes.
+    #[serde(rename = "write.errors")]
+    #[schemars(with = "Option<BoundText>")]
+    pub write_errors: Option<Text>,
 }
 
 // Not `#[serde(untagged)]`, because that would lose the places in the file and all error messages.

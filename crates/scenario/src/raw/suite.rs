@@ -23,6 +23,12 @@ pub(crate) struct RawSuite {
     /// Time limit for all runs of a night together. Runs that would end too late are not started, and reports list them.
     #[schemars(with = "DurationText")]
     pub within: Text,
+    /// With `news`, a run that does not pass is repeated, and only new failures, regressions and safety violations fail the
+    /// suite. Defaults to `failure`: any run that fails.
+    #[schemars(extend("enum" = ["failure", "news"]))]
+    pub fail_on: Option<Text>,
+    /// Whether the time that is left goes to scenarios of other nights, first those that have waited longest. Defaults to false.
+    pub use_spare_time: Option<bool>,
     /// The groups, in the order in which they run. If time is short, the last ones are left out first.
     #[schemars(length(min = 1))]
     pub groups: Spanned<Vec<Spanned<RawGroup>>>,

@@ -1,5 +1,6 @@
 //! The rules for scenarios and blueprints, one file for each topic. Each turns raw values into the model, or reports errors.
 
+pub(crate) mod abort;
 pub(crate) mod action;
 pub(crate) mod alert;
 pub(crate) mod assertion;

@@ -1,0 +1,60 @@
+//! `nights.json`, the one file that a night needs of the earlier ones. It has a history for each suite and cluster.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::path::Path;
+use vaultquake_model::error::Result;
+use vaultquake_model::record::{RecordError, RunFolder};
+use vaultquake_model::{NightHistory, bail};
+
+const FILE: &str = "nights.json";
+const VERSION: u32 = 1;
+
+#[derive(Serialize, Deserialize)]
+pub struct HistoryFile {
+    version: u32,
+    pub histories: BTreeMap<String, NightHistory>,
+}
+
+impl HistoryFile {
+    /// # Errors
+    /// The file exists and cannot be used. Without it, an open safety violation would be forgotten.
+    pub fn read(out: &Path) -> Result<Self> {
+        let path = out.join(FILE);
+        let why = match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<Self>(&bytes)?)) {
+            Ok(file) if file.version == VERSION => return Ok(file),
+            Ok(_) => "a newer Vaultquake has written it".to_owned(),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Ok(Self { version: VERSION, histories: BTreeMap::new() });
+            }
+            Err(error) => error.to_string(),
+        };
+        bail!(
+            "{}: {why}; restore this file, or remove it to begin without the earlier nights",
+            path.display()
+        )
+    }
+
+    pub fn write(&self, out: &RunFolder) -> Result<(), RecordError> {
+        out.write_whole(FILE, &serde_json::to_vec(self).expect("model types serialise")).map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_history_is_not_taken_for_an_empty_one() {
+        let out = tempfile::tempdir().unwrap();
+        assert!(HistoryFile::read(out.path()).unwrap().histories.is_empty());
+        for text in ["", "{}", r#"{"version":2,"histories":{}}"#] {
+            std::fs::write(out.path().join(FILE), text).unwrap();
+            assert!(
+                HistoryFile::read(out.path())
+                    .is_err_and(|error| error.to_string().contains("restore this file"))
+            );
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Runs one entry of a suite on one twin: finds its server and programs, and reads what the night needs of its folder.
+
+use super::plan::SuiteEntry;
+use crate::client_programs::{SearchPath, find_programs};
+use crate::error::CommandError;
+use crate::execute_run::{HarnessError, RunOutcome, execute_run};
+use crate::options::{Backend, RunOptions};
+use crate::parallel_jobs::Job;
+use crate::progress_output::Console;
+use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::twin::Twin;
+use crate::twin_of_run::TwinOfRun;
+use crate::upgrade_versions::{resolve_versions, version_before};
+use crate::{storage, write_reports};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Instant;
+use vaultquake_judge::night::{Measured, NightRun};
+use vaultquake_model::error::{Error, Result};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{LeftOutFor, SuiteBackend, SuiteRun, UpgradePair, Version, bail};
+use vaultquake_report as report;
+use vaultquake_run::runner::{ParallelRuns, Stop};
+
+/// What an entry runs against: the backend, the version, or the pair of versions, and whether the scenario needs a pair.
+type ServerKey = (SuiteBackend, Option<String>, Option<UpgradePair>, bool);
+/// Found once for all entries that share it, or the reason why it is missing.
+type Servers = BTreeMap<ServerKey, Result<ServerUnderTest, SkipReason>>;
+
+/// Why an entry does not run.
+#[derive(Clone)]
+struct SkipReason {
+    /// This machine lacks something. The entry is skipped and is not an error.
+    missing: bool,
+    words: String,
+}
+
+impl From<CommandError> for SkipReason {
+    fn from(error: CommandError) -> Self {
+        Self { missing: error.missing, words: error.why }
+    }
+}
+
+pub struct Launcher {
+    pub cluster: TwinOfRun,
+    pub has_wrong_keys: bool,
+    terminal: Arc<Console>,
+    search_path: SearchPath,
+    servers: Servers,
+}
+
+impl Launcher {
+    pub fn new(cluster: TwinOfRun, terminal: Arc<Console>) -> Self {
+        Self {
+            cluster,
+            has_wrong_keys: false,
+            terminal,
+            search_path: SearchPath::of_this_machine(),
+            servers: Servers::new(),
+        }
+    }
+
+    /// The entry must be on this twin already.
+    ///
+    /// # Errors
+    /// Why it is left out.
+    pub fn run(&mut self, mut entry: SuiteEntry, stop: &Stop) -> Result<NightRun, (LeftOutFor, String)> {
+        let (began, options) = (Instant::now(), self.options_for(&entry));
+        let outcome =
+            match prepare(&mut self.servers, &mut entry, &options, &self.search_path, &self.terminal) {
+                // A cluster on the newest release has no upgrade, and --deny-skips must not fail for that.
+                Err(why) if why.missing && entry.has_guessed_upgrade => {
+                    return Err((LeftOutFor::Unsupported, why.words));
+                }
+                Err(why) if why.missing => return Err((LeftOutFor::Skipped, why.words)),
+                Err(why) => {
+                    self.terminal.line(&format!("{}: {}", entry.item, why.words));
+                    RunOutcome::HarnessError(why.words.into())
+                }
+                Ok(target) => {
+                    let job = Job { place: 0, planned: &entry.planned, seed: entry.seed };
+                    execute_run(
+                        &options,
+                        &job,
+                        target,
+                        self.cluster.snapshot.as_ref(),
+                        &self.terminal,
+                        &ParallelRuns::at_once(1),
+                        stop,
+                    )
+                }
+            };
+        self.has_wrong_keys |= matches!(outcome, RunOutcome::WrongKeys(_));
+        let (measured, folder) = match outcome {
+            RunOutcome::Unsupported(why) => return Err((LeftOutFor::Unsupported, why)),
+            RunOutcome::HarnessError(HarnessError { message: why, .. })
+            | RunOutcome::FileFailed(why, _)
+            | RunOutcome::WrongKeys(why) => (Err(why), None),
+            RunOutcome::Judged { harness_failed: Some(why), folder, .. } => (Err(why), Some(folder)),
+            RunOutcome::Judged { result, folder, .. } => {
+                let measured = write_reports::read(&RunFolder::at(&folder)).map(|judge| {
+                    Measured::new(
+                        &entry.planned.scenario,
+                        *result,
+                        &judge.picture(),
+                        judge.validity().1.is_some(),
+                    )
+                });
+                (measured.map_err(|error| error.to_string()), Some(folder))
+            }
+        };
+        let listed = SuiteRun {
+            item: entry.item,
+            seed: entry.seed,
+            verdict: measured.as_ref().ok().map(|run| run.result.verdict),
+            said: measured.as_ref().map_or_else(String::clone, |run| report::said(&run.result)),
+            folder: folder.and_then(|folder| Some(folder.file_name()?.to_string_lossy().into_owned())),
+            took_ms: began.elapsed().as_secs_f64() * 1e3,
+        };
+        Ok(NightRun { listed, measured: measured.ok() })
+    }
+
+    fn options_for(&self, SuiteEntry { item, .. }: &SuiteEntry) -> RunOptions {
+        let mut options = self.cluster.options.clone();
+        options.backend = match item.backend {
+            SuiteBackend::Process => Backend::Process,
+            SuiteBackend::Docker => Backend::Docker,
+        };
+        (options.from, options.to) = item.upgrade.clone().map(|pair| (pair.from, pair.to)).unzip();
+        if let Some(server) = &item.server {
+            options.server.server = server.clone();
+        }
+        options
+    }
+}
+
+pub fn put_on_twin(SuiteEntry { item, planned, .. }: &mut SuiteEntry, twin: &Arc<Twin>) -> Result<()> {
+    if let Some(own) = twin.spec.server.as_ref().filter(|_| twin.is_whole()) {
+        let named = item.upgrade.as_ref().map(|pair| &pair.from).or(item.server.as_ref());
+        if let Some(named) = named.filter(|named| *named != own) {
+            bail!("the suite runs it on {named}, and your cluster runs {own}");
+        }
+        if planned.scenario.replaces_versions() && item.upgrade.is_none() {
+            bail!("it upgrades your cluster; name the next version with --to");
+        }
+    }
+    planned.use_twin(twin)?;
+    twin.fit(&mut planned.scenario, item.backend)
+}
+
+/// Finds the server for the entry and everything else that its scenario needs.
+fn prepare<'s>(
+    servers: &'s mut Servers,
+    entry: &mut SuiteEntry,
+    options: &RunOptions,
+    search_path: &SearchPath,
+    terminal: &Console,
+) -> Result<&'s ServerUnderTest, SkipReason> {
+    let mut progress = |text: &str| terminal.line(text);
+    let missing = |error: Error| SkipReason { missing: true, words: error.into() };
+    let SuiteEntry { item, planned, has_guessed_upgrade, .. } = entry;
+    let (scenario, server) = (&mut planned.scenario, &options.server.server);
+    let replaces = scenario.replaces_versions();
+    // A server given by its path has no known version before it, and only the suite can name one.
+    if replaces && options.from.is_none() && version_before(server).is_err() {
+        return Err(missing(
+            format!("no version before {server} is known; the group can name one in `upgrades`").into(),
+        ));
+    }
+    let found = servers
+        .entry((item.backend, item.server.clone(), item.upgrade.clone(), replaces))
+        .or_insert_with(|| {
+            let resolve = if replaces { resolve_versions } else { resolve_server };
+            resolve(options, &mut progress).map_err(SkipReason::from)
+        });
+    let is_upgrade = |target: &ServerUnderTest| {
+        target
+            .upgraded_to
+            .as_ref()
+            .is_some_and(|to| Version::parse(&to.version) > Version::parse(&target.server.version))
+    };
+    if *has_guessed_upgrade && !found.as_ref().is_ok_and(is_upgrade) {
+        return Err(missing("no newer release was found; name your next version with --to".into()));
+    }
+    let target = found.as_mut().map_err(|why| why.clone())?;
+    storage::apply(options, scenario, &mut progress)
+        .map_err(|error| SkipReason { missing: false, words: error.into() })?;
+    storage::check_consul(scenario, target).map_err(missing)?;
+    if storage::needs_postgres(scenario, options) && target.postgres.is_none() {
+        target.find_postgres(&mut progress)?;
+    }
+    find_programs(scenario, target.program.as_deref(), search_path).map_err(missing)?;
+    Ok(target)
+}

@@ -1,0 +1,78 @@
+//! What a night is held to, before anything runs: its promises, its benchmark, and what the team has accepted.
+
+use super::plan::Plan;
+use crate::accept_file::AcceptFile;
+use crate::load_scenarios::LoadedScenario;
+use crate::twin_of_run::TwinOfRun;
+use vaultquake_judge::night::NightEvidence;
+use vaultquake_model::{AcceptedCheck, Objective, ObjectiveId};
+use vaultquake_scenario::shipped_name;
+
+/// The promises are those of the first scenario, and all that the user has written. Other built-in scenarios have the
+/// blueprints of other deployments.
+pub fn terms(
+    plan: &Plan,
+    cluster: &TwinOfRun,
+    mut accepted: Vec<AcceptedCheck>,
+    is_built_in: bool,
+) -> NightEvidence {
+    let TwinOfRun { options, twin, .. } = cluster;
+    let is_own = |planned: &&LoadedScenario| shipped_name(&planned.path).is_none();
+    // Only the entries of tonight are on the twin already.
+    let mut others = Vec::from_iter(
+        plan.first.iter().chain(plan.spare.iter().map(|entry| &entry.planned).filter(is_own)).cloned(),
+    );
+    others.retain_mut(|planned| planned.use_twin(twin).is_ok());
+    let tonight =
+        plan.tonight.iter().map(|entry| &entry.planned).filter(|planned| twin.is_whole() || is_own(planned));
+    let scenarios = Vec::from_iter(others.iter().chain(tonight).map(|planned| &planned.scenario));
+    // It has its row even if no scenario of tonight has a failover.
+    let mut promises = Vec::from_iter(twin.spec.failover_promise(ObjectiveId::FailoverMttr.name()));
+    for scenario in &scenarios {
+        for objective in &scenario.blueprint.objectives {
+            if scenario.source_of_limit(objective) != Objective::DEFAULT_SOURCE
+                && !promises.contains(objective)
+            {
+                promises.push(objective.clone());
+            }
+        }
+    }
+    if is_built_in && options.rules.is_empty() {
+        accepted
+            .extend(AcceptFile::parse(include_str!("known-failures.yaml")).expect("a test reads it").checks);
+    }
+    accepted.retain(|entry| entry.product.is_none_or(|product| product == options.server.product()));
+    NightEvidence {
+        fail_on: plan.policy.fail_on,
+        promises,
+        are_promises_own: twin.is_whole()
+            || scenarios.first().is_some_and(|scenario| scenario.blueprint_file.is_some()),
+        failures_per_month: scenarios
+            .first()
+            .map_or(1.0, |scenario| scenario.blueprint.assumed_failures_per_month),
+        benchmark: plan.suite.groups.first().map(|group| group.name.clone()).unwrap_or_default(),
+        accepted,
+        ..NightEvidence::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::options::RunOptions;
+    use crate::suite::plan::{Night, expand_suite};
+
+    #[test]
+    fn the_built_in_night_has_one_blueprints_promises_and_one_products_known_failures() {
+        let path = vaultquake_scenario::shipped_suites().remove(0);
+        let plan = expand_suite(&path, Night { number: 1, first_seed: 1 }).unwrap();
+        for (server, has_known_failures) in [("openbao@2.7.2", false), ("vault=/bin/vault", true)] {
+            let mut cluster =
+                TwinOfRun { options: RunOptions::default(), twin: Default::default(), snapshot: None };
+            cluster.options.server.server = server.into();
+            let night = terms(&plan, &cluster, Vec::new(), true);
+            assert_eq!(night.promises, plan.tonight[0].planned.scenario.blueprint.objectives);
+            assert_eq!(!night.accepted.is_empty(), has_known_failures);
+        }
+    }
+}

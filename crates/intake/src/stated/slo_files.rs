@@ -1,0 +1,52 @@
+//! Reads the promised availability from files of Sloth and OpenSLO.
+
+use crate::yaml_tree::{Node, documents};
+use crate::{Deployment, FileRole, Placed, Source};
+
+const SERVERS: [&str; 3] = ["vault", "openbao", "bao"];
+const OF_AVAILABILITY: [&str; 9] =
+    ["avail", "uptime", "error", "success", "leader", "sealed", "health", "up{", "core_active"];
+const OF_OTHER_MEASURES: [&str; 9] =
+    ["latency", "_bucket", "quantile", "slow", "fast", "backup", "snapshot", "fresh", "expir"];
+
+/// The strictest objective counts, unless `vaultquake.yaml` states one. A file with any other objective of the server stays
+/// among those that were not understood.
+pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iterator<Item = &'s Source>) {
+    let mut all = Vec::new();
+    for source in sources.filter(|source| ["slos", "openslo/"].iter().any(|word| source.text.contains(word)))
+    {
+        let own = Vec::from_iter(documents(source).iter().flatten().flat_map(objectives));
+        if !own.is_empty() && own.iter().all(Option::is_some) {
+            deployment.take(&source.file, FileRole::Promises);
+        }
+        all.extend(own.into_iter().flatten());
+    }
+    let (promises, strictest) =
+        (&mut deployment.promises, all.into_iter().max_by(|a, b| a.value.total_cmp(&b.value)));
+    if let Some(Placed { value, place }) = strictest.filter(|_| promises.slo_percent.is_none()) {
+        (promises.slo_percent, promises.slo_file) = (Some(value), Some(place.file));
+    }
+}
+
+/// Each objective of the server, in percent. `None` for one that is not clearly about its availability.
+fn objectives(document: &Node) -> Vec<Option<Placed<f64>>> {
+    let spec = document.get("spec").unwrap_or(document);
+    let service = spec.text("service").unwrap_or_default().to_lowercase();
+    if !service.split(|character: char| !character.is_alphanumeric()).any(|word| SERVERS.contains(&word)) {
+        return Vec::new();
+    }
+    let read = |slo: &Node, objective: &Node, percent: Option<f64>| {
+        let words = slo.words().to_lowercase();
+        let mentions = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
+        let is_availability = mentions(&OF_AVAILABILITY) && !mentions(&OF_OTHER_MEASURES);
+        let value = percent.filter(|percent| is_availability && *percent > 1.0 && *percent < 100.0)?;
+        Some(Placed { value, place: objective.place.clone() })
+    };
+    let of_sloth = spec.list("slos").iter().map(|slo| read(slo, slo, slo.number("objective")));
+    let of_openslo = spec.list("objectives").iter().map(|objective| {
+        // 0.9999 times 100 is not exactly 99.99.
+        let target = objective.number::<f64>("target").map(|ratio| (ratio * 1e10).round() / 1e8);
+        read(document, objective, target.or(objective.number("targetPercent")))
+    });
+    of_sloth.chain(of_openslo).collect()
+}

@@ -1,0 +1,160 @@
+//! What a night is judged by: its runs, its promises, and the earlier nights.
+
+use crate::compare::experiment::{Settings, settings};
+use crate::disruption::{Disruption, Meter};
+use vaultquake_model::{
+    AcceptedCheck, ChartData, FailOn, LoadRow, NightHistory, Objective, ObjectiveId, Phase, Route, RunResult,
+    Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
+};
+
+/// The words of a balancer's file that are followed by a number that times its health checks. No other part is recorded.
+const CHECK_TIMING: [&str; 7] =
+    ["inter", "fastinter", "downinter", "fall", "rise", "max_fails", "fail_timeout"];
+
+#[derive(Clone, Default)]
+pub struct NightEvidence {
+    pub fail_on: FailOn,
+    pub promises: Vec<Objective>,
+    /// Otherwise they are those of a built-in blueprint, and only a scenario that expects one can fail for it.
+    pub are_promises_own: bool,
+    pub failures_per_month: f64,
+    /// The name of the suite's first group.
+    pub benchmark: String,
+    pub runs: Vec<NightRun>,
+    /// The runs on the twin of `--against`, which took turns with those of the benchmark.
+    pub against: Option<Vec<NightRun>>,
+    pub accepted: Vec<AcceptedCheck>,
+    pub history: NightHistory,
+}
+
+#[derive(Clone)]
+pub struct NightRun {
+    pub listed: SuiteRun,
+    /// `None` if Vaultquake or the setup failed.
+    pub measured: Option<Measured>,
+}
+
+#[derive(Clone)]
+pub struct Measured {
+    pub result: RunResult,
+    pub settings: Settings,
+    /// The clients' route, and what the faults cost it. `None` unless the scenario expects the service to go on.
+    pub cost: Option<(String, Disruption)>,
+    pub is_overloaded: bool,
+}
+
+impl Measured {
+    pub fn new(scenario: &Scenario, result: RunResult, charts: &ChartData, is_overloaded: bool) -> Self {
+        let (cost, settings) = (cost(scenario, &result, charts), cluster_settings(scenario, &result));
+        Self { result, settings, cost, is_overloaded }
+    }
+
+    fn steady_loads(&self) -> impl Iterator<Item = &LoadRow> {
+        self.result.load.iter().filter(|row| row.phase == Phase::Steady.name() && row.ok > 0)
+    }
+
+    /// On the slowest route of a run without faults.
+    pub(super) fn median_read_ms(&self) -> Option<f64> {
+        let reads = self
+            .steady_loads()
+            .filter(|row| self.result.faults.is_empty() && row.operation.ends_with(".read"));
+        reads.map(|row| row.latency_us.p50 as f64 / 1e3).reduce(f64::max)
+    }
+
+    pub(super) fn requests_per_second(&self) -> f64 {
+        let steady = self.result.phases.iter().find(|row| row.phase == Phase::Steady.name());
+        let planned: u64 = self.steady_loads().map(|row| row.planned).sum();
+        steady.map_or(0.0, |steady| planned as f64 * 1e3 / (steady.end_ms - steady.start_ms))
+    }
+}
+
+fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(String, Disruption)> {
+    use ObjectiveId::{FailoverMttr, FailoverRto, UpgradeRolling};
+    let mut expected = scenario.expect.iter().filter_map(|id| ObjectiveId::from_id(id));
+    expected.find(|id| [FailoverMttr, FailoverRto, UpgradeRolling].contains(id))?;
+    let (first, last) = result.faults.first().zip(result.faults.last())?;
+    let held = scenario
+        .timeline
+        .last()
+        .filter(|step| !step.heal_on_failover && step.fault.heals_itself_after().is_none());
+    let heal_ms = held.and_then(|step| Some(last.requested_ms + step.heal_after?.as_ms()));
+    let meter = Meter { result, charts, fault_ms: first.requested_ms, heal_ms, expects_pauses: false };
+    let mut routes = Vec::from_iter(scenario.load.iter().map(|load| &load.route));
+    routes.sort_by_key(|route| (!route.is_service(), **route != Route::Leader));
+    routes.iter().map(ToString::to_string).find_map(|route| meter.route(&route).map(|cost| (route, cost)))
+}
+
+fn cluster_settings(scenario: &Scenario, result: &RunResult) -> Settings {
+    let mut all = settings(scenario);
+    all.retain(|name, _| !name.ends_with("config.path"));
+    all.extend(result.server.all().first().map(|server| ("version".into(), server.version.clone())));
+    all.insert("nodes".into(), scenario.blueprint.nodes.to_string());
+    all.insert("audit devices".into(), scenario.blueprint.audit.len().to_string());
+    for balancer in &scenario.deployment.client_path.balancers {
+        let text = balancer.kind.file().map_or("", |(file, _)| &file.text);
+        let words =
+            Vec::from_iter(text.split([' ', '\t', '\r', '\n', '=', ';']).filter(|word| !word.is_empty()));
+        for name in CHECK_TIMING {
+            let is_timing = |pair: &&[&str]| {
+                pair[0] == name && pair[1].trim_end_matches(['m', 's']).parse::<u32>().is_ok()
+            };
+            let mut values = Vec::from_iter(words.windows(2).filter(is_timing).map(|pair| pair[1]));
+            values.dedup();
+            if !values.is_empty() {
+                all.insert(format!("{}.{name}", balancer.id), values.join(", "));
+            }
+        }
+    }
+    all
+}
+
+impl NightRun {
+    /// `None` unless it has passed or failed.
+    pub(super) fn decided(&self) -> Option<&Measured> {
+        self.measured.as_ref().filter(|measured| measured.result.verdict != Verdict::Inconclusive)
+    }
+}
+
+/// The runs of one scenario on one backend.
+pub(super) struct ItemRuns<'n> {
+    pub name: String,
+    pub item: &'n SuiteItem,
+    pub is_benchmark: bool,
+    pub runs: Vec<&'n NightRun>,
+}
+
+impl<'n> ItemRuns<'n> {
+    pub fn decided(&self) -> impl Iterator<Item = &'n Measured> {
+        self.runs.iter().filter_map(|run| run.decided())
+    }
+}
+
+pub(super) struct Night<'n> {
+    pub evidence: &'n NightEvidence,
+    pub suite: &'n SuiteReport,
+    /// In the order of their first runs.
+    pub items: Vec<ItemRuns<'n>>,
+}
+
+impl<'n> Night<'n> {
+    pub fn new(evidence: &'n NightEvidence, suite: &'n SuiteReport) -> Self {
+        let mut items: Vec<ItemRuns> = Vec::new();
+        for run in &evidence.runs {
+            let (item, name) = (&run.listed.item, run.listed.item.to_string());
+            match items.iter_mut().find(|other| other.name == name) {
+                Some(other) => other.runs.push(run),
+                None => items.push(ItemRuns {
+                    name,
+                    item,
+                    is_benchmark: item.group == evidence.benchmark,
+                    runs: vec![run],
+                }),
+            }
+        }
+        Self { evidence, suite, items }
+    }
+
+    pub fn item(&self, name: &str) -> Option<&ItemRuns<'n>> {
+        self.items.iter().find(|item| item.name == name)
+    }
+}

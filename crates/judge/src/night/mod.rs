@@ -1,0 +1,209 @@
+//! Judges the runs of a suite together: which promises hold, and what is news.
+
+mod benchmark;
+mod evidence;
+mod findings;
+mod promises;
+mod sightings;
+#[cfg(test)]
+mod tests;
+
+pub use evidence::{Measured, NightEvidence, NightRun};
+
+use crate::compare::experiment::{Settings, shown};
+use evidence::Night;
+use std::collections::BTreeSet;
+use vaultquake_model::{
+    BenchmarkOutcome, FailOn, FindingKind, FindingStatus, NightFinding, NightHistory, NightPoint, PromiseRow,
+    PromiseStatus, SloReport, SuiteEnd, SuiteItem, SuiteReport, Verdict,
+};
+
+const CHARTED_NIGHTS_MAX: usize = 30;
+/// With a larger share of scenarios without a verdict, the night has none.
+const UNDECIDED_SHARE_MAX: f64 = 0.1;
+
+impl NightEvidence {
+    /// `suite` lists what did not run.
+    pub fn judge(&self, suite: &SuiteReport) -> SloReport {
+        let night = &Night::new(self, suite);
+        let promises = Vec::from_iter(self.promises.iter().map(|promise| promises::judge(night, promise)));
+        let since_last_night = self.changes_from(&self.history.settings);
+        let findings = findings::findings(night, &promises, !since_last_night.is_empty());
+        let against = self.against.as_ref().and_then(|runs| self.settings(runs));
+        let mut report = SloReport {
+            version: 1,
+            started_at: suite.started_at,
+            fail_on: self.fail_on,
+            verdict: None,
+            twin: self.runs.iter().flat_map(|run| &run.measured).find_map(|run| run.result.twin.clone()),
+            promises: promises
+                .into_iter()
+                .map(|promise| with_history(night, promise.row, &findings))
+                .collect(),
+            findings,
+            changes: against.map_or(since_last_night, |settings| self.changes_from(settings)),
+            benchmarks: night.items.iter().filter_map(|item| benchmark::compare(night, item)).collect(),
+            costs: night.items.iter().filter_map(|item| promises::cost(night, item)).collect(),
+            earlier_nights: self.history.nights,
+        };
+        report.verdict = verdict(night, &report);
+        report
+    }
+
+    /// Whether another run of the item could change what the night says of it.
+    pub fn wants_repeat(&self, suite: &SuiteReport, item: &SuiteItem) -> bool {
+        let night = Night::new(self, suite);
+        let Some(item) = night.item(&item.to_string()).filter(|_| self.fail_on == FailOn::News) else {
+            return false;
+        };
+        let is_unconfirmed = |finding: &NightFinding| {
+            finding.key.item == item.name
+                && match finding.status {
+                    FindingStatus::New => finding.key.kind != FindingKind::Violation || finding.refuted > 0,
+                    FindingStatus::Known => finding.refuted > 0,
+                    FindingStatus::Gone | FindingStatus::Flaky => false,
+                }
+        };
+        item.runs.len() < findings::RUNS_TO_CONFIRM && self.judge(suite).findings.iter().any(is_unconfirmed)
+            || benchmark::wants_repeat(&night, item)
+    }
+
+    /// The history for the next night. Nobody may have read a night that did not end, so it adds only its safety violations.
+    pub fn remember(&self, suite: &SuiteReport, report: &SloReport) -> NightHistory {
+        let (mut history, open) =
+            (self.history.clone(), report.findings.iter().filter(|finding| is_open(finding)).cloned());
+        if suite.end != SuiteEnd::Whole {
+            let is_added = |finding: &NightFinding| {
+                self.history.findings.iter().all(|earlier| earlier.key != finding.key)
+            };
+            history
+                .findings
+                .extend(open.filter(|finding| finding.key.kind == FindingKind::Violation).filter(is_added));
+            return history;
+        }
+        for item in Night::new(self, suite).items {
+            let own = history.items.entry(item.name.clone()).or_default();
+            own.last_run = suite.started_at;
+            own.was_decided |= item.decided().next().is_some();
+            let is_accepted = report.findings.iter().any(|finding| {
+                (finding.key.kind, &finding.key.item) == (FindingKind::Regression, &item.name)
+                    && finding.shown > 0
+                    && finding.accepted.is_some()
+            });
+            benchmark::update_baseline(&mut own.outages_ms, &item, is_accepted);
+        }
+        NightHistory {
+            nights: history.nights.saturating_add(1),
+            promises: report.promises.clone(),
+            findings: open.collect(),
+            settings: self.settings(&self.runs).cloned().unwrap_or(history.settings),
+            items: history.items,
+        }
+    }
+
+    /// Those of the first scenario, because others set the cluster up in their own ways.
+    fn settings<'r>(&self, runs: &'r [NightRun]) -> Option<&'r Settings> {
+        let first = Some(&runs.first()?.listed.item).filter(|item| item.group == self.benchmark)?;
+        runs.iter()
+            .filter(|run| run.listed.item == *first)
+            .find_map(|run| Some(&run.measured.as_ref()?.settings))
+    }
+
+    fn changes_from(&self, before: &Settings) -> Vec<String> {
+        let Some(now) = self.settings(&self.runs).filter(|_| !before.is_empty()) else { return Vec::new() };
+        let names = BTreeSet::from_iter(
+            before.keys().chain(now.keys()).filter(|name| before.get(*name) != now.get(*name)),
+        );
+        names
+            .into_iter()
+            .map(|name| format!("{name}: {} → {}", shown(before.get(name)), shown(now.get(name))))
+            .collect()
+    }
+}
+
+fn is_open(finding: &NightFinding) -> bool {
+    matches!(finding.status, FindingStatus::New | FindingStatus::Known)
+}
+
+/// A promise stays missed until it holds where it was missed.
+fn with_history(night: &Night, mut row: PromiseRow, findings: &[NightFinding]) -> PromiseRow {
+    let earlier = night.evidence.history.promises.iter().find(|earlier| earlier.is_same_promise(&row));
+    row.nights = earlier.map(|earlier| earlier.nights.clone()).unwrap_or_default();
+    let (started_at, verdict) = (night.suite.started_at, row.status.verdict());
+    row.nights.extend(row.measured.filter(|value| value.is_finite()).map(|value| NightPoint {
+        started_at,
+        value,
+        verdict,
+    }));
+    row.nights.drain(..row.nights.len().saturating_sub(CHARTED_NIGHTS_MAX));
+    let open =
+        Vec::from_iter(findings.iter().filter(|finding| finding.key.check == row.id && is_open(finding)));
+    let was_missed = earlier.is_some_and(|earlier| earlier.status == PromiseStatus::Missed);
+    let stays_missed = match row.status {
+        PromiseStatus::Missed => false,
+        PromiseStatus::Holds => was_missed && !open.is_empty(),
+        PromiseStatus::Undecided => was_missed || !open.is_empty(),
+        PromiseStatus::Untested => was_missed,
+    };
+    if stays_missed {
+        let place = open.first().map(|finding| &*finding.key.scenario).filter(|name| !name.is_empty());
+        let tonight = if row.note.is_empty() { "not tested" } else { &row.note };
+        row.note = format!("missed in {}; tonight {tonight}", place.unwrap_or("an earlier night"));
+        row.status = PromiseStatus::Missed;
+    }
+    if row.status == PromiseStatus::Missed && open.iter().all(|finding| finding.accepted.is_some()) {
+        let entry =
+            night.evidence.accepted.iter().find(|entry| entry.check == row.id && entry.scenario.is_none());
+        row.accepted = open
+            .first()
+            .and_then(|finding| finding.accepted.clone())
+            .or(entry.map(|entry| entry.reason.clone()));
+    }
+    row
+}
+
+fn verdict(night: &Night, report: &SloReport) -> Option<Verdict> {
+    let undecided = night.items.iter().filter(|item| item.decided().next().is_none()).count();
+    let is_uncompared = night.evidence.against.is_some()
+        && (report.benchmarks.is_empty()
+            || report.benchmarks.iter().any(|row| row.outcome == BenchmarkOutcome::NoBaseline));
+    let is_complete = night.suite.end == SuiteEnd::Whole
+        && !night.items.is_empty()
+        && !is_uncompared
+        && undecided as f64 <= UNDECIDED_SHARE_MAX * night.items.len() as f64;
+    let at_best = if is_complete { Verdict::Pass } else { Verdict::Inconclusive };
+    report.findings.iter().filter(|finding| finding.decides).try_fold(at_best, |verdict, finding| {
+        match finding.key.kind {
+            FindingKind::Error => None,
+            FindingKind::Inconclusive => Some(verdict.max(Verdict::Inconclusive)),
+            FindingKind::Violation | FindingKind::Failure | FindingKind::Regression => Some(Verdict::Fail),
+        }
+    })
+}
+
+/// One report for two shards. Each promise has the row of the shard in which it fared worst.
+pub fn merge_shards(mut all: SloReport, other: SloReport) -> SloReport {
+    all.verdict = all.verdict.zip(other.verdict).map(|(one, other)| one.max(other));
+    all.started_at = all.started_at.min(other.started_at);
+    all.earlier_nights = all.earlier_nights.min(other.earlier_nights);
+    for row in other.promises {
+        let sign = if crate::compare::metrics::direction(&row.target) == vaultquake_model::Direction::Higher {
+            1.0
+        } else {
+            -1.0
+        };
+        let rank =
+            |row: &PromiseRow| (row.status, row.accepted.is_some(), row.measured.map(|value| sign * value));
+        match all.promises.iter_mut().find(|own| own.is_same_promise(&row)) {
+            Some(own) if rank(&row) < rank(own) => *own = row,
+            Some(_) => {}
+            None => all.promises.push(row),
+        }
+    }
+    all.findings.extend(other.findings);
+    findings::sort(&mut all.findings);
+    all.changes = BTreeSet::from_iter(all.changes.into_iter().chain(other.changes)).into_iter().collect();
+    all.benchmarks.extend(other.benchmarks);
+    all.costs.extend(other.costs);
+    all
+}

@@ -1,0 +1,201 @@
+//! One row for each promise, from all runs of the night.
+//!
+//! The runs that expect a promise decide it. If none does, those of the benchmark do, because other scenarios break promises on
+//! purpose. A promise of availability is about a month, so it is judged as an error budget.
+
+use super::evidence::{ItemRuns, Measured, Night};
+use crate::compare::metrics::{direction, sample};
+use vaultquake_model::PromiseStatus::{self, Holds, Missed, Undecided, Untested};
+use vaultquake_model::{
+    Direction, ERROR_BUDGET_ROW, ErrorBudget, FaultCost, Objective, ObjectiveId, ObjectiveRow, PromiseRow,
+    Unit, Verdict, counted, needs_the_whole_machine,
+};
+
+pub(super) struct JudgedPromise {
+    pub row: PromiseRow,
+    /// Whether a miss is a finding by itself, because no scenario fails for it.
+    pub needs_finding: bool,
+}
+
+fn budget_of(promise: &Objective) -> Option<ErrorBudget> {
+    let is_budget = promise.id == ObjectiveId::Availability.name() && promise.target.unit == Unit::Percent;
+    is_budget.then_some(ErrorBudget { target_percent: promise.target.value })
+}
+
+pub(super) fn cost(night: &Night, item: &ItemRuns) -> Option<FaultCost> {
+    let costs = Vec::from_iter(item.decided().filter_map(|run| run.cost.as_ref()));
+    let cost_s = sample(&Vec::from_iter(costs.iter().map(|(_, cost)| cost.seconds))).median;
+    Some(FaultCost {
+        item: item.name.clone(),
+        route: costs.first()?.0.clone(),
+        cost_s,
+        is_lower_bound: costs.iter().any(|(_, cost)| cost.lasting_share > 0.0),
+        allowed_per_month: night
+            .evidence
+            .promises
+            .iter()
+            .find_map(budget_of)
+            .and_then(|budget| budget.allows(cost_s)),
+    })
+}
+
+pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
+    let mut row = PromiseRow {
+        id: promise.id.clone(),
+        target: promise.target.to_string(),
+        source: promise.source.clone(),
+        status: Untested,
+        measured: None,
+        unit: promise.target.unit.name().into(),
+        note: String::new(),
+        accepted: None,
+        nights: Vec::new(),
+    };
+    if let Some(budget) = budget_of(promise) {
+        spend(night, budget, &mut row);
+        return JudgedPromise { row, needs_finding: true };
+    }
+    let mut readings = readings(night, &row);
+    let is_expected = readings.iter().any(|reading| reading.row.gating);
+    let is_undisturbed = |reading: &Reading| reading.run.result.faults.is_empty();
+    if is_expected {
+        readings.retain(|reading| reading.row.gating);
+    } else if needs_the_whole_machine(&row.id) && readings.iter().any(is_undisturbed) {
+        readings.retain(is_undisturbed);
+    }
+    sum_up(&readings, &mut row);
+    JudgedPromise { row, needs_finding: !is_expected && night.evidence.are_promises_own }
+}
+
+/// What one run says of a promise.
+struct Reading<'n> {
+    item: &'n ItemRuns<'n>,
+    run: &'n Measured,
+    row: &'n ObjectiveRow,
+}
+
+impl Reading<'_> {
+    /// The first clause of the row's note that is not the name of a load or a fault. The run's report has the rest.
+    fn cause(&self) -> Option<&str> {
+        if self.verdict() != self.row.verdict {
+            return Some("the run was inconclusive");
+        }
+        let is_name = |clause: &str| clause.contains(" via ") || !clause.contains(' ');
+        self.row.note.split("; ").flat_map(|part| part.split(": ")).find(|clause| !is_name(clause))
+    }
+
+    /// The row of an inconclusive run can pass although its fault had no effect, or the user's files did not run.
+    fn verdict(&self) -> Verdict {
+        if self.run.result.verdict == Verdict::Inconclusive {
+            Verdict::Inconclusive
+        } else {
+            self.row.verdict
+        }
+    }
+}
+
+fn readings<'n>(night: &'n Night, promise: &PromiseRow) -> Vec<Reading<'n>> {
+    let mut readings = Vec::new();
+    for item in &night.items {
+        for run in item.runs.iter().filter_map(|run| run.measured.as_ref()) {
+            let is_its = |row: &&ObjectiveRow| {
+                (&row.id, &row.target, &row.source) == (&promise.id, &promise.target, &promise.source)
+            };
+            let has_value = |row: &ObjectiveRow| {
+                row.exercised && (row.measured.is_some() || row.verdict == Verdict::Fail)
+            };
+            let row = run
+                .result
+                .objectives
+                .iter()
+                .find(is_its)
+                .filter(|row| row.gating || item.is_benchmark && has_value(row));
+            readings.extend(row.map(|row| Reading { item, run, row }));
+        }
+    }
+    readings
+}
+
+/// The readings are those of one scenario.
+fn status_of(readings: &[Reading]) -> PromiseStatus {
+    let count = |verdict| readings.iter().filter(|reading| reading.verdict() == verdict).count();
+    match (count(Verdict::Fail), count(Verdict::Pass)) {
+        (0, passed) if 2 * passed >= readings.len() => Holds,
+        (failed, _) if failed >= readings.len().min(2) => Missed,
+        _ => Undecided,
+    }
+}
+
+fn sum_up(readings: &[Reading], promise: &mut PromiseRow) {
+    let by_item = readings.chunk_by(|one, next| one.item.name == next.item.name);
+    let Some(status) = by_item.clone().map(status_of).min() else { return };
+    let sign = if direction(&promise.target) == Direction::Higher { -1.0 } else { 1.0 };
+    let badness = |reading: &Reading| reading.row.measured.map_or(f64::NEG_INFINITY, |value| sign * value);
+    let deciding = by_item.filter(|readings| status_of(readings) == status).flatten();
+    let deciding = deciding.filter(|reading| (reading.verdict() == Verdict::Pass) == (status == Holds));
+    let Some(worst) =
+        deciding.max_by(|a, b| a.verdict().cmp(&b.verdict()).then(badness(a).total_cmp(&badness(b))))
+    else {
+        return;
+    };
+    let (word, counted_verdict) =
+        if status == Missed { ("missed", Verdict::Fail) } else { ("kept", Verdict::Pass) };
+    let count = readings.iter().filter(|reading| reading.verdict() == counted_verdict).count();
+    promise.note = format!("{word} in {count} of {}", counted(readings.len() as u64, "run"));
+    if needs_the_whole_machine(&promise.id) {
+        promise.note += &format!(" at {:.0} requests a second", worst.run.requests_per_second());
+    }
+    if status != Holds {
+        promise.note += &format!("; worst in {}", worst.item.item.scenario);
+        promise.note.extend(worst.cause().map(|cause| format!(": {cause}")));
+    }
+    (promise.status, promise.measured) = (status, worst.row.measured);
+}
+
+/// Charges the month with the dearest fault of the benchmark.
+fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
+    let benchmark = || night.items.iter().filter(|item| item.is_benchmark);
+    let costs = benchmark().filter_map(|item| Some((item, cost(night, item)?)));
+    let Some((item, dearest)) = costs.max_by(|(_, a), (_, b)| a.cost_s.total_cmp(&b.cost_s)) else { return };
+    let (failures, cost_s) = (night.evidence.failures_per_month, dearest.cost_s);
+    let allowed = budget.allows(cost_s).map_or("any number".into(), |count| count.floor().to_string());
+    promise.measured = Some(ErrorBudget::availability_percent(cost_s * failures));
+    promise.note = format!(
+        "{} costs {cost_s:.1} s; {} % allows {allowed} a month, and the month assumes {failures}",
+        item.item.scenario, budget.target_percent
+    );
+    let is_spent = cost_s * failures > budget.month_s();
+    let doubt = if is_spent {
+        item.decided().any(|run| run.is_overloaded).then(|| "the machine was overloaded".to_owned())
+    } else {
+        benchmark()
+            .find_map(unknown_cost)
+            .or_else(|| night.items.iter().find_map(|item| unbounded_cost(night, item)))
+    };
+    promise.status = match doubt {
+        Some(doubt) => {
+            promise.note += &format!("; but {doubt}");
+            Undecided
+        }
+        None if is_spent => Missed,
+        None => Holds,
+    };
+}
+
+fn unknown_cost(item: &ItemRuns) -> Option<String> {
+    let doubts =
+        item.decided().map(|run| run.result.objectives.iter().find(|row| row.id == ERROR_BUDGET_ROW));
+    let doubts: Vec<_> = doubts.collect::<Option<_>>()?;
+    Some(format!(
+        "in {}, {}",
+        item.item.scenario,
+        doubts.first().map_or("no run gave a result", |row| &row.note)
+    ))
+}
+
+/// Such a fault can spend any budget, however rare it is.
+fn unbounded_cost(night: &Night, item: &ItemRuns) -> Option<String> {
+    let has_failed = item.decided().any(|run| run.result.verdict == Verdict::Fail);
+    (cost(night, item)?.is_lower_bound && (item.is_benchmark || has_failed))
+        .then(|| format!("in {}, requests failed for as long as the fault lasted", item.item.scenario))
+}

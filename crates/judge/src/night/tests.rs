@@ -1,0 +1,270 @@
+//! Nights in a row, with runs whose results are set by hand.
+
+use super::*;
+use crate::disruption::Disruption;
+use crate::verdict::judge_and_picture;
+use std::sync::LazyLock;
+use vaultquake_model::FindingStatus::{Flaky, Gone, Known, New};
+use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::testing::kill_run;
+use vaultquake_model::{
+    AcceptedCheck, LeftOut, LeftOutFor, Objective, Span, SuiteBackend, SuiteRun, Violation,
+};
+
+const MTTR: &str = "failover.mttr";
+const BENCHMARK: &str = "kill";
+const OTHER: &str = "partition";
+
+fn item(name: &str) -> SuiteItem {
+    SuiteItem {
+        group: name.into(),
+        scenario: name.into(),
+        backend: SuiteBackend::Process,
+        server: None,
+        upgrade: None,
+    }
+}
+
+/// A run with an outage of so many seconds, of which 60 are promised.
+fn run(name: &str, seconds: f64) -> NightRun {
+    static JUDGED: LazyLock<Measured> = LazyLock::new(|| {
+        let run = kill_run().promise(MTTR, "< 60 s").build();
+        let (result, charts) = judge_and_picture(&run);
+        Measured::new(&run.info.scenario, result, &charts, false)
+    });
+    let (mut measured, verdict) = (JUDGED.clone(), if seconds < 60.0 { Pass } else { Fail });
+    measured.result.objectives.retain(|row| row.id == MTTR);
+    measured.result.invariants.retain(|row| row.id == "no-lost-writes");
+    let row = &mut measured.result.objectives[0];
+    (row.gating, row.verdict, row.measured, row.source) = (true, verdict, Some(seconds), "ours".into());
+    measured.result.verdict = verdict;
+    measured.cost = Some(("leader".into(), Disruption { seconds, lasting_share: 0.0 }));
+    let listed = SuiteRun {
+        item: item(name),
+        seed: 1,
+        verdict: Some(verdict),
+        said: String::new(),
+        folder: None,
+        took_ms: 1.0,
+    };
+    NightRun { listed, measured: Some(measured) }
+}
+
+fn runs(name: &str, seconds: &[f64]) -> Vec<NightRun> {
+    seconds.iter().map(|seconds| run(name, *seconds)).collect()
+}
+
+fn edited(mut runs: Vec<NightRun>, edit: impl FnMut(&mut Measured)) -> Vec<NightRun> {
+    runs.iter_mut().flat_map(|run| &mut run.measured).for_each(edit);
+    runs
+}
+
+fn lose_a_write(run: &mut Measured) {
+    let row = &mut run.result.invariants[0];
+    (row.gating, row.verdict, row.violations) = (true, Fail, vec![Violation::default()]);
+    run.result.verdict = Fail;
+}
+
+struct Nights {
+    evidence: NightEvidence,
+    suite: SuiteReport,
+}
+
+impl Nights {
+    fn new() -> Self {
+        let promise = |(id, target): (&str, &str)| Objective {
+            id: id.into(),
+            target: target.parse().unwrap(),
+            source: "ours".into(),
+            words: None,
+        };
+        let evidence = NightEvidence {
+            fail_on: FailOn::News,
+            promises: [(MTTR, "< 60 s"), ("availability", ">= 99.99 %")].map(promise).into(),
+            failures_per_month: 1.0,
+            benchmark: BENCHMARK.into(),
+            ..NightEvidence::default()
+        };
+        let suite = SuiteReport {
+            version: 1,
+            suite: "nightly".into(),
+            summary: String::new(),
+            night: 0,
+            first_seed: 1,
+            within: Span::from_secs(60),
+            server: "openbao".into(),
+            started_at: jiff::Timestamp::UNIX_EPOCH,
+            elapsed_ms: 1.0,
+            end: SuiteEnd::Whole,
+            runs: Vec::new(),
+            left_out: vec![LeftOut { item: item(OTHER), reason: LeftOutFor::Rotation, why: String::new() }],
+        };
+        Self { evidence, suite }
+    }
+
+    fn wants_repeat(&mut self, name: &str, seconds: &[f64]) -> bool {
+        self.evidence.runs = runs(name, seconds);
+        self.evidence.wants_repeat(&self.suite, &item(name))
+    }
+
+    #[track_caller]
+    fn expect(&mut self, runs: Vec<NightRun>, verdict: Verdict, statuses: &[FindingStatus]) -> SloReport {
+        self.evidence.runs = runs;
+        let report = self.evidence.judge(&self.suite);
+        let found = Vec::from_iter(report.findings.iter().map(|finding| finding.status));
+        assert_eq!((report.verdict, &found[..]), (Some(verdict), statuses), "{report:#?}");
+        let stored = serde_json::to_vec(&self.evidence.remember(&self.suite, &report)).unwrap();
+        self.evidence.history = serde_json::from_slice(&stored).unwrap();
+        self.suite.night += 1;
+        report
+    }
+
+    fn accept(&mut self, check: &str, scenario: Option<&str>) {
+        self.evidence.accepted = vec![AcceptedCheck {
+            check: check.into(),
+            scenario: scenario.map(Into::into),
+            product: None,
+            reason: "agreed".into(),
+        }];
+    }
+}
+
+#[test]
+fn a_failure_is_flaky_new_known_worse_and_gone() {
+    let mut nights = Nights::new();
+    assert!(
+        nights.wants_repeat(OTHER, &[70.0])
+            && !nights.wants_repeat(OTHER, &[70.0, 70.0])
+            && !nights.wants_repeat(OTHER, &[9.0])
+    );
+    assert_eq!(
+        nights.expect(runs(OTHER, &[70.0, 9.0]), Pass, &[Flaky]).promises[0].status,
+        PromiseStatus::Undecided
+    );
+    nights.expect(runs(OTHER, &[70.0, 71.0]), Fail, &[New]);
+    assert!(!nights.wants_repeat(OTHER, &[70.0]) && nights.wants_repeat(OTHER, &[9.0]));
+    nights.expect(runs(OTHER, &[75.0]), Pass, &[Known]);
+    let elsewhere = nights.expect(runs(BENCHMARK, &[9.0]), Pass, &[Known]);
+    assert_eq!(elsewhere.promises[0].status, PromiseStatus::Missed);
+    nights.expect(runs(OTHER, &[200.0, 200.0]), Fail, &[New]);
+    let mended = nights.expect(runs(OTHER, &[9.0, 9.0]), Pass, &[Gone]);
+    assert_eq!((mended.promises[0].status, mended.promises[0].nights.len()), (PromiseStatus::Holds, 6));
+    nights.expect(runs(OTHER, &[9.0]), Pass, &[]);
+}
+
+#[test]
+fn neither_a_killed_night_nor_a_retried_job_makes_a_failure_known() {
+    let mut nights = Nights::new();
+    nights.suite.end = SuiteEnd::UnderWay;
+    nights.expect(runs(OTHER, &[70.0]), Fail, &[New]);
+    nights.suite.end = SuiteEnd::Whole;
+    nights.expect(runs(OTHER, &[70.0]), Fail, &[New]);
+    nights.suite.night -= 1;
+    nights.expect(runs(OTHER, &[70.0]), Fail, &[New]);
+}
+
+#[test]
+fn a_suite_without_the_key_fails_for_every_failure() {
+    let mut nights = Nights::new();
+    nights.evidence.fail_on = FailOn::Failure;
+    assert!(!nights.wants_repeat(OTHER, &[70.0]));
+    nights.expect(runs(OTHER, &[70.0, 9.0]), Fail, &[Flaky]);
+    nights.expect(runs(OTHER, &[70.0]), Fail, &[New]);
+    nights.expect(runs(OTHER, &[70.0]), Fail, &[Known]);
+    nights.expect(runs(OTHER, &[9.0]), Pass, &[Gone]);
+}
+
+#[test]
+fn a_lost_write_stays_red_until_the_cluster_changes_or_it_is_accepted() {
+    let (mut nights, sound) = (Nights::new(), || runs(BENCHMARK, &[9.0, 9.0]));
+    let lossy = || [edited(runs(BENCHMARK, &[9.0]), lose_a_write), sound()].concat();
+    nights.expect(lossy(), Fail, &[New]);
+    nights.expect(sound(), Fail, &[Known]);
+    let upgraded = edited(sound(), |run| drop(run.settings.insert("version".into(), "9".into())));
+    assert!(nights.expect(upgraded, Pass, &[Gone]).changes[0].ends_with("→ 9"));
+    nights.accept("no-lost-writes", None);
+    nights.expect(lossy(), Fail, &[New]);
+    nights.accept("no-lost-writes", Some(BENCHMARK));
+    nights.expect(sound(), Pass, &[Gone]);
+}
+
+#[test]
+fn a_longer_outage_is_news_within_its_promise_and_never_becomes_the_baseline_by_itself() {
+    let (mut nights, slow) = (Nights::new(), || runs(BENCHMARK, &[20.0, 21.0, 22.0, 23.0, 24.0]));
+    nights.expect(edited(runs(BENCHMARK, &[10.0, 11.0, 13.0]), |run| run.is_overloaded = true), Pass, &[]);
+    assert!(
+        nights.wants_repeat(BENCHMARK, &[20.0, 21.0, 22.0])
+            && !nights.wants_repeat(BENCHMARK, &[12.0, 13.0, 25.0])
+    );
+    let busy = nights.expect(edited(slow(), |run| run.is_overloaded = true), Pass, &[]);
+    assert_eq!(busy.benchmarks[0].outcome, BenchmarkOutcome::Undecided);
+    nights.expect(slow(), Fail, &[New]);
+    assert_eq!(nights.expect(slow(), Pass, &[Known]).benchmarks[0].baseline_ms.len(), 3);
+    nights.accept("outage", None);
+    nights.expect(slow(), Pass, &[Known]);
+    nights.expect(slow(), Pass, &[Gone]);
+}
+
+#[test]
+fn latency_is_compared_only_with_runs_that_took_turns() {
+    let reads = |mut median_us: u64| {
+        edited(runs(BENCHMARK, &[0.0; 5]), |run| {
+            (run.cost, run.result.faults, median_us) = (None, Vec::new(), median_us + 10);
+            run.result.load.iter_mut().for_each(|row| row.latency_us.p50 = median_us);
+        })
+    };
+    let mut nights = Nights::new();
+    nights.expect(reads(1_000), Pass, &[]);
+    nights.expect(reads(3_000), Pass, &[]);
+    nights.evidence.against = Some(Vec::new());
+    nights.expect(reads(1_000), Inconclusive, &[]);
+    nights.evidence.against = Some(reads(1_000));
+    nights.expect(reads(1_100), Pass, &[]);
+    nights.expect(reads(1_300), Fail, &[New]);
+}
+
+#[test]
+fn availability_is_what_the_faults_leave_of_the_budget() {
+    let (mut nights, kill) = (Nights::new(), || runs(BENCHMARK, &[11.0]));
+    nights.evidence.failures_per_month = 23.0;
+    let kept = &nights.expect(kill(), Pass, &[]).promises[1];
+    assert!(
+        kept.status == PromiseStatus::Holds && kept.note.contains("11.0 s; 99.99 % allows 23 a month"),
+        "{kept:?}"
+    );
+    let until_the_heal = edited(kill(), |run| run.cost.as_mut().unwrap().1.lasting_share = 1.0);
+    assert_eq!(nights.expect(until_the_heal, Pass, &[]).promises[1].status, PromiseStatus::Undecided);
+    nights.evidence.failures_per_month = 24.0;
+    nights.expect(kill(), Fail, &[New]);
+    nights.accept("availability", None);
+    let accepted = &nights.expect(kill(), Pass, &[Known]).promises[1];
+    assert_eq!((accepted.status, accepted.accepted.as_deref()), (PromiseStatus::Missed, Some("agreed")));
+}
+
+#[test]
+fn nights_without_verdicts_never_pass() {
+    let (mut nights, blank) =
+        (Nights::new(), || edited(runs(OTHER, &[9.0]), |run| run.result.verdict = Inconclusive));
+    nights.expect(Vec::new(), Inconclusive, &[]);
+    nights.expect(blank(), Inconclusive, &[New]);
+    assert_eq!(nights.expect(blank(), Inconclusive, &[Known]).promises[0].status, PromiseStatus::Undecided);
+    nights.evidence.runs[0].measured = None;
+    assert_eq!(nights.evidence.judge(&nights.suite).verdict, None);
+}
+
+#[test]
+fn shards_have_the_worst_of_their_verdicts_and_values() {
+    let shard = |seconds| Nights::new().expect(runs(OTHER, &[seconds]), Pass, &[]);
+    assert_eq!(merge_shards(shard(9.0), shard(20.0)).promises[0].measured, Some(20.0));
+    let all = merge_shards(shard(9.0), Nights::new().expect(runs(OTHER, &[70.0]), Fail, &[New]));
+    assert_eq!((all.verdict, all.promises[0].status), (Some(Fail), PromiseStatus::Missed));
+}
+
+#[test]
+fn a_scenario_that_no_longer_runs_is_news_once() {
+    let mut nights = Nights::new();
+    nights.expect(runs(OTHER, &[9.0]), Pass, &[]);
+    nights.suite.left_out[0].reason = LeftOutFor::Unsupported;
+    nights.expect(runs(BENCHMARK, &[9.0]), Inconclusive, &[New]);
+    nights.expect(runs(BENCHMARK, &[9.0]), Pass, &[Known]);
+}

@@ -1,0 +1,245 @@
+//! `slo.json`, version 1, which is a public contract, and what a night remembers for the next one.
+
+use crate::names::names;
+use crate::{Product, Provenance, Verdict};
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// What the runs of a suite say together.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SloReport {
+    pub version: u32,
+    pub started_at: Timestamp,
+    pub fail_on: FailOn,
+    /// Null if Vaultquake or a setup failed.
+    pub verdict: Option<Verdict>,
+    pub twin: Option<Provenance>,
+    pub promises: Vec<PromiseRow>,
+    /// Those that decide the verdict come first.
+    pub findings: Vec<NightFinding>,
+    /// How the cluster differs from that of the last night or of `--against`, such as `nodes: 3 → 5`.
+    pub changes: Vec<String>,
+    pub benchmarks: Vec<BenchmarkRow>,
+    pub costs: Vec<FaultCost>,
+    pub earlier_nights: u32,
+}
+
+/// What makes a suite fail.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FailOn {
+    /// Any run that fails.
+    #[default]
+    Failure,
+    /// A failure that is confirmed and new, a regression, or a safety violation.
+    News,
+}
+
+impl FailOn {
+    names!(Failure = "failure", News = "news");
+}
+
+/// The keys of a suite file that the released [`crate::Suite`] has no fields for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SuitePolicy {
+    pub fail_on: FailOn,
+    pub uses_spare_time: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PromiseRow {
+    pub id: String,
+    pub target: String,
+    pub source: String,
+    pub status: PromiseStatus,
+    /// The worst value of tonight, in `unit`. For `availability` it is the projected month.
+    pub measured: Option<f64>,
+    pub unit: String,
+    /// What the status rests on.
+    pub note: String,
+    /// The team's reason for accepting a miss.
+    pub accepted: Option<String>,
+    /// The oldest first, and tonight last.
+    pub nights: Vec<NightPoint>,
+}
+
+impl PromiseRow {
+    pub fn is_same_promise(&self, other: &Self) -> bool {
+        (&self.id, &self.target, &self.source) == (&other.id, &other.target, &other.source)
+    }
+}
+
+/// The gravest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PromiseStatus {
+    Missed,
+    Undecided,
+    Holds,
+    Untested,
+}
+
+impl PromiseStatus {
+    names!(Missed = "missed", Undecided = "undecided", Holds = "holds", Untested = "untested");
+
+    pub fn verdict(self) -> Verdict {
+        match self {
+            Self::Missed => Verdict::Fail,
+            Self::Holds => Verdict::Pass,
+            Self::Undecided | Self::Untested => Verdict::Inconclusive,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NightPoint {
+    pub started_at: Timestamp,
+    pub value: f64,
+    pub verdict: Verdict,
+}
+
+/// What makes the findings of two nights the same one.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct FindingKey {
+    pub kind: FindingKind,
+    /// Such as `leader-kill on process`. Both are empty for a promise that all runs miss together.
+    pub item: String,
+    pub scenario: String,
+    /// The id of a row of the result, or of a benchmark's metric, or [`Self::WHOLE_RUN`].
+    pub check: String,
+    /// That of the violation.
+    pub code: Option<String>,
+}
+
+impl FindingKey {
+    pub const WHOLE_RUN: &'static str = "run";
+}
+
+/// The gravest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FindingKind {
+    /// What no slowness explains, such as a lost write. One occurrence proves it.
+    Violation,
+    Failure,
+    /// A metric is worse than its baseline, even if its promise holds.
+    Regression,
+    /// Vaultquake or the setup failed.
+    Error,
+    Inconclusive,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FindingStatus {
+    New,
+    Gone,
+    /// It occurred once, and not when the run was repeated.
+    Flaky,
+    Known,
+}
+
+impl FindingStatus {
+    names!(New = "new", Gone = "gone", Flaky = "flaky", Known = "known");
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NightFinding {
+    #[serde(flatten)]
+    pub key: FindingKey,
+    pub status: FindingStatus,
+    /// Whether it keeps the night from passing.
+    pub decides: bool,
+    pub summary: String,
+    /// How many runs of tonight showed it, and how many showed that it did not occur.
+    pub shown: usize,
+    pub refuted: usize,
+    /// A run of tonight that showed it.
+    pub folder: Option<String>,
+    /// The first night that reported it, by its start and its number.
+    pub since: Timestamp,
+    pub since_night: u64,
+    /// How bad it was then, such as the length of an outage. Null if it has no size.
+    pub size: Option<f64>,
+    /// Whether the cluster has changed since it was last shown.
+    pub has_cluster_changed: bool,
+    pub accepted: Option<String>,
+}
+
+/// An entry `check` of an accept file.
+#[derive(Clone, Debug, PartialEq)]
+pub struct AcceptedCheck {
+    pub check: String,
+    pub scenario: Option<String>,
+    pub product: Option<Product>,
+    pub reason: String,
+}
+
+/// One metric of a scenario in the suite's first group, beside its baseline.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct BenchmarkRow {
+    pub item: String,
+    pub metric: BenchmarkMetric,
+    /// The value of each run.
+    pub tonight_ms: Vec<f64>,
+    pub baseline_ms: Vec<f64>,
+    pub outcome: BenchmarkOutcome,
+    pub summary: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BenchmarkMetric {
+    /// The time without service on the clients' route.
+    Outage,
+    /// The median of a run without faults.
+    ReadLatency,
+}
+
+impl BenchmarkMetric {
+    names!(Outage = "outage", ReadLatency = "read-latency");
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BenchmarkOutcome {
+    Worse,
+    /// The median is worse, which may be chance or the machine.
+    Undecided,
+    NotWorse,
+    NoBaseline,
+}
+
+/// What one scenario takes of the error budget.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FaultCost {
+    pub item: String,
+    pub route: String,
+    /// The median of its runs.
+    pub cost_s: f64,
+    /// Whether requests failed until the fault was healed, so that a longer fault costs more.
+    pub is_lower_bound: bool,
+    /// Null without a promise of availability, or without a cost.
+    pub allowed_per_month: Option<f64>,
+}
+
+/// What the nights of one suite on one cluster have shown.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct NightHistory {
+    pub nights: u32,
+    pub promises: Vec<PromiseRow>,
+    /// Those that are still open.
+    pub findings: Vec<NightFinding>,
+    pub settings: BTreeMap<String, String>,
+    pub items: BTreeMap<String, ItemHistory>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ItemHistory {
+    pub last_run: Timestamp,
+    /// Whether any of its runs has passed or failed.
+    pub was_decided: bool,
+    /// The baseline of a benchmark.
+    pub outages_ms: Vec<f64>,
+}

@@ -1,0 +1,275 @@
+//! The SLO report of a night: which promises hold, what is new, and what the faults cost.
+
+use crate::chart::trend_line;
+use crate::document::ParagraphKind::{Lead, Normal, Small};
+use crate::document::SectionKind::{Folded, Main};
+use crate::document::Shape::{Number, Prose, Short};
+use crate::document::Style::{Muted, Plain};
+use crate::document::{Block, Format, Layout, Row, Span, Table, Text, group, row, with_code};
+use crate::junit::{Check, junit_of_checks};
+use crate::styled_labels::badge_style;
+use crate::twin::twin_lines;
+use crate::{number_format, slo_labels};
+use vaultquake_model::{
+    BenchmarkOutcome, Change, Direction, FigureTrend, FindingKind, FindingStatus, NightFinding, ObjectiveId,
+    PromiseRow, PromiseStatus, SloReport, TrendPoint, Verdict, counted,
+};
+
+const FINDINGS_MAX: usize = 20;
+const CHANGES_MAX: usize = 6;
+/// The ids of the three measures begin so. They come first.
+const MEASURES: [&str; 3] = ["availability", "failover.", "read."];
+const NO_PROMISE: &str = "No promise is stated. Add `slo`, `failover` and `read_latency` to vaultquake.yaml.";
+
+/// The first lines: the gravest news with its cause, and how many promises hold.
+pub(crate) fn lead(slo: &SloReport) -> Block {
+    let deciding = Vec::from_iter(slo.findings.iter().filter(|finding| finding.decides));
+    let news = deciding.first().map(|first| {
+        let more = (deciding.len() > 1)
+            .then(|| format!(" See {} below.", counted(deciding.len() as u64 - 1, "more finding")));
+        let summary = first.summary.lines().next().unwrap_or_default().trim_end_matches('.');
+        Lead.text(format!("{}: {summary}.{}", place(first), more.unwrap_or_default()))
+    });
+    let mut changes = Vec::from_iter(slo.changes.iter().take(CHANGES_MAX).cloned());
+    changes.extend((slo.changes.len() > CHANGES_MAX).then(|| "more in slo.json".to_owned()));
+    let statuses = [
+        (PromiseStatus::Holds, "kept"),
+        (PromiseStatus::Missed, "missed"),
+        (PromiseStatus::Undecided, "undecided"),
+        (PromiseStatus::Untested, "not tested"),
+    ];
+    let counts = statuses.iter().filter_map(|(status, word)| {
+        let count = slo.promises.iter().filter(|row| row.status == *status).count();
+        (count > 0).then(|| format!("{count} {word}"))
+    });
+    let promises = Text::from(Vec::from_iter(counts).join(", ")).between("Promises: ", ".");
+    let suspected = slo.benchmarks.iter().find(|row| row.outcome == BenchmarkOutcome::Undecided);
+    let news =
+        news.or(suspected.map(|row| Lead.text(format!("{} may be worse: {}.", row.item, row.summary))));
+    group![news, Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")), Lead.text(promises)]
+}
+
+pub(crate) fn body(slo: &SloReport, format: Format) -> Block {
+    let (news, known): (Vec<_>, Vec<_>) =
+        slo.findings.iter().partition(|finding| finding.decides || finding.status != FindingStatus::Known);
+    let without_news = if slo.earlier_nights == 0 { "" } else { "No finding is new, flaky or gone." };
+    let first_night = (slo.earlier_nights == 0)
+        .then(|| Normal.text("This is the first night in nights.json. Keep that file for the next one."));
+    let news = group![
+        first_night,
+        news.is_empty().then(|| Normal.text(without_news)),
+        findings(&news),
+        benchmarks(slo)
+    ];
+    group![
+        Main.titled("Promises", promises(slo, format)),
+        Main.titled("What is new", news),
+        (!known.is_empty()).then(|| Main.titled("Known", findings(&known))),
+        (!slo.costs.is_empty() && format != Format::Terminal)
+            .then(|| Folded.titled("What each fault costs", costs(slo))),
+        Block::Gap,
+        twin_lines(slo.twin.as_ref(), format),
+    ]
+}
+
+fn measured(row: &PromiseRow) -> String {
+    match row.measured {
+        None => "–".into(),
+        Some(value) if row.unit == "%" => number_format::percent(value),
+        Some(value) => {
+            let (factor, unit) = number_format::readable(value, None, &row.unit);
+            number_format::measured(value * factor, unit, None)
+        }
+    }
+}
+
+fn promises(slo: &SloReport, format: Format) -> Block {
+    let Some(first) = slo.promises.first() else { return Normal.text(with_code(NO_PROMISE, format)) };
+    let (untested, mut tested): (Vec<_>, Vec<_>) =
+        slo.promises.iter().partition(|row| row.status == PromiseStatus::Untested);
+    let measure = |row: &PromiseRow| MEASURES.iter().position(|start| row.id.starts_with(start));
+    tested.sort_by_key(|row| (measure(row).unwrap_or(MEASURES.len()), row.status));
+    let has_one_source = slo.promises.iter().all(|row| row.source == first.source);
+    let (shown, folded): (Vec<_>, Vec<_>) = tested
+        .into_iter()
+        .enumerate()
+        .partition(|(_, row)| measure(row).is_some() || row.status != PromiseStatus::Holds);
+    let table = |rows: &[(usize, &PromiseRow)]| {
+        let columns = [
+            ("Promise", Prose),
+            ("Target", Short),
+            ("Measured", Short),
+            ("Verdict", Short),
+            ("Evidence", Prose),
+            ("Last nights", Short),
+        ];
+        let count = match format {
+            Format::Terminal => 4,
+            Format::Markdown => 5,
+            Format::Html => 6,
+        };
+        let rows = rows.iter().map(|(number, promise)| {
+            let mut row = promise_row(*number, promise, has_one_source, format);
+            row.cells.truncate(count);
+            row
+        });
+        Table::new(&columns[..count], rows).layout(Layout::Slo)
+    };
+    let untested = Vec::from_iter(untested.iter().map(|row| &*row.id)).join(", ");
+    group![
+        table(&shown),
+        (!folded.is_empty() && format != Format::Terminal)
+            .then(|| Folded.titled(format!("{} more that hold", folded.len()), table(&folded))),
+        Small.text(
+            Text::from(if has_one_source { &first.source } else { "" }).between("Source: ", ". ")
+                + Text::from(untested).between("Not tested tonight: ", ".")
+        ),
+    ]
+}
+
+fn promise_row(number: usize, promise: &PromiseRow, has_one_source: bool, format: Format) -> Row {
+    let name = match format {
+        Format::Terminal => promise.id.clone(),
+        _ if promise.id == ObjectiveId::Availability.name() => "Availability in a month".into(),
+        _ => slo_labels::title(&promise.id),
+    };
+    let source = if has_one_source { Text::default() } else { Text::from(" ") + Muted.text(&promise.source) };
+    let verdict =
+        badge_style(promise.status.verdict(), promise.accepted.is_none()).text(promise.status.name());
+    let note = with_acceptance(&promise.note, promise.accepted.as_ref());
+    let cells = row![
+        name,
+        Plain.text(&promise.target) + source,
+        measured(promise),
+        verdict,
+        &note,
+        chart(number, promise)
+    ];
+    Row { note: if format == Format::Terminal { note } else { String::new() }, ..cells }
+}
+
+fn with_acceptance(text: &str, reason: Option<&String>) -> String {
+    reason.map_or(text.to_owned(), |reason| format!("{text}; accepted: {reason}"))
+}
+
+fn chart(number: usize, promise: &PromiseRow) -> Span {
+    let points = promise.nights.iter().map(|night| TrendPoint {
+        started_at: night.started_at,
+        value: night.value,
+        verdict: night.verdict,
+        counts: night.verdict != Verdict::Inconclusive,
+        server: String::new(),
+    });
+    let (id, unit, points) = (promise.id.clone(), promise.unit.clone(), points.collect());
+    let trend = FigureTrend {
+        id,
+        unit,
+        direction: Direction::Neither,
+        points,
+        band: None,
+        change: Change::NotCounted,
+    };
+    Span::Block(
+        (!promise.nights.is_empty()).then(|| Block::Svg(trend_line(&format!("p{number}"), &trend))).into(),
+    )
+}
+
+fn place(finding: &NightFinding) -> String {
+    let kind = match finding.key.kind {
+        FindingKind::Violation => "Safety violation",
+        FindingKind::Failure => "Failure",
+        FindingKind::Regression => "Regression",
+        FindingKind::Error => "Error",
+        FindingKind::Inconclusive => "No verdict",
+    };
+    if finding.key.item.is_empty() {
+        "Missed promise".into()
+    } else {
+        format!("{kind} in {}", finding.key.item)
+    }
+}
+
+fn verdict_of(finding: &NightFinding) -> Verdict {
+    match (finding.status, finding.key.kind) {
+        (FindingStatus::Gone, _) => Verdict::Pass,
+        (FindingStatus::Flaky, _) | (_, FindingKind::Inconclusive | FindingKind::Error) => {
+            Verdict::Inconclusive
+        }
+        _ => Verdict::Fail,
+    }
+}
+
+fn remarks(finding: &NightFinding) -> String {
+    let NightFinding { key, shown, refuted, .. } = finding;
+    let mut remarks = vec![format!("First seen {}", finding.since.strftime("%Y-%m-%d"))];
+    match shown + refuted {
+        0 => remarks.push("not decided tonight".into()),
+        _ if key.kind == FindingKind::Regression || key.item.is_empty() => {}
+        runs => remarks.push(format!("tonight in {shown} of {}", counted(runs as u64, "run"))),
+    }
+    with_acceptance(&remarks.join("; "), finding.accepted.as_ref()) + &format!(" [{}]", key.check)
+}
+
+fn findings(findings: &[&NightFinding]) -> Table {
+    let rows = findings.iter().map(|finding| {
+        let title = match finding.folder.clone() {
+            Some(folder) => Text::from(Span::Link { folder, text: place(finding) }),
+            None => place(finding).into(),
+        };
+        let status = badge_style(verdict_of(finding), finding.decides).text(finding.status.name());
+        row![
+            status,
+            title + format!(": {}. ", finding.summary.trim_end_matches('.')) + Muted.text(remarks(finding))
+        ]
+    });
+    Table::new(&[("Status", Short), ("Finding", Prose)], rows)
+        .layout(Layout::Dated)
+        .cut(FINDINGS_MAX, "in slo.json")
+}
+
+/// Those that are worse are findings.
+fn benchmarks(slo: &SloReport) -> Block {
+    crate::document::list(slo.benchmarks.iter().filter_map(|row| {
+        let outcome = match row.outcome {
+            BenchmarkOutcome::Worse => return None,
+            BenchmarkOutcome::Undecided => "may be worse",
+            BenchmarkOutcome::NotWorse => "is not worse",
+            BenchmarkOutcome::NoBaseline => "was not compared",
+        };
+        Some(format!("{} {outcome}: {}.", row.item, row.summary))
+    }))
+}
+
+fn costs(slo: &SloReport) -> Table {
+    let rows = slo.costs.iter().map(|cost| {
+        let allowed = cost
+            .allowed_per_month
+            .filter(|_| !cost.is_lower_bound)
+            .map_or("–".into(), |count| count.floor().to_string());
+        let until = if cost.is_lower_bound { ", until the heal" } else { "" };
+        row![&cost.item, &cost.route, format!("{:.1} s{until}", cost.cost_s), allowed]
+    });
+    Table::new(&[("Scenario", Prose), ("Route", Short), ("Cost", Number), ("Allowed a month", Number)], rows)
+        .layout(Layout::Compact)
+}
+
+/// Only what decides the night fails, so that a CI service shows the same colour as the exit code.
+pub fn slo_junit(suite: &str, slo: &SloReport) -> String {
+    let check = |name, decides, verdict, text| Check { name, decides, verdict, text, detail: String::new() };
+    let night =
+        check("night".into(), true, slo.verdict.unwrap_or(Verdict::Inconclusive), "see index.html".into());
+    let promises = slo.promises.iter().map(|row| {
+        let text = format!("{}: measured {}; {}", row.status.name(), measured(row), row.note);
+        check(format!("{} {}", row.id, row.target), false, row.status.verdict(), text)
+    });
+    let findings = slo.findings.iter().map(|finding| {
+        let name = format!("{}: {}", place(finding), finding.key.code.as_ref().unwrap_or(&finding.key.check));
+        check(
+            name,
+            finding.decides,
+            verdict_of(finding),
+            format!("{}: {}", finding.status.name(), finding.summary),
+        )
+    });
+    junit_of_checks(suite, &Vec::from_iter([night].into_iter().chain(promises).chain(findings)))
+}

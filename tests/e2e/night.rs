@@ -1,0 +1,80 @@
+//! Nights in a row on a small twin.
+
+use crate::group::Group;
+use crate::harness::{RUN_WITHIN, Running, find_runs, place, result, vaultquake};
+use crate::hosts::has_namespaces;
+use crate::live::copied::FROM;
+use libtest_mimic::Failed;
+use std::fs;
+use vaultquake_model::{FindingStatus, PromiseStatus, SloReport};
+
+const HEAD: &str = "name: short\nsummary: Made by a test.\nblueprint: alphapulse\nwarm_up: 1s\nsteady: 2s\n\
+                    load: [{ workload: kv2.read, route: any, rate: 20/s }]\n";
+
+pub fn run_all(group: &mut Group) {
+    let trials = vec![
+        group.trial("is_red_only_for_news", has_namespaces, |()| red_only_for_news()),
+        group.trial("stops_a_run_whose_reads_fail", has_namespaces, |()| stops_on_errors()),
+    ];
+    group.share_machine(trials);
+}
+
+/// The blueprint's tokens last an hour, which no busy machine can excuse.
+fn red_only_for_news() -> Result<(), Failed> {
+    let place = place("night");
+    fs::write(
+        place.join("short.yaml"),
+        format!(
+            "{HEAD}objectives: [{{ id: token.ttl, target: = 2 h, source: a test }}]\nexpect: [token.ttl]\n"
+        ),
+    )?;
+    fs::write(
+        place.join("vaultquake.yaml"),
+        format!(
+            "kind: deployment\nserver: {FROM}\nnodes: 1\nstorage: raft\nconfig: defaults\nroute: direct\n"
+        ),
+    )?;
+    let suite = "kind: suite\nname: ours\nsummary: A test.\nwithin: 20m\nfail_on: news\ngroups: [{ name: all, scenarios: [short.yaml] }]\n";
+    fs::write(place.join("suite.yaml"), suite)?;
+    let night = |date: &str, more: &[&str]| {
+        let mut command = vaultquake();
+        command
+            .args(["run", "suite.yaml", "--like", "vaultquake.yaml", "--date", date, "--out", date])
+            .args(more);
+        let ended = Running::start(&place, command.current_dir(&place)).end(2 * RUN_WITHIN);
+        let json = fs::read(place.join(date).join("slo.json")).unwrap_or_else(|_| panic!("{}", ended.all()));
+        (ended, serde_json::from_slice::<SloReport>(&json).unwrap())
+    };
+    let (ended, first) = night("2026-03-01", &["--against", "vaultquake.yaml"]);
+    ended.expect_code(1);
+    assert!(first.findings[0].status == FindingStatus::New && first.findings[0].shown > 1, "{first:?}");
+    assert!(first.benchmarks[0].baseline_ms.len() > 1, "{first:?}");
+
+    fs::create_dir(place.join("2026-03-02"))?;
+    fs::copy(place.join("2026-03-01/nights.json"), place.join("2026-03-02/nights.json"))?;
+    let (ended, second) = night("2026-03-02", &[]);
+    ended.expect_code(0);
+    assert_eq!((second.findings[0].status, second.findings[0].shown), (FindingStatus::Known, 1));
+    assert_eq!((second.promises[0].status, second.promises[0].nights.len()), (PromiseStatus::Missed, 2));
+    let read = |name| fs::read_to_string(place.join(name));
+    assert!(read("2026-03-02/index.html")?.contains("Promises: 1 missed"));
+    assert!(
+        read("2026-03-01/junit.xml")?.contains("<failure")
+            && !read("2026-03-02/junit.xml")?.contains("<failure")
+    );
+    Ok(())
+}
+
+fn stops_on_errors() -> Result<(), Failed> {
+    let place = place("stops-on-errors");
+    let rest = "server: { performance_multiplier: 1 }\ntimeline: [{ at: 0s, kill: follower, heal_after: 60s }]\n\
+                abort_when: { read.errors: '> 5 %' }\nexpect: [single-leader]\n";
+    fs::write(place.join("short.yaml"), format!("{HEAD}{rest}"))?;
+    let mut command = vaultquake();
+    command.args(["run", "short.yaml", "--out", "out"]).current_dir(&place);
+    Running::start(&place, &mut command).end(RUN_WITHIN).expect_code(2);
+    let judged = result(&find_runs(&place).remove(0));
+    assert!(judged.reasons.concat().contains("reads failed, which is more than 5 %"), "{:?}", judged.reasons);
+    assert!(judged.faults.iter().all(|fault| fault.healed_ms.is_some()), "{:?}", judged.faults);
+    Ok(())
+}
