@@ -58,10 +58,10 @@ pub struct Subject {
 }
 
 impl Subject {
-    fn excuse(&self, id: &str) -> Option<String> {
+    fn excuse(&self, id: &str, vanishes_without: impl FnOnce(&str) -> bool) -> Option<String> {
         let accepted = self.accepted.iter().find(|(pattern, _)| fits_glob(pattern, id));
         let accepted = accepted.map(|(_, reason)| format!("accepted: {reason}"));
-        accepted.or(known::cause(id, &self.server).map(str::to_owned))
+        accepted.or_else(|| known::cause(id, &self.server, vanishes_without).map(str::to_owned))
     }
 }
 
@@ -273,7 +273,10 @@ impl Campaign<'_> {
             {
                 Some(Ok(Some(evidence))) if confirmed.lock().unwrap().insert(id.clone()) => {
                     shrink::drop_unsent(&mut case, &evidence);
-                    let known = subject.excuse(&id);
+                    let known = subject.excuse(&id, |paths| {
+                        shrink::without_refused(&case, paths)
+                            .is_some_and(|rest| matches!(rest.reproduce(&mut launchers[server]), Ok(None)))
+                    });
                     let word = if known.is_some() { "known" } else { "new" };
                     (self.progress)(&format!("{word} on {}: {id}", narrative::name(&subject.server)));
                     let other = launchers.get_mut(1 - server).and_then(|other| case.reproduce(other).ok());
@@ -318,7 +321,7 @@ impl Campaign<'_> {
             let open = record
                 .suspicions
                 .into_iter()
-                .filter(|(id, _)| !confirmed.contains(id) && subject.excuse(id).is_none());
+                .filter(|(id, _)| !confirmed.contains(id) && subject.excuse(id, |_| false).is_none());
             servers.push(ServerResult {
                 server: subject.server.clone(),
                 sequences: record.sequences,

@@ -10,6 +10,8 @@ use vaultquake_model::{Server, fits_glob};
 struct Known {
     ids: Vec<String>,
     servers: Vec<String>,
+    /// A glob for paths.
+    needs_refused: Option<String>,
     cause: String,
 }
 
@@ -17,11 +19,12 @@ static KNOWN: LazyLock<Vec<Known>> = LazyLock::new(|| {
     serde_saphyr::from_str(include_str!("known.yaml")).expect("a test reads the known findings")
 });
 
-pub fn cause(id: &str, server: &Server) -> Option<&'static str> {
+/// `vanishes_without` tries the finding without its refused requests to the paths of a glob.
+pub fn cause(id: &str, server: &Server, vanishes_without: impl FnOnce(&str) -> bool) -> Option<&'static str> {
     let release = narrative::name(server);
     let any_fits = |patterns: &[String], text: &str| patterns.iter().any(|pattern| fits_glob(pattern, text));
     let known = KNOWN.iter().find(|known| any_fits(&known.ids, id) && any_fits(&known.servers, &release))?;
-    Some(&known.cause)
+    known.needs_refused.as_deref().is_none_or(vanishes_without).then_some(&known.cause)
 }
 
 #[cfg(test)]
@@ -29,11 +32,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_id_that_other_bugs_share_is_known_only_with_its_cause() {
+        let server = Server { product: "openbao".into(), version: "2.7.2".into() };
+        for vanishes in [true, false] {
+            assert_eq!(cause("nodes-agree: identity/entity", &server, |_| vanishes).is_some(), vanishes);
+        }
+    }
+
+    #[test]
     fn a_finding_is_new_on_a_release_that_had_fixed_it() {
         let on = |version: &str| {
             cause(
                 "ends: a secret id works after its TTL",
                 &Server { product: "openbao".into(), version: version.into() },
+                |_| false,
             )
         };
         assert!(on("2.7.0").is_some() && on("2.7.1").is_none());

@@ -77,13 +77,14 @@
 - ids: ["refusal-changes-nothing: POST identity/entity-alias*", "refusal-changes-nothing: POST identity/alias*"]
   servers: [openbao@*]
   cause: &refused_alias A refused update of an alias still changes it in the leader's memory.
-# Other bugs would get these ids too, so they are known only on the release where they had this cause.
+# Other bugs would get these ids too, so they are known only if they vanish without the refused requests to these paths.
 - ids:
     - "nodes-agree: identity/entity"
     - "nodes-agree: identity/alias"
     - "nodes-agree: identity/entity-alias"
     - "survives: GET identity/*alias/id/{id} after *"
-  servers: [openbao@2.7.2]
+  servers: [openbao@*]
+  needs_refused: identity/*alias*
   cause: *refused_alias
 - ids:
     - "refusal-changes-nothing: POST pki/issuer/{issuer_ref}/revoke"

@@ -28,6 +28,17 @@ fn with_steps(case: &Case, is_chosen: impl Fn(&Step) -> bool) -> Case {
     Case { steps, ..case.clone() }
 }
 
+/// The case without its refused writes to the paths of a glob. `None` if it has none that it can do without.
+pub fn without_refused(case: &Case, paths: &str) -> Option<Case> {
+    let is_such_a_write = |request: &Request| {
+        !VOCABULARY.is_view(&request.operation) && vaultquake_model::fits_glob(paths, &request.operation.path)
+    };
+    let rest = with_steps(case, |step| {
+        !(case.refused.contains(&step.id) && step.request().is_some_and(is_such_a_write))
+    });
+    (rest.steps.len() < case.steps.len()).then_some(rest)
+}
+
 /// A request is not sent if the response from which it takes a value lacks that value.
 pub fn drop_unsent(case: &mut Case, evidence: &Responses) {
     case.steps.retain(|step| step.request().is_none() || evidence.get(step.id).is_some());
