@@ -4,6 +4,8 @@ use crate::yaml_tree::{Node, documents};
 use crate::{Deployment, FileRole, Placed, Source};
 
 const SERVERS: [&str; 3] = ["vault", "openbao", "bao"];
+const DESCRIBING_KEYS: [&str; 7] =
+    ["name", "displayName", "description", "sli", "indicator", "indicatorRef", "objectives"];
 const OF_AVAILABILITY: [&str; 9] =
     ["avail", "uptime", "error", "success", "leader", "sealed", "health", "up{", "core_active"];
 const OF_OTHER_MEASURES: [&str; 9] =
@@ -36,7 +38,10 @@ fn objectives(document: &Node) -> Vec<Option<Placed<f64>>> {
         return Vec::new();
     }
     let read = |slo: &Node, objective: &Node, percent: Option<f64>| {
-        let words = slo.words().to_lowercase();
+        // The names of alerts and labels can say anything, such as "fast burn".
+        let parts = [Some(slo), slo.get("metadata"), slo.get("spec")].into_iter().flatten();
+        let described = parts.flat_map(|part| DESCRIBING_KEYS.map(|key| part.get(key))).flatten();
+        let words = Vec::from_iter(described.map(Node::words)).join(" ").to_lowercase();
         let mentions = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
         let is_availability = mentions(&OF_AVAILABILITY) && !mentions(&OF_OTHER_MEASURES);
         let value = percent.filter(|percent| is_availability && *percent > 1.0 && *percent < 100.0)?;
