@@ -2,8 +2,9 @@
 //! changes the cluster and never judges.
 //!
 //! * **Roles come from `sys/leader`.** One response without a token has the role, the seal state and the raft
-//!   indices. Each node is queried on a connection of its own: every 20 ms from the first fault on and after
-//!   anything unusual, and every 200 ms before. The term comes from autopilot about once a second, because
+//!   indices. Each node is queried on a connection of its own: every 200 ms before the first fault, then every 100 ms,
+//!   and every 20 ms while the leader is unclear or requests fail, except on twins and in parallel runs.
+//!   The term comes from autopilot about once a second, because
 //!   nothing cheaper has it. Under a quota, roles come from `sys/health`.
 //! * **Standbys that forward every request** (Vault's community edition) say nothing about themselves. Each
 //!   is asked once not to forward, and one that responds with a redirect is known for it. Reads through it
@@ -92,7 +93,14 @@ impl Observers {
         for (index, node) in cluster.nodes().iter().enumerate() {
             // The observers have their own connections, so that the load's queues do not delay them.
             let client = || LoadClient::taking_ended(&node.endpoint);
-            let roles = roles::watch(index, node.id.clone(), client()?, view.clone(), journal.clone());
+            let roles = roles::watch(
+                index,
+                node.id.clone(),
+                client()?,
+                view.clone(),
+                journal.clone(),
+                siblings.at_most() > 1,
+            );
             tasks.spawn_on(after(&[Presence::Spare], index, view.clone(), roles), asking.handle());
             let health = health::watch(index, node.id.clone(), client()?, view.clone(), journal.clone());
             let not_there = &[Presence::Spare, Presence::Joining];

@@ -16,6 +16,8 @@ use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId, Role};
 
 const EVERY: Duration = Duration::from_millis(20);
+/// The interval while exactly one node leads. A failed request or a changed role ends it at once.
+const LED_EVERY: Duration = Duration::from_millis(100);
 /// The interval while the cluster is calm.
 const CALM_EVERY: Duration = Duration::from_millis(200);
 /// The pauses on a crowded machine, while some node leads and while none does.
@@ -24,8 +26,8 @@ const CROWDED_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::fro
 const DEADLINE: Duration = Duration::from_millis(250);
 /// The same for a patient view. On a busy machine even healthy nodes respond late.
 const PATIENT_DEADLINE: Duration = Duration::from_secs(5);
-/// The interval and the deadline on a twin. Each missed deadline costs a leader that is already slow a TLS handshake.
-const OF_TWIN: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
+/// The interval and the deadline on a twin and beside other runs. Each missed deadline costs a slow leader a TLS handshake.
+const SPARING: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 const BATCH_EVERY: Duration = Duration::from_secs(1);
 /// The interval of the polls that count against a quota. It shares no beat with the refills of the quota.
 const QUOTA_EVERY: Duration = Duration::from_millis(1_130);
@@ -82,8 +84,16 @@ struct Leader {
     raft_committed_index: u64,
 }
 
-pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<ClusterView>, journal: Journal) {
-    let (every, deadline) = if view.is_of_twin() { OF_TWIN } else { (EVERY, DEADLINE) };
+pub async fn watch(
+    index: usize,
+    node: NodeId,
+    client: LoadClient,
+    view: Arc<ClusterView>,
+    journal: Journal,
+    is_parallel: bool,
+) {
+    let (every, deadline) =
+        if view.is_of_twin() || is_parallel && !view.is_crowded() { SPARING } else { (EVERY, DEADLINE) };
     // The nodes are polled at different moments, because simultaneous polls would affect the load.
     let offset = every * index as u32 / view.ids().len().max(1) as u32;
     let mut ticks = interval_at((Instant::now() + offset).into(), every);
@@ -129,6 +139,8 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
             tokio::time::sleep(CROWDED_PAUSES[usize::from(view.leader().is_none())]).await;
         } else if view.is_idle() {
             let _ = tokio::time::timeout(CALM_EVERY - EVERY, stirred).await;
+        } else if (0..view.ids().len()).filter(|index| view.role(*index) == Role::Active).count() == 1 {
+            let _ = tokio::time::timeout(LED_EVERY - EVERY, stirred).await;
         }
     }
 }

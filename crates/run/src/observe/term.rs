@@ -1,5 +1,5 @@
 //! Reads term, leader, members and redundancy from autopilot on the active node. The term is read about once a second.
-//! The redundancy is written when it changes. From the first fault on it is read five times a second.
+//! The redundancy is written when it changes. From the first fault on it is read five times a second, unless a node is down.
 
 use super::is_due;
 use serde::Deserialize;
@@ -10,7 +10,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use vaultquake_client::LoadClient;
 use vaultquake_cluster::backend::{ClusterView, Presence};
 use vaultquake_model::record::Journal;
-use vaultquake_model::{Event, NodeId};
+use vaultquake_model::{Event, NodeId, Role};
 
 const EVERY: Duration = Duration::from_millis(200);
 const TERM_EVERY: Duration = Duration::from_secs(1);
@@ -105,7 +105,14 @@ pub async fn watch(clients: Vec<LoadClient>, view: Arc<ClusterView>, token: Stri
     let mut term_due = Instant::now();
     loop {
         ticks.tick().await;
-        if (view.is_idle() || view.has_quota() || view.is_crowded()) && Instant::now() < term_due {
+        // Each poll is audited, and the redundancy cannot return while a node is down.
+        let is_down = |index| {
+            view.presence(index) == Presence::Running
+                && matches!(view.role(index), Role::Unreachable | Role::Sealed)
+        };
+        if (view.is_idle() || view.has_quota() || view.is_crowded() || (0..clients.len()).any(is_down))
+            && Instant::now() < term_due
+        {
             continue;
         }
         let Some(leader) = view.leader() else { continue };
