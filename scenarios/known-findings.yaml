@@ -126,6 +126,23 @@ findings:
     code: database-user-removed-after-late-renewal
     command: vaultquake run scenarios/leases/lease-partition.yaml --server vault=/path/to/vault
     always: false
+  # The server creates a database user before it stores the lease, and nothing removes a user without one.
+  - id: user-without-a-lease
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: lease-expiry
+    code: database-user-orphaned
+    match: "the leader was killed as it issued them"
+    command: vaultquake run scenarios/systems/voicecore-leader-kill.yaml
+    always: false
+  - id: vault-user-without-a-lease
+    server: vault
+    versions: ["2.0.1", and earlier]
+    invariant: lease-expiry
+    code: database-user-orphaned
+    match: "the leader was killed as it issued them"
+    command: vaultquake run scenarios/systems/voicecore-leader-kill.yaml --server vault=/path/to/vault
+    always: false
   # Followers read these three settings only when they start.
   - id: setting-cors-ignored
     server: openbao

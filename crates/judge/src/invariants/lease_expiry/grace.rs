@@ -1,6 +1,7 @@
 //! How much time the server has to end a lease after it expired.
 //!
 //! Normally this is one second. Without a leader no lease can end, so the second starts when a node leads again.
+//! A leader that works off the leases that ended meanwhile gets a tenth of a second more for each one that it removes in time.
 //! While the database is down, the server cannot drop the role and tries again. Its delay doubles with each attempt
 //! (20 s, 40 s, …) and varies by up to half. After the database is back, the server may finish the current delay.
 //!
@@ -13,6 +14,7 @@ use std::ops::RangeInclusive;
 use vaultquake_model::{Operation, Role, Span, Workload};
 
 const GRACE_MS: f64 = 1_000.0;
+const BACKLOG_GRACE_MS: f64 = 100.0;
 /// The first delay of the server between two attempts to revoke.
 const RETRY_BASE_MS: f64 = 10_000.0;
 
@@ -31,10 +33,22 @@ pub(super) struct Grace<'f> {
 }
 
 impl<'f> Grace<'f> {
-    pub fn new(facts: &'f Facts, watch: &Watch, operations: &[&Operation]) -> Self {
+    /// `ends_ms` has the end of each lease.
+    pub fn new(facts: &'f Facts, watch: &Watch, operations: &[&Operation], ends_ms: &[f64]) -> Self {
         let leaderless = leaderless(facts);
-        let mut disruptions: Vec<_> =
-            leaderless.iter().map(|&(from_ms, to_ms)| (from_ms, to_ms, GRACE_MS)).collect();
+        let mut removals_ms =
+            Vec::from_iter(watch.tracks.values().filter_map(|track| Some(track.gone.as_ref()?.t_ms)));
+        removals_ms.sort_by(f64::total_cmp);
+        let with_backlog = |&(from_ms, to_ms): &(f64, f64)| {
+            let backlog = ends_ms.iter().filter(|end_ms| (from_ms..to_ms).contains(*end_ms)).count();
+            let later_ms =
+                removals_ms[removals_ms.partition_point(|t_ms| *t_ms < to_ms)..].iter().take(backlog);
+            let extend = |granted_ms: f64, t_ms: &f64| {
+                if *t_ms <= to_ms + granted_ms { granted_ms + BACKLOG_GRACE_MS } else { granted_ms }
+            };
+            (from_ms, to_ms, later_ms.fold(GRACE_MS, extend))
+        };
+        let mut disruptions: Vec<_> = leaderless.iter().map(with_backlog).collect();
         let retry = |(from_ms, to_ms): (f64, f64)| {
             (from_ms, to_ms, GRACE_MS + next_attempt_within_ms(to_ms - from_ms))
         };
@@ -104,7 +118,7 @@ impl<'f> Grace<'f> {
         let mut note = format!("allowed: {}", span(GRACE_MS));
         if self.without_leader_ms > 0.0 {
             note += &format!(
-                ", counted from when a new leader is active (no node led for {} in total)",
+                ", counted from when a new leader is active (no node led for {} in total), plus {BACKLOG_GRACE_MS}ms for each lease that it catches up on",
                 span(self.without_leader_ms)
             );
         }

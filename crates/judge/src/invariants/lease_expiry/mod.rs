@@ -28,13 +28,17 @@ use lease_bounds::{EndReason, Lease, leases};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    Entry, Event, Operation, Outcome, Span, Verdict, Violation, ViolationCode as Code, Workload,
+    Entry, Event, FaultKind, Operation, Outcome, Span, Verdict, Violation, ViolationCode as Code, Workload,
 };
 
 /// The server partly counts in whole seconds, and times are measured at both ends.
 const EARLY_MARGIN_MS: f64 = 500.0;
 /// A role that exists for this long is seen by several looks at the database.
 const SEEN_WITHIN_MS: f64 = 2_000.0;
+/// The database can commit a user for so long after the server has gone.
+const COMMITS_WITHIN_MS: f64 = 200.0;
+/// The server stores a lease within this time of creating its user.
+const STORED_WITHIN_MS: f64 = 2_000.0;
 /// Fewer leases with an observed end show little.
 const LEASES_MIN: usize = 10;
 
@@ -99,7 +103,8 @@ pub fn check(facts: &Facts) -> Checked {
     let operations: Vec<&Operation> = operations.iter().map(Cow::as_ref).collect();
     let leases = leases(&operations);
     let by_subject: BySubject = leases.iter().rev().map(|lease| (lease.subject, lease)).collect();
-    let grace = Grace::new(facts, &watch, &operations);
+    let ends_ms = Vec::from_iter(leases.iter().map(|lease| lease.must_end_ms(0.0)));
+    let grace = Grace::new(facts, &watch, &operations, &ends_ms);
     let mut tally = Tally::default();
     let mut violations = Vec::new();
     for lease in &leases {
@@ -107,7 +112,8 @@ pub fn check(facts: &Facts) -> Checked {
     }
     violations.extend(check_refusals(facts, &operations, &by_subject, &watch, &mut tally.by_clock));
     violations.extend(check_credentials(facts, &by_subject, &mut tally.by_clock));
-    let (orphans, orphan_note) = check_orphans(&operations, &leases, &watch, &grace, &mut tally.by_clock);
+    let (orphans, orphan_note) =
+        check_orphans(facts, &operations, &leases, &watch, &grace, &mut tally.by_clock);
     violations.extend(orphans);
 
     let ended = tally.ran_out + tally.revoked + tally.ended_somehow;
@@ -319,6 +325,7 @@ fn check_credentials(facts: &Facts, leases: &BySubject, by_clock: &mut ByClock) 
 /// Database roles without an acknowledged lease. Each needs a request that may have created it, and must disappear in
 /// time like all others.
 fn check_orphans(
+    facts: &Facts,
     operations: &[&Operation],
     leases: &[Lease],
     watch: &Watch,
@@ -362,9 +369,19 @@ fn check_orphans(
                 continue;
             }
             let over_ms = alive_ms - end_ms;
+            let under_way = track.appeared.previous_ms - COMMITS_WITHIN_MS..born_ms + STORED_WITHIN_MS;
+            let mut on_leaders = facts.failovers.iter().filter_map(|failover| facts.fault_of(failover));
+            let cause = if on_leaders.any(|fault| {
+                matches!(fault.kind, FaultKind::Kill | FaultKind::PowerLoss)
+                    && under_way.contains(&fault.requested_ms)
+            }) {
+                ", because the leader was killed as it issued them"
+            } else {
+                ""
+            };
             let summary = format!(
                 "the database user {user}, whose credentials no client received, still existed {over_ms:.0} \
-                 ms after its time"
+                 ms after its time{cause}"
             );
             let seen = [line(track.appeared.entry)].into_iter().chain(watch.line_of_end(track));
             violations.push(violation(Code::DatabaseUserOrphaned, summary, seen.collect()));

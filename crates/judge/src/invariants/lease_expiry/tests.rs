@@ -236,6 +236,12 @@ fn a_role_needs_a_request_that_may_have_made_it_and_goes_in_time() {
     let (verdict, report) = found(&run(&fates(), asked(), orphan(9_000.0)));
     assert_eq!(verdict, Verdict::Pass, "{report:#?}");
     assert!(only(&run(&fates(), asked(), orphan(12_000.0))).contains("whose credentials no client received"));
+    for (killed_ms, is_the_cause) in [(4_200.0, true), (7_000.0, false)] {
+        let killed = orphan(19_000.0)
+            .requested(killed_ms, "f1", FaultKind::Kill, "leader", &["n1"])
+            .applied(killed_ms + 1.0, "f1");
+        assert_eq!(only(&run(&fates(), asked(), killed)).contains("the leader was killed"), is_the_cause);
+    }
 }
 
 #[test]
@@ -270,6 +276,13 @@ fn without_a_leader_the_grace_counts_from_the_next_one() {
     assert_eq!(verdict, Verdict::Pass, "{report:#?}");
     assert!(report.note.contains("counted from when a new leader is active"), "{}", report.note);
     assert_eq!(found(&run(&until(15_300.0), vec![], outage())).0, Verdict::Fail);
+    for (each_ms, verdict) in [(80.0, Verdict::Pass), (400.0, Verdict::Fail)] {
+        let mut queued = until(14_800.0);
+        for (fate, place) in queued.iter_mut().zip(0..) {
+            fate.gone = fate.gone.map(|gone| gone.max(14_800.0 + each_ms * f64::from(place)));
+        }
+        assert_eq!(found(&run(&queued, vec![], outage())).0, verdict);
+    }
 }
 
 #[test]
