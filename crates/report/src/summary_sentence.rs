@@ -8,6 +8,8 @@ use vaultquake_model::{
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
+/// The load and the failover probe see the end of one outage this far apart.
+const SAME_FIGURE_MS: f64 = 500.0;
 const ROUTES_DIFFER_MS: f64 = 2_000.0;
 
 /// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
@@ -138,9 +140,20 @@ fn service(result: &RunResult) -> String {
         any_failed |= failed > 0;
         phrases.push(match worst {
             Some(outage) => {
-                let (length, routes) =
-                    (number_format::duration(length_ms(outage)), by_route(result, outage, asked));
-                format!("{noun} stopped for {up_to}{length}{routes}")
+                let (gap_ms, routes) = (length_ms(outage), by_route(result, outage, asked));
+                let shown_ms = write_recovery_ms(result, outage)
+                    .filter(|ms| {
+                        noun == "writes" && (routes.is_empty() || (ms - gap_ms).abs() <= SAME_FIGURE_MS)
+                    })
+                    .unwrap_or(gap_ms);
+                let [length, rest] = [shown_ms, (gap_ms - shown_ms).abs()].map(number_format::duration);
+                if gap_ms > shown_ms + SAME_FIGURE_MS {
+                    format!("{noun} stopped for {up_to}{length} and {rest} more via {}", outage.route)
+                } else if shown_ms > gap_ms + SAME_FIGURE_MS {
+                    format!("{noun} were back after {up_to}{length}")
+                } else {
+                    format!("{noun} stopped for {up_to}{length}{routes}")
+                }
             }
             None if failed > 0 => {
                 let share = number_format::percent(failed as f64 * 100.0 / attempted as f64);
@@ -168,6 +181,14 @@ fn service(result: &RunResult) -> String {
         _ if result.outages.is_empty() && !any_failed => "no outage was seen".to_owned(),
         _ => phrases.join(", "),
     }
+}
+
+/// The figure of `failover.mttr` if the outage is that of a failover, so that the sentence agrees with the table below it.
+fn write_recovery_ms(result: &RunResult, outage: &Outage) -> Option<f64> {
+    result.failovers.iter().find(|failover| outage.fault.as_ref() == Some(&failover.fault))?;
+    let row = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverMttr.name())?;
+    let units = [("ms", 1.0), ("s", 1e3), ("min", 60e3), ("h", 3_600e3)];
+    Some(row.measured? * units.into_iter().find(|(unit, _)| *unit == row.unit)?.1)
 }
 
 /// Names the route of the worst outage and the best route, if that did much better.
