@@ -3,11 +3,12 @@
 kind: suite
 name: nightly
 summary: >-
-  Runs every scenario in turn, many of them also in containers, and upgrades one pair of
-  versions each night.
+  Runs every scenario within four nights, many of them also in containers, and upgrades the
+  server each night.
 within: 60m
 fail_on: news
 use_spare_time: true
+parallel: true
 groups:
   # The first group is compared with earlier nights, and is charged to the error budget.
   - name: benchmark
@@ -15,7 +16,7 @@ groups:
     repeat: 3
   - name: every-night
     scenarios: [partition/leader-isolated.yaml, backup/snapshot-under-load.yaml]
-  # One pair of versions each night, on both backends. Vault and twins are upgraded to their own next version instead.
+  # Vault and twins are upgraded to their own next version instead.
   - name: upgrades
     scenarios: [upgrade/rolling.yaml]
     backends: [process, docker]
@@ -25,46 +26,46 @@ groups:
       - { from: openbao@2.7.0, to: openbao@2.7.1 }
       - { from: openbao@2.7.1, to: openbao@2.7.2 }
       - { from: openbao@2.6.1, to: openbao@2.7.2 }
-    per_night: 2
+    per_night: 3
   - name: upgrade-variants
     scenarios: [upgrade/broken-off.yaml, upgrade/rolling-engines.yaml]
     backends: [process, docker]
     per_night: 1
   - name: recovery
     scenarios: [recovery, backup]
-    per_night: 1
+    per_night: 2
   - name: membership
     scenarios: [membership]
     per_night: 1
   - name: failover
     scenarios: [failover]
-    per_night: 1
+    per_night: 3
   - name: network
     scenarios: [partition, network/slow-link.yaml]
-    per_night: 1
+    per_night: 2
   - name: consistency
     scenarios: [consistency, isolation, changes]
-    per_night: 1
+    per_night: 4
   - name: engines
     scenarios: [leases, transit, pki]
-    per_night: 1
+    per_night: 3
   - name: expiry
     scenarios: [expiry]
-    per_night: 1
+    per_night: 2
   # Most of these need containers.
   - name: resources
     scenarios: [disk, resource, network/lossy-link.yaml, network/leader-disconnected.yaml]
     backends: [docker]
-    per_night: 1
+    per_night: 3
   - name: clocks-power-and-damage
     scenarios: [clocks, power, damage]
-    per_night: 1
+    per_night: 3
   - name: audit
     scenarios: [audit]
-    per_night: 1
+    per_night: 2
   - name: seals-and-keys
     scenarios: [seals, keys]
-    per_night: 1
+    per_night: 3
   # OpenBao 2.7 moved this seal to a plugin. On PostgreSQL, the standbys of 2.7.2 stop serving (docs/findings.md).
   - name: awskms-and-storage
     scenarios: [awskms, storage/postgresql-leader-kill.yaml]
@@ -75,19 +76,19 @@ groups:
     per_night: 1
   - name: random-faults
     scenarios: [soak]
-    per_night: 1
+    per_night: 2
   - name: alerts
     scenarios: [alerts]
-    per_night: 1
+    per_night: 3
   - name: storms
     scenarios: [storms, takeover/few-leases.yaml]
-    per_night: 1
+    per_night: 2
   - name: steady
     scenarios: [steady]
     per_night: 1
   - name: systems
     scenarios: [systems]
-    per_night: 1
+    per_night: 2
   - name: clients
     # `agent-locked-out` shows an outage, so it always fails.
     scenarios:
@@ -97,10 +98,10 @@ groups:
       - clients/leader-kill-by-route.yaml
       - clients/logins-leader-kill.yaml
       - clients/vaultrs-leader-kill.yaml
-    per_night: 1
+    per_night: 2
   # Scenarios that run as processes on other nights, here in containers.
   - name: in-containers
     scenarios:
       [failover, partition, network, consistency, audit, leases, transit, pki, isolation, certificates, backup/snapshot-under-load.yaml]
     backends: [docker]
-    per_night: 2
+    per_night: 12

@@ -10,6 +10,8 @@ nightly:
     # Add `--server vault@1.21.1` to test HashiCorp Vault instead of OpenBao.
     VAULTQUAKE_ARGUMENTS: run nightly
     VAULTQUAKE_EVIDENCE: "true"
+    # With `--like`, a night compares your files with those of an earlier commit.
+    GIT_DEPTH: "0"
     # Five minutes less than `timeout`, so that `after_script` also runs if the script hangs.
     RUNNER_SCRIPT_TIMEOUT: 75m
   rules:

@@ -14,8 +14,9 @@ load:
   - { workload: kv2.write, route: service:active, rate: 20/s }
 steady: 10s
 timeline:
-  # At the server's default timing another node takes over after about 10 s.
-  - { at: 0s, kill: leader, heal_after: 30s }
+  # At the server's default timing another node takes over after about 10 s. A service's clients can stay with the
+  # sealed pod until the heal, so the fault lasts longer than the promised 60 s.
+  - { at: 0s, kill: leader, heal_after: 70s }
 recovery: { within: 60s, hold: 10s }
 abort_when: { outage: 90s }
 expect: [write.service:active.recovery.errors, failover.mttr, failover.rpo, no-lost-writes, single-leader]

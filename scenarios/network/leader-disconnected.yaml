@@ -7,7 +7,7 @@ load:
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:
-  - { at: 0s, disconnect: leader, heal_after: 25s }
+  - { at: 0s, disconnect: leader, heal_after: 35s }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
 expect: [failover.mttr, failover.rpo, no-lost-writes, single-leader]

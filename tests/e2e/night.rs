@@ -6,6 +6,7 @@ use crate::hosts::has_namespaces;
 use crate::live::copied::FROM;
 use libtest_mimic::Failed;
 use std::fs;
+use vaultquake_model::record::find_past_runs;
 use vaultquake_model::{FindingStatus, PromiseStatus, SloReport};
 
 const HEAD: &str = "name: short\nsummary: Made by a test.\nblueprint: alphapulse\nwarm_up: 1s\nsteady: 2s\n\
@@ -15,6 +16,7 @@ pub fn run_all(group: &mut Group) {
     let trials = vec![
         group.trial("is_red_only_for_news", has_namespaces, |()| red_only_for_news()),
         group.trial("stops_a_run_whose_reads_fail", has_namespaces, |()| stops_on_errors()),
+        group.trial("repeats_a_parallel_failure_alone", has_namespaces, |()| repeats_alone()),
     ];
     group.share_machine(trials);
 }
@@ -61,6 +63,29 @@ fn red_only_for_news() -> Result<(), Failed> {
     assert!(
         read("2026-03-01/junit.xml")?.contains("<failure")
             && !read("2026-03-02/junit.xml")?.contains("<failure")
+    );
+    Ok(())
+}
+
+fn repeats_alone() -> Result<(), Failed> {
+    let place = place("parallel-night");
+    for (name, ttl) in [("first", "1 h"), ("fails", "2 h"), ("passes", "1 h")] {
+        let rest = format!(
+            "server: {{ performance_multiplier: 1 }}\nobjectives: [{{ id: token.ttl, target: = {ttl}, source: a test }}]\nexpect: [token.ttl]\n"
+        );
+        fs::write(place.join(format!("{name}.yaml")), HEAD.replace("short", name) + &rest)?;
+    }
+    let suite = "kind: suite\nname: ours\nsummary: A test.\nwithin: 1s\nfail_on: news\n\
+                 groups: [{ name: a, scenarios: [first.yaml] }, { name: b, scenarios: [fails.yaml, passes.yaml] }]\n";
+    fs::write(place.join("suite.yaml"), suite)?;
+    let mut command = vaultquake();
+    command.args(["run", "suite.yaml", "--jobs", "2", "--for", "20m", "--out", "out"]).current_dir(&place);
+    Running::start(&place, &mut command).end(2 * RUN_WITHIN).expect_code(1);
+    let runs = find_past_runs(&place.join("out")).0;
+    let runs = Vec::from_iter(runs.iter().map(|run| (&*run.result.scenario, run.info.side_by_side)));
+    assert!(
+        [("first", 1), ("fails", 2), ("passes", 2), ("fails", 1)].iter().all(|run| runs.contains(run)),
+        "{runs:?}"
     );
     Ok(())
 }

@@ -3,7 +3,6 @@
 use crate::events::describe;
 use crate::plan::file_name;
 use crate::reading::{Reading, Remedy, Unusable};
-use crate::schedule::{AROUND_THE_FAULT, BusyShare, Places, Step, WINDOW, time_for};
 use crate::variant::{FailedSetup, Variant};
 use crate::words::duration;
 use std::collections::VecDeque;
@@ -15,6 +14,7 @@ use vaultquake_driver::frontend;
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::laboratory::{Laboratory, LaboratoryOutcome};
 use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::schedule::{AROUND_THE_FAULT, BusyShare, Places, Step, WINDOW, time_for};
 use vaultquake_intake::Event;
 use vaultquake_model::counted;
 use vaultquake_run::runner::{ParallelRuns, Stop, StopReason};

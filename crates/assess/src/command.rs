@@ -6,7 +6,6 @@ use crate::equipment::{Equipment, open_laboratory, server_candidates, state_serv
 use crate::logged_growth::LoggedGrowth;
 use crate::options::AssessOptions;
 use crate::plan::{Setting, Timing, storage};
-use crate::schedule::{BusyShare, Places};
 use crate::sizes::{Capacity, trials};
 use crate::variant::Variant;
 use crate::{collecting, doubts, inputs, page, questions, trend};
@@ -19,6 +18,7 @@ use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::options::CheckFormat;
 use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::schedule::{BusyShare, Places};
 use vaultquake_driver::traffic::{self, Rates};
 use vaultquake_driver::writable_folders::check_out;
 use vaultquake_intake::{Deployment, Facts, UnreadFile};

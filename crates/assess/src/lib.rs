@@ -31,7 +31,6 @@ mod rehearsals;
 mod risks;
 mod rollout;
 mod running;
-mod schedule;
 mod scope;
 mod sizes;
 mod statements;

@@ -13,7 +13,7 @@ use crate::rehearse::CheckedSnapshot;
 use crate::runtime::run_blocking;
 use crate::server_under_test::ServerUnderTest;
 use crate::shell::shell_quote;
-use crate::write_reports::{JudgedRun, judge_and_report};
+use crate::write_reports::{JudgedRun, RunDetails, judge_with_details, leak};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
@@ -30,6 +30,7 @@ use vaultquake_scenario::{as_typed, describe_config, overrides, with_faults_draw
 pub enum RunOutcome {
     Judged {
         result: Box<RunResult>,
+        details: Box<RunDetails>,
         exit: Exit,
         folder: PathBuf,
         harness_failed: Option<String>,
@@ -48,11 +49,13 @@ pub struct HarnessError {
     pub message: String,
     /// Without the folder and the node, so that it is the same for all runs that fail in this way.
     pub cause: String,
+    /// Whether only the setup failed, which can be chance.
+    pub is_of_setup: bool,
 }
 
 impl From<String> for HarnessError {
     fn from(message: String) -> Self {
-        Self { cause: message.clone(), message }
+        Self { cause: message.clone(), message, is_of_setup: false }
     }
 }
 
@@ -153,14 +156,21 @@ pub fn execute_run(
             stop,
         );
     }
-    let judged = judge_and_report(&folder);
+    let judged = judge_with_details(&folder);
     if let Some(error) = setup_error {
         if !error.last_lines().is_empty() {
             lines.last(|| errln!("the last lines of the hook:\n  {}", error.last_lines().join("\n  ")));
         }
+        if let Ok(Some(leak)) = leak(&folder) {
+            return harness_error(format!(
+                "the setup failed, and {leak}\n  files of the run: {}",
+                folder.root().display()
+            ));
+        }
         // Nothing was measured. The reports say so, and the terminal shows only the reason.
         let text = format!("{error}\n  files of the run: {}", folder.root().display());
-        let outcome = report(HarnessError { message: text.clone(), cause: cause_of(&error) });
+        let outcome =
+            report(HarnessError { message: text.clone(), cause: cause_of(&error), is_of_setup: true });
         return if records.failure.is_some() {
             RunOutcome::FileFailed(text, records.into())
         } else {
@@ -176,7 +186,7 @@ pub fn execute_run(
                 _ => error.to_string(),
             };
             let message = format!("{cause}\n  files of the run: {}", folder.root().display());
-            return report(HarnessError { message, cause });
+            return report(HarnessError { message, cause, is_of_setup: false });
         }
     };
     print_verdict(judged, &folder, &lines, stop)
@@ -193,7 +203,12 @@ fn cause_of(error: &RunError) -> String {
     }
 }
 
-fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, stop: &Stop) -> RunOutcome {
+fn print_verdict(
+    (judged, details): (JudgedRun, RunDetails),
+    folder: &RunFolder,
+    lines: &TaskConsole,
+    stop: &Stop,
+) -> RunOutcome {
     if judged.exit() == Exit::Pass {
         // Raft data and raw audit files are kept as evidence of a failure. After a pass they would only use up disk space.
         let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
@@ -213,7 +228,13 @@ fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, sto
         }
     });
     let folder = folder.root().to_path_buf();
-    RunOutcome::Judged { result: Box::new(judged.result), exit, folder, harness_failed: error }
+    RunOutcome::Judged {
+        result: Box::new(judged.result),
+        details: Box::new(details),
+        exit,
+        folder,
+        harness_failed: error,
+    }
 }
 
 /// The request for a run that has the machine to itself. `scenario` is the planned one with the faults of this run.

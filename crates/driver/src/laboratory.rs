@@ -10,7 +10,7 @@ use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::twin::Twin;
-use crate::write_reports;
+use crate::write_reports::RunDetails;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use vaultquake_cluster::services::{OpeningAttempt, lose_seal_key};
@@ -96,14 +96,14 @@ impl Laboratory {
             | RunOutcome::WrongKeys(why)
             | RunOutcome::Unsupported(why) => Err(why.into()),
             RunOutcome::FileFailed(_, records) => Ok(LaboratoryOutcome::FileFailed(records)),
-            RunOutcome::Judged { result, folder, .. } => {
-                let judge = write_reports::read(&RunFolder::at(&folder))?;
+            RunOutcome::Judged { result, details, folder, .. } => {
+                let RunDetails { judge, charts } = *details;
                 let (doubts, overload) = judge.validity();
                 let files = FileRecords::read(&RunFolder::at(&folder));
                 let run = LaboratoryRun {
                     folder,
                     result: *result,
-                    charts: judge.picture(),
+                    charts,
                     doubts,
                     overload,
                     files,

@@ -32,6 +32,7 @@ pub mod run_scenarios;
 pub mod runtime;
 mod sandboxed_job;
 pub mod sarif;
+pub mod schedule;
 pub mod server_image;
 pub mod server_under_test;
 pub mod shell;

@@ -85,7 +85,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     for planned in planned.iter().filter(|planned| planned.scenario.deployment.traffic.is_none()) {
         planned.warnings(planned.scenario.seed.unwrap_or(first_seed)).iter().for_each(|it| terminal.line(it));
     }
-    let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs);
+    let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs.unwrap_or(1));
     warn_of_too_many(&rounds, &terminal);
     let _lock = terminal.lock_machine()?;
     let Some(ended) = run_rounds(options, &rounds, &servers, snapshot.as_ref(), &terminal, &interrupts)
@@ -144,7 +144,7 @@ fn first_seed(options: &RunOptions) -> Result<u64, CommandError> {
 
 /// Refuses options that contradict each other or the scenarios.
 fn check_options(options: &RunOptions, planned: &[LoadedScenario]) -> Result<(), CommandError> {
-    if options.jobs > 1 && options.backend == Backend::Attach {
+    if options.jobs > Some(1) && options.backend == Backend::Attach {
         let why =
             "--jobs needs a separate cluster for each run, and --backend attach has only one: remove --jobs";
         return Err(usage(why));

@@ -15,6 +15,7 @@ use vaultquake_model::{AttachFile, Server};
 use vaultquake_run::runner::BackendChoice;
 use vaultquake_scenario::load_attach_file;
 
+#[derive(Clone)]
 pub struct ServerUnderTest {
     pub backend: BackendChoice,
     /// For an attached cluster only the product is known; the cluster reports its version.

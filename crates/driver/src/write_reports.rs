@@ -106,8 +106,18 @@ impl JudgedRun {
     }
 }
 
+/// What the judge knows of a run beyond its result.
+pub struct RunDetails {
+    pub judge: FolderJudge,
+    pub charts: ChartData,
+}
+
 /// Judges the folder and writes `result.json` and every report.
 pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
+    judge_with_details(folder).map(|(judged, _)| judged)
+}
+
+pub(crate) fn judge_with_details(folder: &RunFolder) -> Result<(JudgedRun, RunDetails), ReportError> {
     tracing::info!("judging {}", folder.root().display());
     let _lock = lock_reports(folder);
     let judge = read(folder)?;
@@ -116,7 +126,7 @@ pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     folder.write_whole("result.json", &json_of(&result))?;
     shrink::save_schedule(folder, run)?;
     write_reports(folder, &picture, &result)?;
-    JudgedRun::new(run, result).without_secrets(folder)
+    Ok((JudgedRun::new(run, result).without_secrets(folder)?, RunDetails { judge, charts: picture }))
 }
 
 /// Judges the folder and writes nothing.
@@ -158,7 +168,7 @@ pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
 
 /// Finds the first secret in the files that were made from the run. A folder that was shared without its private part has no
 /// list of secrets to search for.
-fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
+pub(crate) fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
     let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(None) };
     let search = Search::new(&secrets.secrets, &[])?;
     for name in RENDERED {

@@ -1,4 +1,4 @@
-//! The seconds of service that a fault costs the clients of one route. Nights and assessments both charge them to the error budget.
+//! The seconds of service that a fault costs the clients of one route. Runs, nights and assessments all charge them to the error budget.
 
 use vaultquake_model::{ChartData, Outage, RunResult, Second, Workload};
 
@@ -54,8 +54,9 @@ impl Meter<'_> {
     }
 }
 
-/// A request can fail, or wait and then succeed. So each second counts with its errors or its pauses, whichever is more.
-fn disruption(
+/// A request can fail, or wait and then succeed. So each second counts with its errors or its pauses, whichever is more. Both
+/// are in the order of time.
+pub(crate) fn disruption(
     seconds: &[&Second],
     pauses: &[&Outage],
     causes_ms: &[f64],
@@ -69,12 +70,20 @@ fn disruption(
     let counts = |pause: &&&Outage| {
         let length_ms = pause.end_ms - pause.start_ms;
         let has_cause = causes_ms.iter().any(|t_ms| (pause.start_ms - t_ms).abs() <= ONSET_MS);
-        let has_errors = seconds.iter().any(|it| errors(it) > 0.0 && overlap(it, pause) > 0.0);
+        let later = &seconds[seconds.partition_point(|it| it.start_ms + 1e3 <= pause.start_ms)..];
+        let has_errors = later.iter().take_while(|it| it.start_ms < pause.end_ms).any(|it| errors(it) > 0.0);
         length_ms >= PAUSE_MIN_MS && (has_cause || has_errors || length_ms >= STALL_MAX_MS)
     };
     let pauses = Vec::from_iter(pauses.iter().filter(counts));
-    let lost =
-        |it: &&Second| errors(it).max(pauses.iter().map(|pause| overlap(it, pause)).sum::<f64>().min(1.0));
+    let paused = |it: &Second| -> f64 {
+        let later = &pauses[pauses.partition_point(|pause| pause.end_ms <= it.start_ms)..];
+        later
+            .iter()
+            .take_while(|pause| pause.start_ms < it.start_ms + 1e3)
+            .map(|pause| overlap(it, pause))
+            .sum()
+    };
+    let lost = |it: &&Second| errors(it).max(paused(it).min(1.0));
     let lasting = |until_ms: f64| {
         let before = seconds.iter().rev().filter(|it| it.start_ms + 1e3 <= until_ms).take(LAST_SECONDS);
         // A request that hangs until the heal succeeds in the end.
@@ -90,7 +99,14 @@ fn disruption(
     let end_ms =
         seconds.iter().rfind(|it| it.served + it.failed + it.unknown > 0).map_or(0.0, |it| it.start_ms);
     let lasting_share = heal_ms.into_iter().chain([end_ms]).map(lasting).fold(0.0, f64::max);
-    Disruption { seconds: seconds.iter().map(lost).sum(), lasting_share }
+    // A thin load has seconds without a request.
+    let from_ms = seconds.first().map_or(f64::INFINITY, |it| it.start_ms);
+    let paused_s: f64 =
+        pauses.iter().map(|pause| (pause.end_ms - pause.start_ms.max(from_ms)).max(0.0) / 1e3).sum();
+    Disruption {
+        seconds: seconds.iter().fold(paused_s, |sum, it| sum + (lost(it) - paused(it))),
+        lasting_share,
+    }
 }
 
 #[cfg(test)]

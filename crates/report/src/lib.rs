@@ -41,6 +41,8 @@ pub use run::{
     file_with_lines, html, html_with_differences, markdown, terminal, terminal_brief, terminal_many,
 };
 pub use slo::slo_junit;
-pub use suite::{Shards, said, shards_markdown, shards_terminal, suite_markdown, suite_terminal};
+pub use suite::{
+    Shards, said, shards_markdown, shards_terminal, suite_markdown, suite_run_line, suite_terminal,
+};
 pub use trend::{index, shards_index, trends};
 pub use twin::{twin_lines, twin_terminal};

@@ -16,6 +16,7 @@ use vaultquake_model::{
 };
 
 const FINDINGS_MAX: usize = 20;
+const SUMMARY_BYTES: usize = 160;
 const CHANGES_MAX: usize = 6;
 /// The ids of the three measures begin so. They come first.
 const MEASURES: [&str; 3] = ["availability", "failover.", "read."];
@@ -27,7 +28,7 @@ pub(crate) fn lead(slo: &SloReport) -> Block {
     let news = deciding.first().map(|first| {
         let more = (deciding.len() > 1)
             .then(|| format!(" See {} below.", counted(deciding.len() as u64 - 1, "more finding")));
-        let summary = first.summary.lines().next().unwrap_or_default().trim_end_matches('.');
+        let summary = in_short(first);
         Lead.text(format!("{}: {summary}.{}", place(first), more.unwrap_or_default()))
     });
     let mut changes = Vec::from_iter(slo.changes.iter().take(CHANGES_MAX).cloned());
@@ -39,28 +40,31 @@ pub(crate) fn lead(slo: &SloReport) -> Block {
         (PromiseStatus::Untested, "not tested"),
     ];
     let counts = statuses.iter().filter_map(|(status, word)| {
-        let count = slo.promises.iter().filter(|row| row.status == *status).count();
-        (count > 0).then(|| format!("{count} {word}"))
+        let ids = Vec::from_iter(slo.promises.iter().filter(|row| row.status == *status).map(|row| &*row.id));
+        let named =
+            if *status == PromiseStatus::Missed { format!(" ({})", ids.join(", ")) } else { String::new() };
+        (!ids.is_empty()).then(|| format!("{} {word}{named}", ids.len()))
     });
     let promises = Text::from(Vec::from_iter(counts).join(", ")).between("Promises: ", ".");
     let suspected = slo.benchmarks.iter().find(|row| row.outcome == BenchmarkOutcome::Undecided);
     let news =
         news.or(suspected.map(|row| Lead.text(format!("{} may be worse: {}.", row.item, row.summary))));
-    group![news, Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")), Lead.text(promises)]
+    let first_night = (slo.earlier_nights == 0)
+        .then(|| Normal.text("This is the first night in nights.json. Keep that file for the next one."));
+    group![
+        news,
+        Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")),
+        Lead.text(promises),
+        first_night
+    ]
 }
 
 pub(crate) fn body(slo: &SloReport, format: Format) -> Block {
     let (news, known): (Vec<_>, Vec<_>) =
         slo.findings.iter().partition(|finding| finding.decides || finding.status != FindingStatus::Known);
-    let without_news = if slo.earlier_nights == 0 { "" } else { "No finding is new, flaky or gone." };
-    let first_night = (slo.earlier_nights == 0)
-        .then(|| Normal.text("This is the first night in nights.json. Keep that file for the next one."));
-    let news = group![
-        first_night,
-        news.is_empty().then(|| Normal.text(without_news)),
-        findings(&news),
-        benchmarks(slo)
-    ];
+    let without_news =
+        if slo.earlier_nights == 0 { "There is no finding." } else { "No finding is new, flaky or gone." };
+    let news = group![news.is_empty().then(|| Normal.text(without_news)), findings(&news), benchmarks(slo)];
     group![
         Main.titled("Promises", promises(slo, format)),
         Main.titled("What is new", news),
@@ -93,7 +97,7 @@ fn promises(slo: &SloReport, format: Format) -> Block {
     let (shown, folded): (Vec<_>, Vec<_>) = tested
         .into_iter()
         .enumerate()
-        .partition(|(_, row)| measure(row).is_some() || row.status != PromiseStatus::Holds);
+        .partition(|(_, row)| measure(row).is_some() || row.status == PromiseStatus::Missed);
     let table = |rows: &[(usize, &PromiseRow)]| {
         let columns = [
             ("Promise", Prose),
@@ -118,10 +122,12 @@ fn promises(slo: &SloReport, format: Format) -> Block {
     let untested = Vec::from_iter(untested.iter().map(|row| &*row.id)).join(", ");
     group![
         table(&shown),
-        (!folded.is_empty() && format != Format::Terminal)
-            .then(|| Folded.titled(format!("{} more that hold", folded.len()), table(&folded))),
+        (!folded.is_empty() && format != Format::Terminal).then(
+            || Folded.titled(format!("{} more that hold or are undecided", folded.len()), table(&folded))
+        ),
         Small.text(
-            Text::from(if has_one_source { &first.source } else { "" }).between("Source: ", ". ")
+            Text::from("Each figure but the month's is that of the worst run. ")
+                + Text::from(if has_one_source { &first.source } else { "" }).between("Source: ", ". ")
                 + Text::from(untested).between("Not tested tonight: ", ".")
         ),
     ]
@@ -189,6 +195,12 @@ fn place(finding: &NightFinding) -> String {
     }
 }
 
+/// Its first clauses. `slo.json` and the run's report have the rest.
+fn in_short(finding: &NightFinding) -> &str {
+    let line = finding.summary.lines().next().unwrap_or_default().trim_end_matches('.');
+    line.match_indices("; ").find(|(at, _)| *at > SUMMARY_BYTES).map_or(line, |(at, _)| &line[..at])
+}
+
 fn verdict_of(finding: &NightFinding) -> Verdict {
     match (finding.status, finding.key.kind) {
         (FindingStatus::Gone, _) => Verdict::Pass,
@@ -217,10 +229,7 @@ fn findings(findings: &[&NightFinding]) -> Table {
             None => place(finding).into(),
         };
         let status = badge_style(verdict_of(finding), finding.decides).text(finding.status.name());
-        row![
-            status,
-            title + format!(": {}. ", finding.summary.trim_end_matches('.')) + Muted.text(remarks(finding))
-        ]
+        row![status, title + format!(": {}. ", in_short(finding)) + Muted.text(remarks(finding))]
     });
     Table::new(&[("Status", Short), ("Finding", Prose)], rows)
         .layout(Layout::Dated)
@@ -233,7 +242,7 @@ fn benchmarks(slo: &SloReport) -> Block {
         let outcome = match row.outcome {
             BenchmarkOutcome::Worse => return None,
             BenchmarkOutcome::Undecided => "may be worse",
-            BenchmarkOutcome::NotWorse => "is not worse",
+            BenchmarkOutcome::NotWorse => "is within the tolerance",
             BenchmarkOutcome::NoBaseline => "was not compared",
         };
         Some(format!("{} {outcome}: {}.", row.item, row.summary))

@@ -54,6 +54,8 @@ fn gravest(report: &SuiteReport, slo: Option<&SloReport>) -> (Option<Verdict>, &
     let of_runs = report.runs.iter().try_fold(at_best, |worst, run| Some(worst.max(run.verdict?)));
     let verdict = slo.map_or(of_runs, |slo| slo.verdict);
     let word = match verdict {
+        // The setup of a twin can also fail for the user's files.
+        None if slo.is_some_and(|slo| slo.fail_on == FailOn::News) => "ERROR",
         None => "VAULTQUAKE FAILED",
         Some(Verdict::Pass) if slo.is_some_and(|slo| slo.fail_on == FailOn::News) => "NO NEWS",
         Some(verdict) => labels::verdict_word(verdict),
@@ -67,7 +69,7 @@ fn counts(report: &SuiteReport, shards: &Shards) -> String {
         (Some(Verdict::Pass), "passed"),
         (Some(Verdict::Fail), "failed"),
         (Some(Verdict::Inconclusive), "inconclusive"),
-        (None, "in which Vaultquake failed"),
+        (None, "in which the setup or Vaultquake failed"),
     ];
     let counted = kinds.map(|(verdict, word)| (report.count(verdict), word));
     let counted: Vec<_> = counted
@@ -119,6 +121,22 @@ fn word(run: &SuiteRun) -> &'static str {
     run.verdict.map_or("ERROR", labels::verdict_word)
 }
 
+/// The result of one run, while the night goes on.
+pub fn suite_run_line(run: &SuiteRun) -> String {
+    let why = if run.verdict == Some(Verdict::Pass) { String::new() } else { format!(": {}", run.said) };
+    format!("{}  {}{why}", word(run), run.item)
+}
+
+/// A night can fail although all its runs have passed.
+fn headline(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> String {
+    let findings = slo.iter().filter(|slo| slo.fail_on == FailOn::News).flat_map(|slo| &slo.findings);
+    let news = match findings.filter(|finding| finding.decides).count() {
+        0 => String::new(),
+        count => number_format::counted(count as u64, "finding") + " in ",
+    };
+    format!("{}: {news}{}", gravest(report, slo).1, counts(report, shards))
+}
+
 /// Grouped by reason. Reasons that somebody can change come first.
 fn left_out(report: &SuiteReport) -> Vec<(LeftOutFor, Vec<&LeftOut>)> {
     use LeftOutFor::{Budget, Interrupted, NotReached, Rotation, Skipped, Unsupported};
@@ -140,11 +158,10 @@ pub fn suite_markdown(report: &SuiteReport) -> String {
 
 /// The same for a suite that may have run in shards, with its SLO report.
 pub fn shards_markdown(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> String {
-    let (verdict, word) = gravest(report, slo);
     let (passed, others): (Vec<_>, Vec<_>) =
         by_gravity(report).into_iter().partition(|run| run.verdict == Some(Verdict::Pass));
     let summary = group![
-        Block::Title(format!("{} {word}: {}", sign(verdict), counts(report, shards))),
+        Block::Title(format!("{} {}", sign(gravest(report, slo).0), headline(report, shards, slo))),
         slo.map(|slo| group![slo::lead(slo), slo::body(slo, Format::Markdown)]),
         Normal.text(about(report, shards) + "."),
         table(&others),
@@ -211,7 +228,7 @@ pub fn shards_terminal(
         let lines = indented(2, each(left, |left| CutLine.text(line(left))));
         group![heading, (reason != LeftOutFor::Rotation).then_some(lines)]
     });
-    let verdict = Line.text(format!("{}: {}", gravest(report, slo).1, counts(report, shards)));
+    let verdict = Line.text(headline(report, shards, slo));
     document::terminal::render(
         &group![
             slo.map_or(runs, |slo| slo::body(slo, Format::Terminal)),

@@ -68,6 +68,8 @@ pub use resolve::{load_scenario, load_scenario_given, load_scenario_with, scenar
 pub use schema::schema;
 pub use server_config::{ConfigError, adapt_config, describe_config, fit_config_to_copy, read_config};
 pub use stretch::stretch;
-pub use suite_file::{is_suite, load_suite, load_suite_and_policy, shipped_suites, suite_from_text};
+pub use suite_file::{
+    SUITE_TIME_MAX, is_suite, load_suite, load_suite_and_policy, shipped_suites, suite_from_text,
+};
 pub use validate::rule::{RuleSet, load_rules};
 pub use validate::token_ttl::TOKEN_TTL_MAX;

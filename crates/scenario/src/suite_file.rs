@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use vaultquake_model::{FailOn, Group, Span, Suite, SuiteBackend, SuitePolicy, UpgradePair};
 
 /// A longer time is a typing mistake.
-const WITHIN_MAX: Span = Span::from_secs(24 * 3600);
+pub const SUITE_TIME_MAX: Span = Span::from_secs(24 * 3600);
 
 /// Whether the path is a file that says `kind: suite`.
 pub fn is_suite(path: &Path) -> bool {
@@ -61,8 +61,11 @@ fn parse_and_check(source: &Source, paths: Paths) -> Result<(Suite, SuitePolicy)
     let values = FailOn::ALL.map(|value| (value.name(), value));
     let fail_on =
         raw.fail_on.as_ref().map_or(Some(FailOn::default()), |text| checker.one_of(text, "value", values));
-    let policy =
-        fail_on.map(|fail_on| SuitePolicy { fail_on, uses_spare_time: raw.use_spare_time == Some(true) });
+    let policy = fail_on.map(|fail_on| SuitePolicy {
+        fail_on,
+        uses_spare_time: raw.use_spare_time == Some(true),
+        is_parallel: raw.parallel == Some(true),
+    });
     checker.finish(suite.zip(policy))
 }
 
@@ -71,8 +74,8 @@ fn check(checker: &mut ErrorCollector, raw: &RawSuite, paths: Paths) -> Option<S
     let name = checker.kebab_case(&raw.name, "name");
     let summary = checker.not_blank(&raw.summary, "summary");
     let within = checker.positive_span(&raw.within, "the runs of a night need time");
-    if within.is_some_and(|within| within > WITHIN_MAX) {
-        let help = format!("at most {WITHIN_MAX}");
+    if within.is_some_and(|within| within > SUITE_TIME_MAX) {
+        let help = format!("at most {SUITE_TIME_MAX}");
         checker.error(&raw.within, "this is too long for a night", help);
     }
     checker.not_empty(&raw.groups, "groups", "a group is `{ name: failover, scenarios: [failover] }`");

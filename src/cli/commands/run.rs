@@ -94,7 +94,7 @@ mod tests {
             &[suite, "--from", "openbao@2.7.1"],
             &[suite, "--tag", "ci"],
             &[suite, "--repeat", "2"],
-            &[suite, "--jobs", "2"],
+            &[suite, "--for", "0s"],
             &[suite, "--server", "openbao@"],
             &[scenario, "--date", "2026-11-23"],
         ] {

@@ -11,6 +11,8 @@ pub const TESTS: &[(&str, fn())] = &[
     ("power::takes_what_postgresql_has_not_synced", || takes_what_was_not_synced(&on_postgresql(STORAGE))),
     ("power::a_kill_hides_missing_syncs", a_kill_hides_missing_syncs),
     ("power::a_killed_run_leaves_no_disk", a_killed_run_leaves_no_disk),
+    ("power::a_killed_run_thaws_its_disk", a_killed_run_thaws_its_disk),
+    ("power::a_hanging_disk_stops_writes_until_its_heal", a_hanging_disk_stops_writes_until_its_heal),
 ];
 pub const WEEKLY: &[&str] =
     &["power::takes_what_postgresql_has_not_synced", "power::a_kill_hides_missing_syncs"];
@@ -64,6 +66,26 @@ fn takes_what_was_not_synced(scenario: &str) {
 
 fn a_kill_hides_missing_syncs() {
     assert_eq!(run(&fast(&ALL.replace("power-loss", "kill")), false).verdict, Verdict::Pass);
+}
+
+fn a_hanging_disk_stops_writes_until_its_heal() {
+    let result = run(&fast("{ at: 0s, slow-disk: leader, writes: 0/s, heal_after: 4s }"), true);
+    let mttr = result.objectives.iter().find(|row| row.id == "failover.mttr").unwrap();
+    assert!(mttr.measured > Some(3.0) && mttr.note.contains("only after the heal"), "{mttr:?}");
+    assert!(result.faults[0].heal_evidence.contains("the test write has returned"), "{:?}", result.faults);
+}
+
+/// A server that waits for a frozen disk could not end.
+fn a_killed_run_thaws_its_disk() {
+    let mut run =
+        Running::scenario(&place("killed-hang"), &fast("{ at: 0s, hang-disk: leader, heal_after: 60s }"));
+    let folder = run.folder();
+    run.wait_for_fault(&folder);
+    signal(run.pid(), "KILL");
+    run.end(Duration::from_secs(20));
+    no_server_within(&folder, Duration::from_secs(20));
+    let clean = Running::start(&place("clean-hang"), vaultquake().arg("clean").arg(folder.root()));
+    clean.end(Duration::from_secs(60)).expect_code(0);
 }
 
 fn a_killed_run_leaves_no_disk() {

@@ -67,12 +67,7 @@ impl LoopDisk {
     pub fn fail(&mut self) -> io::Result<io::Error> {
         const EXT4_IOC_SHUTDOWN: u32 = 0x8004_587D;
         const NO_LOG_FLUSH: u32 = 2;
-        let root = File::open(&self.at)?;
-        // The call stops whichever file system the folder is on, and that must never be the machine's.
-        let device = rustix::fs::fstat(&root)?.st_dev;
-        if !is_our_device(&format!("{}:{}", rustix::fs::major(device), rustix::fs::minor(device))) {
-            return Err(io::Error::other(format!("{} is no longer mounted", self.at.display())));
-        }
+        let root = open_our_disk(&self.at)?;
         // SAFETY: The descriptor is open, and the kernel only reads the `u32`.
         if unsafe { libc::ioctl(root.as_raw_fd(), EXT4_IOC_SHUTDOWN as _, &NO_LOG_FLUSH) } != 0 {
             return Err(io::Error::last_os_error());
@@ -98,6 +93,16 @@ impl LoopDisk {
         (self.image, self.has_failed) = (mount_image(copy, &self.at)?, false);
         Ok(())
     }
+}
+
+/// A fault stops whichever file system the folder is on, and that must never be the machine's.
+pub(super) fn open_our_disk(at: &Path) -> io::Result<File> {
+    let root = File::open(at)?;
+    let device = rustix::fs::fstat(&root)?.st_dev;
+    if !is_our_device(&format!("{}:{}", rustix::fs::major(device), rustix::fs::minor(device))) {
+        return Err(io::Error::other(format!("{} is no longer mounted", at.display())));
+    }
+    Ok(root)
 }
 
 /// Whether the device, given as `major:minor`, is a loop device with an image of Vaultquake.
@@ -146,7 +151,7 @@ fn copy_sparse(from: &File, mut to: &File) -> io::Result<()> {
     }
 }
 
-fn program(name: &str, package: &str) -> io::Result<Command> {
+pub(super) fn program(name: &str, package: &str) -> io::Result<Command> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = find_program(name, &["/usr/sbin", "/sbin"].map(PathBuf::from), &path);
     found

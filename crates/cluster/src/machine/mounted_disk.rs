@@ -1,6 +1,7 @@
 //! Disks that can be disturbed without affecting anything else, each mounted on a folder. One that is only filled is in memory
 //! (tmpfs). One that may fail is on a loop device. Needs root.
 
+use super::frozen_disk::{FrozenDisk, thaw_left};
 use super::loop_disk::{LoopDisk, is_our_device};
 use super::{blocking, copy_below};
 use rustix::fs::{StatVfs, statvfs};
@@ -70,6 +71,14 @@ impl MountedDisk {
     #[doc(hidden)]
     pub fn fail(&self) -> io::Result<io::Error> {
         self.device()?.fail()
+    }
+
+    /// Lets every write wait.
+    #[doc(hidden)]
+    pub fn freeze(&self) -> io::Result<FrozenDisk> {
+        // No other fault may mount it again meanwhile.
+        let _device = self.device()?;
+        FrozenDisk::freeze(&self.at)
     }
 
     /// Mounts a failed disk again, without what had not reached its device.
@@ -192,6 +201,7 @@ fn remove_if_there(path: &Path) -> io::Result<()> {
 pub fn unmount_left(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let found = left_below(&fs::read_to_string("/proc/self/mountinfo")?, &fs::canonicalize(folder)?);
     for at in &found {
+        thaw_left(at);
         unmount(at, UnmountFlags::DETACH)?;
     }
     Ok(found)

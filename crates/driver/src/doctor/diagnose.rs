@@ -250,7 +250,7 @@ pub(super) fn loop_disks(lacks: Option<String>) -> Diagnosis {
         Some(why) => missing(
             NAME,
             why,
-            "run as root with e2fsprogs; without it `power-loss` and `fail-disk` are not available",
+            "run as root with e2fsprogs; without it `power-loss`, `fail-disk` and `hang-disk` are not available",
         ),
     }
 }

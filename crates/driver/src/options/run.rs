@@ -72,16 +72,17 @@ pub struct RunOptions {
     #[arg(long)]
     #[serde(skip)]
     pub tag: Option<String>,
-    /// Stretch a steady or random scenario to this time, such as 90m or 8h; at most 3d
+    /// Stretch a steady or random scenario to this time, such as 90m or 8h; at most 3d. For a suite, its time limit
     #[arg(long = "for", value_name = "TIME")]
     pub length: Option<Span>,
     /// Run each scenario this many times; each run increases the seed by one
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub repeat: u16,
-    /// Number of parallel runs; runs that judge latency still run alone, after the others
-    #[arg(long, default_value_t = 1, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=64))]
+    /// Number of parallel runs; runs that judge latency still run alone, after the others [default: 1, or what fits for a
+    /// suite with `parallel`]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=64))]
     #[serde(skip)]
-    pub jobs: u16,
+    pub jobs: Option<u16>,
     /// Start the first node with storage that an earlier `--reuse` run saved, so that the cluster is ready sooner
     #[arg(long)]
     pub reuse: bool,

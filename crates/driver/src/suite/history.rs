@@ -14,19 +14,22 @@ const VERSION: u32 = 1;
 #[derive(Serialize, Deserialize)]
 pub struct HistoryFile {
     version: u32,
-    pub histories: BTreeMap<String, NightHistory>,
+    histories: BTreeMap<String, NightHistory>,
+    /// That of tonight's suite and cluster.
+    #[serde(skip)]
+    key: String,
 }
 
 impl HistoryFile {
     /// # Errors
     /// The file exists and cannot be used. Without it, an open safety violation would be forgotten.
-    pub fn read(out: &Path) -> Result<Self> {
+    pub fn read(out: &Path, key: String) -> Result<Self> {
         let path = out.join(FILE);
         let why = match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<Self>(&bytes)?)) {
-            Ok(file) if file.version == VERSION => return Ok(file),
+            Ok(file) if file.version == VERSION => return Ok(Self { key, ..file }),
             Ok(_) => "a newer Vaultquake has written it".to_owned(),
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Ok(Self { version: VERSION, histories: BTreeMap::new() });
+                return Ok(Self { version: VERSION, histories: BTreeMap::new(), key });
             }
             Err(error) => error.to_string(),
         };
@@ -36,7 +39,12 @@ impl HistoryFile {
         )
     }
 
-    pub fn write(&self, out: &RunFolder) -> Result<(), RecordError> {
+    pub fn own(&self) -> NightHistory {
+        self.histories.get(&self.key).cloned().unwrap_or_default()
+    }
+
+    pub fn write(&mut self, own: NightHistory, out: &RunFolder) -> Result<(), RecordError> {
+        self.histories.insert(self.key.clone(), own);
         out.write_whole(FILE, &serde_json::to_vec(self).expect("model types serialise")).map(drop)
     }
 }
@@ -48,11 +56,11 @@ mod tests {
     #[test]
     fn a_damaged_history_is_not_taken_for_an_empty_one() {
         let out = tempfile::tempdir().unwrap();
-        assert!(HistoryFile::read(out.path()).unwrap().histories.is_empty());
+        assert!(HistoryFile::read(out.path(), String::new()).unwrap().histories.is_empty());
         for text in ["", "{}", r#"{"version":2,"histories":{}}"#] {
             std::fs::write(out.path().join(FILE), text).unwrap();
             assert!(
-                HistoryFile::read(out.path())
+                HistoryFile::read(out.path(), String::new())
                     .is_err_and(|error| error.to_string().contains("restore this file"))
             );
         }

@@ -8,16 +8,16 @@ use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::storage;
 use crate::twin::Twin;
 use crate::twin_of_run::TwinOfRun;
 use crate::upgrade_versions::{resolve_versions, version_before};
-use crate::{storage, write_reports};
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Instant;
 use vaultquake_judge::night::{Measured, NightRun};
 use vaultquake_model::error::{Error, Result};
-use vaultquake_model::record::RunFolder;
 use vaultquake_model::{LeftOutFor, SuiteBackend, SuiteRun, UpgradePair, Version, bail};
 use vaultquake_report as report;
 use vaultquake_run::runner::{ParallelRuns, Stop};
@@ -41,72 +41,78 @@ impl From<CommandError> for SkipReason {
     }
 }
 
+/// A run, or why it is left out.
+pub type Launched = Result<NightRun, (LeftOutFor, String)>;
+
 pub struct Launcher {
     pub cluster: TwinOfRun,
-    pub has_wrong_keys: bool,
+    has_wrong_keys: AtomicBool,
     terminal: Arc<Console>,
     search_path: SearchPath,
-    servers: Servers,
+    servers: Mutex<Servers>,
 }
 
 impl Launcher {
     pub fn new(cluster: TwinOfRun, terminal: Arc<Console>) -> Self {
         Self {
             cluster,
-            has_wrong_keys: false,
+            has_wrong_keys: AtomicBool::default(),
             terminal,
             search_path: SearchPath::of_this_machine(),
-            servers: Servers::new(),
+            servers: Mutex::default(),
         }
     }
 
+    pub fn has_wrong_keys(&self) -> bool {
+        self.has_wrong_keys.load(Ordering::Relaxed)
+    }
+
     /// The entry must be on this twin already.
-    ///
-    /// # Errors
-    /// Why it is left out.
-    pub fn run(&mut self, mut entry: SuiteEntry, stop: &Stop) -> Result<NightRun, (LeftOutFor, String)> {
+    pub fn run(&self, mut entry: SuiteEntry, siblings: &ParallelRuns, stop: &Stop) -> Launched {
         let (began, options) = (Instant::now(), self.options_for(&entry));
-        let outcome =
-            match prepare(&mut self.servers, &mut entry, &options, &self.search_path, &self.terminal) {
-                // A cluster on the newest release has no upgrade, and --deny-skips must not fail for that.
-                Err(why) if why.missing && entry.has_guessed_upgrade => {
-                    return Err((LeftOutFor::Unsupported, why.words));
-                }
-                Err(why) if why.missing => return Err((LeftOutFor::Skipped, why.words)),
-                Err(why) => {
-                    self.terminal.line(&format!("{}: {}", entry.item, why.words));
-                    RunOutcome::HarnessError(why.words.into())
-                }
-                Ok(target) => {
-                    let job = Job { place: 0, planned: &entry.planned, seed: entry.seed };
-                    execute_run(
-                        &options,
-                        &job,
-                        target,
-                        self.cluster.snapshot.as_ref(),
-                        &self.terminal,
-                        &ParallelRuns::at_once(1),
-                        stop,
-                    )
-                }
-            };
-        self.has_wrong_keys |= matches!(outcome, RunOutcome::WrongKeys(_));
+        let prepared = prepare(
+            &mut self.servers.lock().unwrap(),
+            &mut entry,
+            &options,
+            &self.search_path,
+            &self.terminal,
+        )
+        .cloned();
+        // The lines of parallel runs would be mixed.
+        let console = if siblings.at_most() > 1 { Console::silent() } else { self.terminal.clone() };
+        let outcome = match prepared {
+            // A cluster on the newest release has no upgrade, and --deny-skips must not fail for that.
+            Err(why) if why.missing && entry.has_guessed_upgrade => {
+                return Err((LeftOutFor::Unsupported, why.words));
+            }
+            Err(why) if why.missing => return Err((LeftOutFor::Skipped, why.words)),
+            Err(why) => {
+                console.line(&format!("{}: {}", entry.item, why.words));
+                RunOutcome::HarnessError(HarnessError { is_of_setup: true, ..why.words.into() })
+            }
+            Ok(target) => {
+                let job = Job { place: 0, planned: &entry.planned, seed: entry.seed };
+                execute_run(&options, &job, &target, self.cluster.snapshot.as_ref(), &console, siblings, stop)
+            }
+        };
+        self.has_wrong_keys.fetch_or(matches!(outcome, RunOutcome::WrongKeys(_)), Ordering::Relaxed);
+        let has_harness_failed = matches!(
+            outcome,
+            RunOutcome::HarnessError(HarnessError { is_of_setup: false, .. })
+                | RunOutcome::Judged { harness_failed: Some(_), .. }
+        );
         let (measured, folder) = match outcome {
             RunOutcome::Unsupported(why) => return Err((LeftOutFor::Unsupported, why)),
             RunOutcome::HarnessError(HarnessError { message: why, .. })
             | RunOutcome::FileFailed(why, _)
             | RunOutcome::WrongKeys(why) => (Err(why), None),
             RunOutcome::Judged { harness_failed: Some(why), folder, .. } => (Err(why), Some(folder)),
-            RunOutcome::Judged { result, folder, .. } => {
-                let measured = write_reports::read(&RunFolder::at(&folder)).map(|judge| {
-                    Measured::new(
-                        &entry.planned.scenario,
-                        *result,
-                        &judge.picture(),
-                        judge.validity().1.is_some(),
-                    )
-                });
-                (measured.map_err(|error| error.to_string()), Some(folder))
+            RunOutcome::Judged { result, details, folder, .. } => {
+                let is_overloaded = details.judge.validity().1.is_some();
+                (
+                    Ok(Measured::new(&entry.planned.scenario, *result, &details.charts, is_overloaded)),
+                    Some(folder),
+                )
             }
         };
         let listed = SuiteRun {
@@ -117,7 +123,7 @@ impl Launcher {
             folder: folder.and_then(|folder| Some(folder.file_name()?.to_string_lossy().into_owned())),
             took_ms: began.elapsed().as_secs_f64() * 1e3,
         };
-        Ok(NightRun { listed, measured: measured.ok() })
+        Ok(NightRun { listed, measured: measured.ok(), has_harness_failed })
     }
 
     fn options_for(&self, SuiteEntry { item, .. }: &SuiteEntry) -> RunOptions {

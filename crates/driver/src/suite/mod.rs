@@ -5,9 +5,12 @@
 //! * Everything that did not run is listed with the reason. By estimate, every night of the included suite fits its
 //!   time, and a rotation leaves out only the scenarios that need HashiCorp Vault. A test checks both.
 
+mod admission;
+mod baseline;
 mod history;
 mod launcher;
 mod plan;
+mod queue;
 mod runner;
 mod shards;
 mod terms;
@@ -24,6 +27,8 @@ use crate::options::{Backend, RunOptions, Shard};
 use crate::progress_output::Console;
 use crate::twin_of_run::{TwinOfRun, show_plan};
 use crate::writable_folders::check_out;
+use baseline::{Baseline, TrackedFiles};
+use history::HistoryFile;
 use launcher::{Launcher, put_on_twin};
 use plan::{LoadedSuite, Night, Plan};
 use runner::SuiteRunner;
@@ -33,7 +38,7 @@ use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
 use vaultquake_model::error::Result;
 use vaultquake_model::{FailOn, LeftOut, LeftOutFor, Product, Span, SuiteBackend, counted};
-use vaultquake_scenario::{is_suite, shipped_name};
+use vaultquake_scenario::{SUITE_TIME_MAX, is_suite, shipped_name};
 
 /// Runs the suite that the command line names. `None` if it names no suite.
 pub fn run(options: &RunOptions) -> Option<Exit> {
@@ -79,15 +84,16 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     check_out(&typed.out).map_err(CommandError::setup)?;
     let accepted = AcceptFile::from_option(typed.accept.as_deref())?;
     let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
+    let (within, typed) = (typed.length, &RunOptions { length: None, ..typed.clone() });
     let cluster = TwinOfRun::read(typed, &terminal, &interrupts)?;
-    let against = (!typed.against.is_empty()).then(|| {
-        let mut options = RunOptions { out: typed.out.join("against/runs"), ..typed.clone() };
-        options.like.like.clone_from(&typed.against);
-        let read = TwinOfRun::read(&options, &terminal, &interrupts);
-        read.map_err(|error| CommandError { why: error.why.replacen("--like", "--against", 1), ..error })
-    });
-    let against = against.transpose()?.map(|cluster| Launcher::new(cluster, terminal.clone()));
+    let against = (!typed.against.is_empty())
+        .then(|| Baseline::read(typed.against.clone(), typed, &terminal, &interrupts));
+    let mut baseline = against.transpose()?;
     let mut plan = plan_for(&cluster, suite, is_built_in, &terminal).map_err(usage)?;
+    plan.suite.within = within.unwrap_or(plan.suite.within);
+    // Copies can be large, and their sandboxes do not know of each other.
+    plan.policy.is_parallel =
+        typed.jobs.map_or(plan.policy.is_parallel, |jobs| jobs > 1) && cluster.snapshot.is_none();
     if typed.plan {
         return Ok(show_plan(
             plan.tonight.iter().map(|entry| (&entry.planned, entry.item.backend == SuiteBackend::Process)),
@@ -99,12 +105,28 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
             .chain(&mut plan.spare)
             .for_each(|entry| entry.planned.accept(&accepted.violations));
     }
-    let terms = terms::terms(&plan, &cluster, accepted.checks, is_built_in);
+    let mut terms = terms::terms(&plan, &cluster, accepted.checks, is_built_in);
     let _lock = terminal.lock_machine()?;
+    let history = HistoryFile::read(&typed.out, history_key(&plan, &cluster)).map_err(CommandError::setup)?;
+    terms.needs_comparison = baseline.is_some();
+    if baseline.is_none() && plan.policy.fail_on == FailOn::News {
+        terms.commit = TrackedFiles::find(&typed.like.like).and_then(|files| files.commit());
+        match Baseline::of_earlier_night(&history.own(), typed, &terminal, &interrupts) {
+            Ok(earlier) => baseline = Some(earlier),
+            Err(why) => terms.why_no_baseline = Some(why.into()),
+        }
+    }
     let mut runner =
-        SuiteRunner::new(plan, terms, Launcher::new(cluster, terminal.clone()), against, terminal)?;
+        SuiteRunner::new(plan, terms, Launcher::new(cluster, terminal.clone()), baseline, history, terminal);
     runner.run_all(&interrupts).map_err(CommandError::setup)?;
     Ok(runner.end())
+}
+
+fn history_key(plan: &Plan, TwinOfRun { options, twin, .. }: &TwinOfRun) -> String {
+    let shard = plan.split.as_ref().map(|split| split.for_report().label);
+    let names =
+        [Some(&*plan.suite.name), twin.name(), Some(options.server.product().name()), shard.as_deref()];
+    Vec::from_iter(names.into_iter().flatten()).join(", ")
 }
 
 /// The versions that the built-in suite names are those of OpenBao, and give way to the user's.
@@ -149,14 +171,10 @@ fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
         ),
         (options.tag.is_some(), "the suite file selects the scenarios: remove --tag"),
         (
-            options.length.is_some(),
-            "a suite has its own time limit: remove --for, or name a steady or random scenario instead",
+            options.length.is_some_and(|length| length.0.is_zero() || length > SUITE_TIME_MAX),
+            "--for: a suite needs a time limit above zero and of at most 24h, such as 20m",
         ),
         (options.repeat != 1, "the suite file says how often each scenario runs: remove --repeat"),
-        (
-            options.jobs != 1,
-            "a suite runs one scenario at a time, because its schedule is planned so: remove --jobs",
-        ),
     ];
     rules.into_iter().find(|(holds, _)| *holds).map(|(_, why)| why)
 }
@@ -203,10 +221,10 @@ fn describe(plan: &Plan) -> String {
         let mut listed = Vec::new();
         for entry in left {
             // Listed once, even if it was to run several times.
-            if listed.contains(&&entry.item) {
+            if listed.contains(&entry.item) {
                 continue;
             }
-            listed.push(&entry.item);
+            listed.push(entry.item.clone());
             let _ = writeln!(
                 text,
                 "  about {:>6}  {:<16} {}",

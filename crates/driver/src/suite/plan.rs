@@ -4,6 +4,7 @@ use super::shards::Split;
 use crate::load_scenarios::{LoadedScenario, load_scenarios_with};
 use crate::options::Shard;
 use jiff::civil::Date;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -59,7 +60,8 @@ pub struct Plan {
     pub tonight: Vec<SuiteEntry>,
     /// Runs that are scheduled for another night.
     pub left_out: Vec<LeftOut>,
-    /// Those of them that may run if time is left, first those whose turn is furthest away.
+    /// Those of them that may run if time is left: each scenario before any gets a second backend or version, and first those
+    /// whose turn is furthest away.
     pub spare: Vec<SuiteEntry>,
     /// Number of nights in a full rotation.
     pub nights: u64,
@@ -150,7 +152,12 @@ impl LoadedSuite {
         }
         let (tonight, left_out) = each_once(tonight, left_out);
         spare.retain(|(_, entry)| left_out.iter().any(|left| left.item == entry.item));
-        spare.sort_by_key(|(turn, _)| std::cmp::Reverse(*turn));
+        let mut seen = BTreeSet::from_iter(tonight.iter().map(|entry| entry.item.scenario.clone()));
+        let rank = |(turn, entry): (u64, SuiteEntry)| {
+            ((!seen.insert(entry.item.scenario.clone()), Reverse(turn)), entry)
+        };
+        let mut spare = Vec::from_iter(spare.into_iter().map(rank));
+        spare.sort_by_key(|(rank, _)| *rank);
         Plan {
             suite: self.suite.clone(),
             policy: self.policy,
@@ -224,29 +231,8 @@ fn items(group: &Group, rules: &[PathBuf]) -> Result<Vec<(SuiteItem, LoadedScena
     Ok(items)
 }
 
-/// Whether a run of this estimated duration would still end within the time limit.
-pub fn fits(elapsed: Duration, estimate: Duration, within: Duration) -> bool {
-    elapsed + estimate <= within
-}
-
-impl Plan {
-    /// The expected course of the night: the runs with their start times, those that do not fit, and the total duration.
-    pub fn estimated_schedule(&self) -> (Vec<(Duration, &SuiteEntry)>, Vec<&SuiteEntry>, Duration) {
-        let (mut elapsed, mut run, mut left) = (Duration::ZERO, Vec::new(), Vec::new());
-        for entry in &self.tonight {
-            if fits(elapsed, entry.estimate, self.suite.within.0) {
-                run.push((elapsed, entry));
-                elapsed += entry.estimate;
-            } else {
-                left.push(entry);
-            }
-        }
-        (run, left, elapsed)
-    }
-}
-
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use std::sync::LazyLock;
     use vaultquake_cluster::backend::{Capability, capabilities};
@@ -254,7 +240,7 @@ mod tests {
     use vaultquake_run::fault::of_step;
     use vaultquake_scenario::find_scenarios;
 
-    fn shipped(night: u64) -> Plan {
+    pub fn shipped(night: u64) -> Plan {
         static READ: LazyLock<LoadedSuite> = LazyLock::new(|| {
             let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
             LoadedSuite::read(&path, &[]).unwrap_or_else(|error| panic!("{error}"))
@@ -291,6 +277,7 @@ mod tests {
     #[test]
     fn every_night_fits_its_time_and_a_rotation_runs_every_scenario() {
         let nights = shipped(0).nights;
+        assert_eq!(nights, 4);
         let mut seen = BTreeSet::new();
         for night in 20_780..20_780 + nights {
             let plan = shipped(night);

@@ -1,42 +1,45 @@
-//! Runs the entries of a night one after the other until the time is over, and saves the results after each run.
+//! Runs the entries of a night until the time is over, and saves the results on the way.
 
+use super::admission::Admission;
+use super::baseline::Baseline;
 use super::history::HistoryFile;
-use super::launcher::{Launcher, put_on_twin};
-use super::plan::{Plan, SuiteEntry, fits};
+use super::launcher::{Launched, Launcher, put_on_twin};
+use super::plan::{Plan, SuiteEntry};
+use super::queue::{Next, Queue};
 use super::rounded;
 use super::shards::{ShardFile, Split};
-use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::{outln, wants_colour};
 use crate::interrupts::Interrupts;
 use crate::progress_output::Console;
 use crate::run_index::write_suite;
-use std::collections::VecDeque;
+use crate::schedule::WINDOW;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_judge::night::NightEvidence;
 use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
-use vaultquake_model::{LeftOut, LeftOutFor, SuiteEnd, SuiteItem, SuiteReport, Verdict};
+use vaultquake_model::{LeftOut, LeftOutFor, PastRun, SuiteEnd, SuiteItem, SuiteReport, Verdict};
 use vaultquake_report as report;
-use vaultquake_run::runner::Stop;
+use vaultquake_run::runner::{ParallelRuns, Stop};
+
+/// While parallel runs need the machine.
+const WRITE_EVERY: Duration = Duration::from_secs(60);
 
 pub struct SuiteRunner {
     terminal: Arc<Console>,
-    launcher: Launcher,
-    /// For the twin of `--against`.
-    against: Option<Launcher>,
-    waiting: VecDeque<SuiteEntry>,
-    spare: VecDeque<SuiteEntry>,
+    launcher: Arc<Launcher>,
+    baseline: Option<Baseline>,
+    queue: Queue,
+    admission: Admission,
+    /// The parallel runs that are going on.
+    started: Vec<SuiteItem>,
     began: Instant,
-    /// The estimated and the actual duration of the runs that ended.
-    estimated: Duration,
-    took: Duration,
     /// Does not yet list the entries that were not reached.
     report: SuiteReport,
     evidence: NightEvidence,
     history: HistoryFile,
-    /// That of this suite and cluster in the history.
-    history_key: String,
+    /// All that the folder has, also of earlier nights.
+    past_runs: Vec<PastRun>,
     split: Option<Split>,
 }
 
@@ -45,21 +48,20 @@ impl SuiteRunner {
         plan: Plan,
         mut evidence: NightEvidence,
         launcher: Launcher,
-        against: Option<Launcher>,
+        baseline: Option<Baseline>,
+        history: HistoryFile,
         terminal: Arc<Console>,
-    ) -> Result<Self, CommandError> {
-        let Plan { suite, night, tonight, left_out, mut spare, split, .. } = plan;
-        let (options, twin) = (&launcher.cluster.options, &launcher.cluster.twin);
-        let shard = split.as_ref().map(|split| split.for_report().label);
-        let names =
-            [Some(&*suite.name), twin.name(), Some(options.server.product().name()), shard.as_deref()];
-        let history_key = Vec::from_iter(names.into_iter().flatten()).join(", ");
-        let history = HistoryFile::read(&options.out).map_err(CommandError::setup)?;
-        evidence.history = history.histories.get(&history_key).cloned().unwrap_or_default();
-        evidence.against = against.as_ref().map(|_| Vec::new());
+    ) -> Self {
+        let (mut queue, options) = (Queue::new(&plan), &launcher.cluster.options);
+        let Plan { suite, night, left_out, mut spare, split, .. } = plan;
+        evidence.history = history.own();
+        evidence.against = baseline.as_ref().map(|_| Vec::new());
+        evidence.edits = baseline.as_ref().map(|baseline| baseline.edits.clone()).unwrap_or_default();
         spare.sort_by_cached_key(|entry| {
             evidence.history.items.get(&entry.item.to_string()).map(|item| item.last_run)
         });
+        (queue.spare, queue.has_baseline) = (spare, baseline.is_some());
+        let (past_runs, admission) = (find_past_runs(&options.out).0, Admission::new(options.jobs));
         let report = SuiteReport {
             version: 1,
             suite: suite.name,
@@ -74,128 +76,144 @@ impl SuiteRunner {
             runs: Vec::new(),
             left_out,
         };
-        Ok(Self {
+        Self {
             terminal,
-            launcher,
-            against,
-            waiting: tonight.into(),
-            spare: spare.into(),
+            launcher: launcher.into(),
+            baseline,
+            queue,
+            admission,
+            started: Vec::new(),
             began: Instant::now(),
-            estimated: Duration::ZERO,
-            took: Duration::ZERO,
             report,
             evidence,
             history,
-            history_key,
+            past_runs,
             split,
-        })
+        }
     }
 
     /// # Errors
     /// The results cannot be written. Without them, nobody would see the outcome of the night.
     pub fn run_all(&mut self, interrupts: &Interrupts) -> Result<(), RecordError> {
-        loop {
-            self.write()?;
-            let stop = Stop::default();
-            let Some(_registered) = interrupts.register(&stop) else { break };
-            let Some(entry) = self.waiting.pop_front().or_else(|| self.take_spare()) else { break };
-            match self.run_entry(&entry, &stop, interrupts) {
-                Ok(()) => self.repeat_if_useful(entry),
-                Err((reason, why)) => self.leave_out(&entry.item, reason, why),
+        // Otherwise a signal between two runs would end the program without a report.
+        let _registered = interrupts.register(&Stop::default());
+        let launcher = &self.launcher.clone();
+        let siblings = &ParallelRuns::at_once(self.admission.runs_max);
+        let mut written = Instant::now();
+        self.write()?;
+        std::thread::scope(|scope| {
+            let mut running: Vec<(f64, _)> = Vec::new();
+            loop {
+                let reserved = Vec::from_iter(running.iter().map(|(cores, _)| *cores));
+                match if interrupts.caught() { Next::Nothing } else { self.next(&reserved) } {
+                    Next::Alone(entry) => {
+                        self.run_alone(entry, interrupts);
+                        self.write()?;
+                        continue;
+                    }
+                    Next::Spare(entry) => {
+                        self.add_spare(entry);
+                        continue;
+                    }
+                    Next::TooLate(entry, why) => {
+                        let has_run = self.report.runs.iter().any(|run| run.item == entry.item);
+                        let why = if has_run { format!("it is not repeated, because {why}") } else { why };
+                        self.leave_out(&entry.item, LeftOutFor::Budget, why);
+                        continue;
+                    }
+                    Next::Parallel(entry) => {
+                        let cores = self.admission.cores_for(&entry.planned.scenario);
+                        self.started.push(entry.item.clone());
+                        let run = move || (launch(launcher, &entry, siblings, interrupts), entry);
+                        running.push((cores, scope.spawn(run)));
+                    }
+                    Next::Nothing if running.is_empty() => return Ok(()),
+                    Next::Nothing => {}
+                }
+                std::thread::sleep(WINDOW);
+                self.admission.measure();
+                let mut is_urgent = false;
+                for (_, thread) in running.extract_if(.., |(_, thread)| thread.is_finished()) {
+                    let (launched, entry) =
+                        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+                    launched.iter().for_each(|run| self.terminal.line(&report::suite_run_line(&run.listed)));
+                    is_urgent |= launched.as_ref().is_ok_and(|run| run.listed.verdict == Some(Verdict::Fail));
+                    self.started.retain(|item| *item != entry.item);
+                    self.record(entry, launched);
+                }
+                if is_urgent || running.is_empty() || written.elapsed() >= WRITE_EVERY {
+                    written = Instant::now();
+                    self.write()?;
+                }
             }
-        }
+        })?;
         self.report.end = if interrupts.caught() { SuiteEnd::Interrupted } else { SuiteEnd::Whole };
         self.write()
     }
 
-    /// How much longer than estimated the runs of tonight took. On a busy machine the last run would otherwise end too late.
-    fn pace(&self) -> f64 {
-        match self.estimated.as_secs_f64() {
-            0.0 => 1.0,
-            estimated => (self.took.as_secs_f64() / estimated).max(1.0),
+    /// Announces a run that is to start.
+    fn next(&mut self, reserved: &[f64]) -> Next {
+        let (within, elapsed) = (self.report.within, self.began.elapsed());
+        let has_room = |entry: &SuiteEntry| self.admission.has_room(&entry.planned.scenario, reserved);
+        let next = self.queue.next(elapsed, reserved.len(), &has_room);
+        if let Next::Alone(entry) | Next::Parallel(entry) = &next {
+            let (left, about) =
+                (rounded(within.0.saturating_sub(elapsed)), rounded(self.queue.time_for(entry)));
+            let number = self.report.runs.len() + reserved.len() + 1;
+            let count = number + self.queue.pending().count();
+            self.terminal.line(&format!(
+                "{number} of {count}: {}, about {about}; {left} of {within} are left",
+                entry.item
+            ));
+        }
+        next
+    }
+
+    fn add_spare(&mut self, mut entry: SuiteEntry) {
+        self.report.left_out.retain(|left| left.item != entry.item);
+        match put_on_twin(&mut entry, &self.launcher.cluster.twin) {
+            Ok(()) => self.queue.add(entry),
+            Err(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why.into()),
         }
     }
 
-    fn takes_turns(&self, entry: &SuiteEntry) -> bool {
-        self.against.is_some() && entry.item.group == self.evidence.benchmark
-    }
-
-    fn time_for(&self, entry: &SuiteEntry) -> Duration {
-        entry.estimate.mul_f64(self.pace()) * if self.takes_turns(entry) { 2 } else { 1 }
-    }
-
-    fn has_time(&self, time: Duration) -> bool {
-        fits(self.began.elapsed(), time, self.report.within.0)
-    }
-
-    /// One that leaves time for its repeat. None if no run has started, because more would fail in the same way.
-    fn take_spare(&mut self) -> Option<SuiteEntry> {
-        self.report.runs.iter().find_map(|run| run.verdict)?;
-        loop {
-            let place = self.spare.iter().position(|entry| self.has_time(2 * self.time_for(entry)))?;
-            let mut entry = self.spare.remove(place)?;
-            self.report.left_out.retain(|left| left.item != entry.item);
-            match put_on_twin(&mut entry, &self.launcher.cluster.twin) {
-                Ok(()) => return Some(entry),
-                Err(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why.into()),
+    fn run_alone(&mut self, entry: SuiteEntry, interrupts: &Interrupts) {
+        let alone = &ParallelRuns::none();
+        let launched = launch(&self.launcher, &entry, alone, interrupts);
+        if let Some(Baseline { launcher, .. }) = self.baseline.as_ref().filter(|_| {
+            launched.as_ref().is_ok_and(|run| run.measured.is_some()) && self.queue.takes_turns(&entry)
+        }) {
+            self.terminal.line(&format!("{} with the earlier files", entry.item));
+            let mut entry = entry.clone();
+            let fitted = put_on_twin(&mut entry, &launcher.cluster.twin).map_err(String::from);
+            match fitted.and_then(|()| launch(launcher, &entry, alone, interrupts).map_err(|(_, why)| why)) {
+                Ok(run) => self.evidence.against.get_or_insert_default().push(run),
+                Err(why) => self.terminal.line(&format!("not run with the earlier files: {why}")),
             }
         }
+        self.record(entry, launched);
     }
 
-    fn run_entry(
-        &mut self,
-        entry: &SuiteEntry,
-        stop: &Stop,
-        interrupts: &Interrupts,
-    ) -> Result<(), (LeftOutFor, String)> {
-        let (within, time) = (self.report.within, self.time_for(entry));
-        let (left, about) = (rounded(within.0.saturating_sub(self.began.elapsed())), rounded(time));
-        if !self.has_time(time) {
-            return Err((LeftOutFor::Budget, format!("it takes about {about}, but only {left} were left")));
-        }
-        let number = self.report.runs.len() + 1;
-        let count = number + self.waiting.len();
-        self.terminal.line(&format!(
-            "{number} of {count}: {}, about {about}; {left} of {within} are left",
-            entry.item
-        ));
-        let run = self.launcher.run(entry.clone(), stop)?;
+    fn record(&mut self, entry: SuiteEntry, launched: Launched) {
+        let run = match launched {
+            Ok(run) => run,
+            Err((reason, why)) => return self.leave_out(&entry.item, reason, why),
+        };
         // A run that never started says nothing about the pace.
-        if run.listed.folder.is_some() {
-            self.estimated += entry.estimate;
-            self.took += Duration::from_secs_f64(run.listed.took_ms / 1e3);
+        if let Some(folder) = &run.listed.folder {
+            self.queue.record_duration(&entry, Duration::from_secs_f64(run.listed.took_ms / 1e3));
+            self.past_runs.extend(find_past_runs(&self.launcher.cluster.options.out.join(folder)).0);
         }
+        run.measured.iter().for_each(|run| self.admission.learn(&entry.planned.scenario, &run.result));
+        // What did not pass is repeated with its seed, which decides its random faults.
+        let seed = entry.seed.saturating_add((run.listed.verdict == Some(Verdict::Pass)).into());
         self.report.runs.push(run.listed.clone());
         self.evidence.runs.push(run);
-        if self.takes_turns(entry) {
-            self.run_baseline(entry.clone(), interrupts);
-        }
-        Ok(())
-    }
-
-    fn run_baseline(&mut self, mut entry: SuiteEntry, interrupts: &Interrupts) {
-        let stop = Stop::default();
-        let (Some(launcher), Some(_registered)) = (&mut self.against, interrupts.register(&stop)) else {
-            return;
-        };
-        self.terminal.line(&format!("{} with the files of --against", entry.item));
-        let fitted = put_on_twin(&mut entry, &launcher.cluster.twin).map_err(String::from);
-        match fitted.and_then(|()| launcher.run(entry, &stop).map_err(|(_, why)| why)) {
-            Ok(run) => self.evidence.against.get_or_insert_default().push(run),
-            Err(why) => self.terminal.line(&format!("not run with --against: {why}")),
-        }
-    }
-
-    /// A failure is repeated with its seed, which decides its random faults.
-    fn repeat_if_useful(&mut self, entry: SuiteEntry) {
-        if self.waiting.front().is_none_or(|next| next.item != entry.item)
-            && self.has_time(self.time_for(&entry))
+        if self.queue.pending().all(|item| *item != entry.item)
             && self.evidence.wants_repeat(&self.report, &entry.item)
         {
-            self.terminal.line(&format!("{} is repeated, to tell news from chance", entry.item));
-            let has_failed = self.report.runs.last().is_some_and(|run| run.verdict == Some(Verdict::Fail));
-            self.waiting
-                .push_front(SuiteEntry { seed: entry.seed.saturating_add((!has_failed).into()), ..entry });
+            self.terminal.line(&format!("{} will be repeated, to tell news from chance", entry.item));
+            self.queue.repeat(SuiteEntry { seed, ..entry });
         }
     }
 
@@ -215,9 +233,9 @@ impl SuiteRunner {
             SuiteEnd::UnderWay => LeftOutFor::NotReached,
             _ => LeftOutFor::Interrupted,
         };
-        for entry in &self.waiting {
-            if !report.left_out.iter().any(|left| left.item == entry.item) {
-                report.left_out.push(LeftOut { item: entry.item.clone(), reason, why: String::new() });
+        for item in self.queue.pending().chain(&self.started) {
+            if !report.left_out.iter().any(|left| left.item == *item) {
+                report.left_out.push(LeftOut { item: item.clone(), reason, why: String::new() });
             }
         }
         report
@@ -235,9 +253,9 @@ impl SuiteRunner {
                 &serde_json::to_vec_pretty(&file).expect("model types serialise"),
             )?;
         }
-        write_suite(&folder, &report, &self.shards(), Some(&slo), &find_past_runs(folder.root()).0)?;
-        self.history.histories.insert(self.history_key.clone(), self.evidence.remember(&report, &slo));
-        self.history.write(&folder)
+        self.past_runs.sort_by_key(|run| run.result.started_at);
+        write_suite(&folder, &report, &self.shards(), Some(&slo), &self.past_runs)?;
+        self.history.write(self.evidence.remember(&report, &slo), &folder)
     }
 
     fn shards(&self) -> report::Shards {
@@ -251,7 +269,7 @@ impl SuiteRunner {
         outln!("index: {}", options.out.join("index.html").display());
         if report.end == SuiteEnd::Interrupted {
             Exit::Interrupted
-        } else if self.launcher.has_wrong_keys {
+        } else if self.launcher.has_wrong_keys() {
             Exit::Usage
         } else if options.deny_skips && report.left_out.iter().any(|left| left.reason == LeftOutFor::Skipped)
         {
@@ -260,6 +278,18 @@ impl SuiteRunner {
             slo.verdict.map_or(Exit::Trouble, Exit::from)
         }
     }
+}
+
+fn launch(
+    launcher: &Launcher,
+    entry: &SuiteEntry,
+    siblings: &ParallelRuns,
+    interrupts: &Interrupts,
+) -> Launched {
+    let stop = Stop::default();
+    let _registered =
+        interrupts.register(&stop).ok_or((LeftOutFor::Interrupted, "a signal came first".into()))?;
+    launcher.run(entry.clone(), siblings, &stop)
 }
 
 #[cfg(test)]
@@ -279,11 +309,10 @@ mod tests {
     /// Each scenario runs once.
     fn begin(mut plan: Plan, options: RunOptions) -> SuiteRunner {
         plan.tonight.dedup_by(|next, entry| next.item == entry.item);
+        let history = HistoryFile::read(&options.out, String::new()).unwrap();
         let launcher =
             Launcher::new(TwinOfRun { options, twin: Arc::default(), snapshot: None }, Console::new());
-        SuiteRunner::new(plan, NightEvidence::default(), launcher, None, Console::new())
-            .map_err(|error| error.why)
-            .unwrap()
+        SuiteRunner::new(plan, NightEvidence::default(), launcher, None, history, Console::new())
     }
 
     /// A night with a server that this machine does not have.
@@ -294,8 +323,9 @@ mod tests {
         let mut plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
         plan.suite.within = vaultquake_model::Span::from_secs(within);
         plan.tonight.retain(|entry| !entry.planned.scenario.replaces_versions());
+        plan.tonight.dedup_by(|next, entry| next.item == entry.item);
+        plan.tonight.truncate(3);
         let mut runner = begin(plan, options);
-        runner.waiting.truncate(3);
         runner.run_all(&Interrupts::listen().unwrap()).unwrap();
         check(&runner, out.path());
         runner.end()
@@ -336,25 +366,12 @@ mod tests {
         plan.tonight
             .retain(|entry| entry.planned.scenario.replaces_versions() && entry.item.upgrade.is_none());
         let mut runner = begin(plan, options);
-        assert!(!runner.waiting.is_empty());
+        assert!(runner.queue.pending().count() > 0);
         runner.run_all(&Interrupts::listen().unwrap()).unwrap();
         let why = |left: &LeftOut| {
             left.reason == LeftOutFor::Skipped && left.why.contains("no version before vault=")
         };
         assert!(runner.report.runs.is_empty() && runner.report.left_out.iter().any(why));
-    }
-
-    #[test]
-    fn a_slow_night_raises_the_estimates_and_a_fast_one_does_not_lower_them() {
-        night(1, false, |runner, _| assert_eq!(runner.pace(), 1.0));
-        let suite = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/nightly.yaml");
-        let options = RunOptions::default();
-        let plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
-        let mut runner = begin(plan, options);
-        (runner.estimated, runner.took) = (Duration::from_secs(100), Duration::from_secs(150));
-        assert_eq!(runner.pace(), 1.5);
-        runner.took = Duration::from_secs(50);
-        assert_eq!(runner.pace(), 1.0);
     }
 
     #[test]
@@ -368,7 +385,7 @@ mod tests {
         let report = read_suite(out.path()).unwrap();
         assert_eq!(report.end, SuiteEnd::UnderWay);
         let unreached = report.left_out.iter().filter(|left| left.reason == LeftOutFor::NotReached).count();
-        assert_eq!(unreached, runner.waiting.len());
+        assert_eq!(unreached, runner.queue.pending().count());
         // The rest of the night continues without them.
         assert!(runner.report.left_out.iter().all(|left| left.reason == LeftOutFor::Rotation));
     }

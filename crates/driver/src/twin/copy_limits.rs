@@ -9,7 +9,9 @@ pub(super) fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool)
             (FaultKind::FillAudit | FaultKind::RotateAudit, _) | (_, Target::Collector) => {
                 "the copy has the audit devices of its cluster, whose entries are discarded"
             }
-            (FaultKind::PowerLoss | FaultKind::FailDisk, _) => "the sandbox of a copy has no loop devices",
+            (FaultKind::PowerLoss | FaultKind::FailDisk | FaultKind::HangDisk, _) => {
+                "the sandbox of a copy has no loop devices"
+            }
             _ if step.source_runs => "the cluster of your snapshot is out of reach; remove `source_runs`",
             (FaultKind::FillData, _) => "the disk that it fills is too small for a copy",
             (FaultKind::Seal | FaultKind::Rekey, _) if has_auto_unseal => "the copy has no unseal keys",

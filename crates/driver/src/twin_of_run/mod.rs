@@ -97,7 +97,7 @@ fn check_data_options(options: &RunOptions) -> Result<(), CommandError> {
         (options.backend != Backend::Process, "the sandbox runs its nodes as processes", "--backend"),
         (options.cluster.is_some(), "a copy never touches a running cluster", "--cluster"),
         (options.reuse, "nothing of a copy is kept for later runs", "--reuse"),
-        (options.jobs > 1, "a sandbox cannot tell how other runs disturb it", "--jobs"),
+        (options.jobs > Some(1), "a sandbox cannot tell how other runs disturb it", "--jobs"),
     ];
     match rules.into_iter().find(|(holds, ..)| *holds) {
         Some((_, why, option)) => Err(usage(format!("--snapshot: {why}; remove {option}"))),

@@ -27,7 +27,7 @@ impl Index {
 }
 
 pub struct IndexedRun {
-    /// Without the history and the health checks, and of the logs only the lines about leadership.
+    /// Without the history and the health checks, and of the logs only the lines about leadership and its failures.
     pub run: SavedRun,
     index: Arc<Index>,
 }
@@ -38,7 +38,7 @@ impl IndexedRun {
         let mut journal = ShortJournal::default();
         let (damage, logs) = rayon::join(
             || source.journal(|entry| journal.push(entry)),
-            || source.log_lines(&LEADERSHIP_MESSAGES),
+            || source.log_lines(&[LEADERSHIP_MESSAGES, super::logged_errors::NOT_SERVING].concat()),
         );
         let (scratch, file) = (source.scratch(sizes.memory_bytes), source.history);
         let mut run =

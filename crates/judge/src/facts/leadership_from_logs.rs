@@ -38,10 +38,7 @@ pub fn marks(facts: &Facts) -> Vec<LogMark> {
         let parse = |line: &str| {
             let (_, mark) =
                 LEADERSHIP_MESSAGES.into_iter().zip(MARKS).find(|(text, _)| line.contains(text))?;
-            // A line without a timestamp continues the line before it, so it has no time of its own.
-            let time: jiff::Timestamp = line.split_whitespace().next()?.parse().ok()?;
-            let shown_ms = time.duration_since(facts.run.info.started_at).as_secs_f64() * 1e3;
-            Some((mark, facts.clocks.moments_ms(node, shown_ms)))
+            Some((mark, facts.logged_at_ms(node, line)?))
         };
         let (kinds, mut moments): (Vec<_>, Vec<_>) = log.lines().filter_map(parse).unzip();
         for (kind, moments_ms) in kinds.iter().zip(&mut moments) {

@@ -12,6 +12,7 @@
 //!   are measured and are no violation: a standby may respond with the data that it has.
 
 mod alerts;
+mod by_second;
 mod clocks;
 pub mod confidence_interval;
 mod control_probe;
@@ -29,6 +30,7 @@ mod indexed_run;
 mod latency;
 mod leadership;
 pub mod leadership_from_logs;
+pub(crate) mod logged_errors;
 mod members;
 mod network_faults;
 mod outages;
@@ -57,6 +59,7 @@ mod voters;
 pub use crate::history::{KeyOp, Shape, Sizes, value_of};
 pub use alerts::AlertsSeen;
 pub(crate) use alerts::{Activation, RuleSeen};
+pub(crate) use by_second::by_second;
 #[cfg(test)]
 pub(crate) use clocks::with_clock;
 pub(crate) use clocks::{Clocks, Skew};

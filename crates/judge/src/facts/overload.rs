@@ -1,7 +1,7 @@
 //! Whether the machine was starved of CPU time, and by what: the run's own load, other processes, or both.
 //!
 //! The CPU time of the servers counts as overload only if the load already filled the machine in the steady phase. A server
-//! that begins to spin after a fault, or under a storm or a ramp, has no excuse.
+//! that begins to spin after a fault, or under a storm or a ramp, has no excuse. The servers of parallel runs count at any time.
 
 use super::{ELECTION_MS, Facts, Spans};
 use vaultquake_model::{Event, Phase};
@@ -24,6 +24,8 @@ struct CpuUse {
     capacity: f64,
     /// The servers and the harness, of parallel runs too.
     load: f64,
+    /// The part of that which the servers of parallel runs took.
+    siblings: f64,
     /// Other processes, unless they have idle priority, and other guests of the host.
     others: f64,
 }
@@ -45,6 +47,7 @@ impl CpuUse {
         windows.into_iter().fold(Self::default(), |sum, window| Self {
             capacity: sum.capacity + window.capacity,
             load: sum.load + window.load,
+            siblings: sum.siblings + window.siblings,
             others: sum.others + window.others,
         })
     }
@@ -112,6 +115,7 @@ impl Facts<'_> {
                     windows.extend(is_wanted(t_ms - window_ms, t_ms).then_some(CpuUse {
                         capacity,
                         load,
+                        siblings,
                         others,
                     }));
                 }
@@ -133,7 +137,8 @@ impl Facts<'_> {
         let is_load_too_high = self.is_load_too_high();
         let is_starved = |window: &&CpuUse| {
             window.is_dominated_by_others()
-                || window.is_full() && (is_load_too_high || window.others > CAUSE_SHARE * window.capacity)
+                || window.is_full()
+                    && (is_load_too_high || window.others + window.siblings > CAUSE_SHARE * window.capacity)
         };
         let starved: Vec<_> = windows.iter().filter(is_starved).collect();
         (starved.len() >= WINDOWS_MIN && starved.len() as f64 >= share * windows.len() as f64)

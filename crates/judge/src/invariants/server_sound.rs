@@ -7,6 +7,7 @@
 
 use super::damage::damaged_by;
 use super::{Checked, line, sentences, violation};
+use crate::facts::logged_errors::{NOT_SERVING, RepeatedError, TAKEOVER_FAILED};
 use crate::facts::{Facts, FaultFact, not_read};
 use vaultquake_model::{
     DefectKind, Disk, Entry, Event, FaultKind, LogsRead, NodeEnded, NodeId, RecoveryFailure, ResourceFault,
@@ -32,7 +33,7 @@ pub fn has_data(facts: &Facts) -> bool {
                 | Event::LogsRead(_)
         )
     };
-    facts.events().any(|(_, event)| is_about_it(event))
+    facts.events().any(|(_, event)| is_about_it(event)) || cannot_lead(facts).is_some()
 }
 
 /// A process that ended, from whichever event reports it.
@@ -82,6 +83,7 @@ pub fn check(facts: &Facts) -> Checked {
         }
     }
     violations.extend(ends.into_iter().map(|end| describe_end(facts, end, &mut defects)));
+    violations.extend(cannot_lead(facts));
     for finding in silent {
         match excuse(facts, finding, !violations.is_empty()) {
             Some(excuse) => doubts.push(format!("{} did not come back, {excuse}", finding.1.node)),
@@ -238,7 +240,24 @@ fn excuse(
     {
         return Some(format!("while {} ({} {}) went on", other.id, other.kind, other.target));
     }
-    facts.host_overload().map(|why| format!("but {why}"))
+    let logs_why = facts.repeated_error(&NOT_SERVING, Some(&not_back.node), t_ms).is_some();
+    facts.host_overload().filter(|_| !logs_why).map(|why| format!("but {why}"))
+}
+
+/// The run ends without a leader, because whoever is elected fails to take over.
+fn cannot_lead(facts: &Facts) -> Option<Violation> {
+    let is_led = facts.roles.iter().any(|track| track.at(facts.end_ms) == Some(Role::Active));
+    let is_disturbed =
+        facts.disturbing_faults().any(|fault| fault.over_ms().or(fault.heal_requested_ms).is_none());
+    if is_led || is_disturbed || facts.roles.is_empty() {
+        return None;
+    }
+    let RepeatedError { message, times } = facts.repeated_error(&[TAKEOVER_FAILED], None, facts.end_ms)?;
+    Some(violation(
+        Code::ServerNotBack,
+        format!("no node can lead; the servers logged {times} times: {message}"),
+        vec![message.to_owned()],
+    ))
 }
 
 fn describe_silence((entry, not_back): JournalEvent<RecoveryFailure>) -> Violation {

@@ -4,54 +4,88 @@
 //! * **A latency** belongs to its machine, so it is compared only with runs that took turns with it.
 //! * **The baseline keeps its first values,** because one that moved along would hide a slow decline.
 
-use super::evidence::{ItemRuns, Measured, Night, NightRun};
+use super::evidence::{ItemRuns, Measured, Night};
 use crate::compare::metrics::sample;
 use crate::compare::two_sample::{CHANCE_MAX, chance};
-use vaultquake_model::BenchmarkMetric::{self, Outage, ReadLatency};
-use vaultquake_model::{BenchmarkOutcome, BenchmarkRow, counted};
+use Measure::{Outage, ReadLatency, Rerouting};
+use vaultquake_model::{BenchmarkMetric, BenchmarkOutcome, BenchmarkRow, Route, counted};
 
 const BASELINE_RUNS_MIN: usize = 3;
 const BASELINE_RUNS_MAX: usize = 15;
 /// A suspected regression needs so many runs, and gets at most so many.
 const CONFIRMING_RUNS_MIN: usize = 5;
-const CONFIRMING_RUNS_MAX: usize = 7;
+pub(super) const CONFIRMING_RUNS_MAX: usize = 7;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Measure {
+    Outage,
+    /// The part of an outage in which the cluster serves again, and the balancer has not noticed. Elections vary so much that
+    /// they would hide it.
+    Rerouting,
+    ReadLatency,
+}
 
 /// Whether the median of `values` is above that of `baseline` by enough to matter.
-fn exceeds(metric: BenchmarkMetric, values: &[f64], baseline: &[f64]) -> bool {
+fn exceeds(metric: Measure, values: &[f64], baseline: &[f64]) -> bool {
     let baseline_ms = sample(baseline).median;
     let margin_ms = match metric {
         Outage => (0.25 * baseline_ms).max(2_000.0),
+        Rerouting => (0.25 * baseline_ms).max(750.0),
         ReadLatency => 0.15 * baseline_ms,
     };
     sample(values).median > baseline_ms + margin_ms
 }
 
-fn value_ms(metric: BenchmarkMetric, run: &Measured) -> Option<f64> {
+fn value_ms(metric: Measure, run: &Measured) -> Option<f64> {
     match metric {
         Outage => run.cost.as_ref().map(|(_, cost)| cost.seconds * 1e3),
+        Rerouting => {
+            let (route, cost) = run.cost.as_ref()?;
+            let of_cluster_ms: Option<f64> =
+                run.result.failovers.iter().map(|it| it.phases_ms.first_write).sum();
+            Route::named(route)?.is_service().then_some((cost.seconds * 1e3 - of_cluster_ms?).max(0.0))
+        }
         ReadLatency => run.median_read_ms(),
     }
 }
 
 pub(super) fn compare(night: &Night, item: &ItemRuns) -> Option<BenchmarkRow> {
     let first = item.decided().next().filter(|_| item.is_benchmark)?;
-    let metric = BenchmarkMetric::ALL.into_iter().find(|metric| value_ms(*metric, first).is_some())?;
+    let metric = [Outage, ReadLatency].into_iter().find(|metric| value_ms(*metric, first).is_some())?;
+    let turns = night.evidence.against.iter().flatten().filter(|run| run.listed.item == *item.item);
+    let turns_ms = |metric| Vec::from_iter(turns.clone().filter_map(|run| value_ms(metric, run.decided()?)));
+    // Both twins share what is not in the files, such as `--server`, so the earlier nights count too.
+    let earlier = night
+        .evidence
+        .history
+        .items
+        .get(&item.name)
+        .filter(|_| metric == Outage && !night.evidence.needs_comparison);
+    let rows = [
+        Some(compare_with(night, item, metric, turns_ms(metric), true)),
+        earlier.map(|earlier| compare_with(night, item, metric, earlier.outages_ms.clone(), false)),
+        value_ms(Rerouting, first).map(|_| compare_with(night, item, Rerouting, turns_ms(Rerouting), true)),
+    ];
+    rows.into_iter().flatten().min_by_key(|row| row.outcome)
+}
+
+fn compare_with(
+    night: &Night,
+    item: &ItemRuns,
+    metric: Measure,
+    baseline_ms: Vec<f64>,
+    took_turns: bool,
+) -> BenchmarkRow {
     let tonight_ms = Vec::from_iter(item.decided().filter_map(|run| value_ms(metric, run)));
-    let (against, earlier) = (night.evidence.against.as_ref(), night.evidence.history.items.get(&item.name));
-    let baseline_ms: Vec<f64> = match against {
-        Some(runs) => {
-            let runs = runs.iter().filter(|run| run.listed.item == *item.item).filter_map(NightRun::decided);
-            runs.filter_map(|run| value_ms(metric, run)).collect()
-        }
-        None => earlier.filter(|_| metric == Outage).map(|item| item.outages_ms.clone()).unwrap_or_default(),
-    };
-    let calm = item.decided().filter(|run| against.is_some() || !run.is_overloaded);
+    let calm = item.decided().filter(|run| took_turns || !run.is_overloaded);
     let calm_ms = Vec::from_iter(calm.filter_map(|run| value_ms(metric, run)));
     let (outcome, remark) = if baseline_ms.len() < BASELINE_RUNS_MIN {
-        let why = match (against, metric) {
-            (Some(_), _) => "; too few runs of --against gave a result",
-            (None, Outage) => "; there is no baseline yet",
-            (None, ReadLatency) => "; only --against can show whether it got worse",
+        let why = match (&night.evidence.against, metric) {
+            (Some(_), _) => "too few runs with the earlier files gave a result",
+            (None, Outage | Rerouting) => "there is no baseline yet",
+            (None, ReadLatency) => {
+                night.evidence.why_no_baseline.as_deref().unwrap_or("only `fail_on: news` compares it")
+            }
         };
         (BenchmarkOutcome::NoBaseline, why)
     } else if !exceeds(metric, &tonight_ms, &baseline_ms) {
@@ -62,23 +96,29 @@ pub(super) fn compare(night: &Night, item: &ItemRuns) -> Option<BenchmarkRow> {
     {
         (BenchmarkOutcome::Worse, "")
     } else if calm_ms.len() < tonight_ms.len() {
-        (BenchmarkOutcome::Undecided, "; the machine was overloaded")
+        (BenchmarkOutcome::Undecided, "the machine was overloaded")
     } else {
-        (BenchmarkOutcome::Undecided, "; the difference may be chance")
+        (BenchmarkOutcome::Undecided, "the difference may be chance")
     };
-    let summary = describe(metric, &tonight_ms, &baseline_ms) + remark;
-    Some(BenchmarkRow { item: item.name.clone(), metric, tonight_ms, baseline_ms, outcome, summary })
+    let summary =
+        describe(metric, &tonight_ms, &baseline_ms) + if remark.is_empty() { "" } else { "; " } + remark;
+    let metric = if metric == ReadLatency { BenchmarkMetric::ReadLatency } else { BenchmarkMetric::Outage };
+    BenchmarkRow { item: item.name.clone(), metric, tonight_ms, baseline_ms, outcome, summary }
 }
 
-fn describe(metric: BenchmarkMetric, tonight_ms: &[f64], baseline_ms: &[f64]) -> String {
+fn describe(metric: Measure, tonight_ms: &[f64], baseline_ms: &[f64]) -> String {
     let median = |values: &[f64]| {
         let (median_ms, runs) = (sample(values).median, counted(values.len() as u64, "run"));
         match metric {
-            Outage => format!("{:.1} s (median of {runs})", median_ms / 1e3),
+            Outage | Rerouting => format!("{:.1} s (median of {runs})", median_ms / 1e3),
             ReadLatency => format!("{median_ms:.2} ms (median of {runs})"),
         }
     };
-    let subject = if metric == Outage { "clients lose" } else { "a read takes" };
+    let subject = match metric {
+        Outage => "clients lose",
+        Rerouting => "the balancer finds the new leader after",
+        ReadLatency => "a read takes",
+    };
     match baseline_ms {
         [] => format!("{subject} {}", median(tonight_ms)),
         _ => format!("{subject} {}, and before {}", median(tonight_ms), median(baseline_ms)),

@@ -3,13 +3,16 @@
 use crate::compare::experiment::{Settings, settings};
 use crate::disruption::{Disruption, Meter};
 use vaultquake_model::{
-    AcceptedCheck, ChartData, FailOn, LoadRow, NightHistory, Objective, ObjectiveId, Phase, Route, RunResult,
-    Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
+    AcceptedCheck, ChartData, FailOn, FindingKind, LoadRow, NightHistory, Objective, ObjectiveId, Phase,
+    Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict, needs_the_whole_machine,
 };
 
 /// The words of a balancer's file that are followed by a number that times its health checks. No other part is recorded.
 const CHECK_TIMING: [&str; 7] =
     ["inter", "fastinter", "downinter", "fall", "rise", "max_fails", "fail_timeout"];
+
+/// The name of the setting.
+pub(super) const VERSION: &str = "version";
 
 #[derive(Clone, Default)]
 pub struct NightEvidence {
@@ -21,8 +24,15 @@ pub struct NightEvidence {
     /// The name of the suite's first group.
     pub benchmark: String,
     pub runs: Vec<NightRun>,
-    /// The runs on the twin of `--against`, which took turns with those of the benchmark.
+    /// The runs on the twin of the earlier files, which took turns with those of the benchmark.
     pub against: Option<Vec<NightRun>>,
+    /// Whether the user has asked for that, so that the night cannot pass without it.
+    pub needs_comparison: bool,
+    /// The places at which tonight's files differ from the earlier ones.
+    pub edits: Vec<String>,
+    pub why_no_baseline: Option<String>,
+    /// That of the twin's files, unless they have changes that are not committed.
+    pub commit: Option<String>,
     pub accepted: Vec<AcceptedCheck>,
     pub history: NightHistory,
 }
@@ -32,6 +42,8 @@ pub struct NightRun {
     pub listed: SuiteRun,
     /// `None` if Vaultquake or the setup failed.
     pub measured: Option<Measured>,
+    /// Unlike a failed setup, no repeat makes up for it: a secret in a report stays there.
+    pub has_harness_failed: bool,
 }
 
 #[derive(Clone)]
@@ -87,7 +99,7 @@ fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(
 fn cluster_settings(scenario: &Scenario, result: &RunResult) -> Settings {
     let mut all = settings(scenario);
     all.retain(|name, _| !name.ends_with("config.path"));
-    all.extend(result.server.all().first().map(|server| ("version".into(), server.version.clone())));
+    all.extend(result.server.all().first().map(|server| (VERSION.into(), server.version.clone())));
     all.insert("nodes".into(), scenario.blueprint.nodes.to_string());
     all.insert("audit devices".into(), scenario.blueprint.audit.len().to_string());
     for balancer in &scenario.deployment.client_path.balancers {
@@ -109,6 +121,22 @@ fn cluster_settings(scenario: &Scenario, result: &RunResult) -> Settings {
 }
 
 impl NightRun {
+    /// Whether parallel runs may be why it did not pass. They never excuse a safety violation.
+    pub(super) fn is_crowded_out(&self) -> bool {
+        let item =
+            ItemRuns { name: String::new(), item: &self.listed.item, is_benchmark: false, runs: Vec::new() };
+        self.measured.iter().filter(|run| run.result.control.side_by_side > 1).any(|run| {
+            match run.result.verdict {
+                Verdict::Pass => false,
+                Verdict::Inconclusive => true,
+                Verdict::Fail => {
+                    run.is_overloaded
+                        && item.sightings(self).keys().all(|key| key.kind != FindingKind::Violation)
+                }
+            }
+        })
+    }
+
     /// `None` unless it has passed or failed.
     pub(super) fn decided(&self) -> Option<&Measured> {
         self.measured.as_ref().filter(|measured| measured.result.verdict != Verdict::Inconclusive)
@@ -124,6 +152,12 @@ pub(super) struct ItemRuns<'n> {
 }
 
 impl<'n> ItemRuns<'n> {
+    /// On a small machine its verdict comes and goes, so a run without one is neither news nor worth a repeat.
+    pub fn judges_latency(&self) -> bool {
+        let mut rows = self.runs.iter().flat_map(|run| &run.measured).flat_map(|run| &run.result.objectives);
+        rows.any(|row| row.gating && needs_the_whole_machine(&row.id))
+    }
+
     pub fn decided(&self) -> impl Iterator<Item = &'n Measured> {
         self.runs.iter().filter_map(|run| run.decided())
     }
@@ -139,7 +173,8 @@ pub(super) struct Night<'n> {
 impl<'n> Night<'n> {
     pub fn new(evidence: &'n NightEvidence, suite: &'n SuiteReport) -> Self {
         let mut items: Vec<ItemRuns> = Vec::new();
-        for run in &evidence.runs {
+        let failed_turns = evidence.against.iter().flatten().filter(|run| run.has_harness_failed);
+        for run in evidence.runs.iter().chain(failed_turns) {
             let (item, name) = (&run.listed.item, run.listed.item.to_string());
             match items.iter_mut().find(|other| other.name == name) {
                 Some(other) => other.runs.push(run),
@@ -150,6 +185,9 @@ impl<'n> Night<'n> {
                     runs: vec![run],
                 }),
             }
+        }
+        for item in items.iter_mut().filter(|item| !item.runs.iter().all(|run| run.is_crowded_out())) {
+            item.runs.retain(|run| !run.is_crowded_out());
         }
         Self { evidence, suite, items }
     }

@@ -2,7 +2,8 @@
 //!
 //! * **A failure** that a repeat does not show is flaky. It is gone after two passes, and new again if it grows by half.
 //! * **A safety violation** needs no confirmation, and passes do not refute it: a race is rarely hit twice. It is gone only
-//!   once its scenario passes on a changed cluster, or after the team has accepted it.
+//!   once its scenario passes on another version, or after the team has accepted it. If every run showed it, a changed
+//!   setting suffices.
 //! * **A night that is run again** has the same news, so that retrying a job does not turn it green.
 
 use super::benchmark;
@@ -18,6 +19,14 @@ use vaultquake_model::{BenchmarkOutcome, FailOn, FindingKey, LeftOutFor, NightFi
 pub(super) const RUNS_TO_CONFIRM: usize = 2;
 const GROWTH_THAT_IS_NEWS: f64 = 1.5;
 
+/// Since the last night.
+#[derive(Clone, Copy)]
+pub(super) enum ClusterChange {
+    None,
+    Settings,
+    Version,
+}
+
 #[derive(Default)]
 struct Tally<'n> {
     sightings: Vec<Sighting>,
@@ -28,11 +37,10 @@ struct Tally<'n> {
 pub(super) fn findings(
     night: &Night,
     promises: &[JudgedPromise],
-    has_cluster_changed: bool,
+    change: ClusterChange,
 ) -> Vec<NightFinding> {
     let tallies = tallies(night, promises).into_iter();
-    let mut all =
-        Vec::from_iter(tallies.filter_map(|(key, tally)| classify(night, key, &tally, has_cluster_changed)));
+    let mut all = Vec::from_iter(tallies.filter_map(|(key, tally)| classify(night, key, &tally, change)));
     for finding in &mut all {
         finding.decides = decides(night, finding);
     }
@@ -81,7 +89,7 @@ fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> BTreeMap<Finding
             BenchmarkOutcome::Undecided | BenchmarkOutcome::NoBaseline => {}
         }
     }
-    for JudgedPromise { row, needs_finding } in promises {
+    for JudgedPromise { row, needs_finding, size } in promises {
         let key = FindingKey {
             kind: Failure,
             item: String::new(),
@@ -92,7 +100,7 @@ fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> BTreeMap<Finding
         let (tally, summary) =
             (all.entry(key).or_default(), format!("{} {}: {}", row.id, row.target, row.note));
         if row.status == PromiseStatus::Missed && *needs_finding {
-            tally.sightings.push(Sighting { summary, folder: None, size: None });
+            tally.sightings.push(Sighting { summary, folder: None, size: *size });
         }
         // Two sources can promise the same metric.
         let holds =
@@ -102,25 +110,25 @@ fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> BTreeMap<Finding
     all
 }
 
-fn classify(
-    night: &Night,
-    key: FindingKey,
-    tally: &Tally,
-    has_cluster_changed: bool,
-) -> Option<NightFinding> {
+fn classify(night: &Night, key: FindingKey, tally: &Tally, change: ClusterChange) -> Option<NightFinding> {
     let (shown, refuted, accepted) = (tally.sightings.len(), tally.refuted, acceptance(night, &key));
-    let is_violation = key.kind == Violation;
+    let (is_violation, item) = (key.kind == Violation, night.item(&key.item));
     let status_since = |number| if number == night.suite.night && accepted.is_none() { New } else { Known };
     let Some(first) = tally.sightings.first() else {
         let earlier = tally.earlier?;
-        let has_cluster_changed = has_cluster_changed || earlier.has_cluster_changed;
+        let has_cluster_changed = earlier.has_cluster_changed
+            || match change {
+                ClusterChange::None => false,
+                ClusterChange::Settings => earlier.is_reproducible,
+                ClusterChange::Version => true,
+            };
         let can_go = !is_violation || has_cluster_changed || accepted.is_some();
         if can_go && !is_in_suite(night, &key) {
             return None;
         }
         let needs_confirmation =
             night.evidence.fail_on == FailOn::News && !matches!(key.kind, Error | Inconclusive);
-        let is_gone = can_go && refuted >= if needs_confirmation { RUNS_TO_CONFIRM } else { 1 };
+        let is_gone = can_go && refuted >= if needs_confirmation { runs_to_refute(earlier, item) } else { 1 };
         let status = if is_gone { Gone } else { status_since(earlier.since_night) };
         return Some(NightFinding {
             status,
@@ -128,6 +136,7 @@ fn classify(
             refuted,
             folder: None,
             has_cluster_changed,
+            is_reproducible: earlier.is_reproducible && (refuted == 0 || has_cluster_changed),
             accepted,
             ..earlier.clone()
         });
@@ -148,7 +157,8 @@ fn classify(
     let is_flaky = match key.kind {
         Violation | Regression => false,
         Failure => refuted > 0 && shown < RUNS_TO_CONFIRM && earlier.is_none(),
-        Error | Inconclusive => refuted > 0,
+        Error => refuted > 0 && item.is_some_and(|item| item.runs.iter().all(|run| !run.has_harness_failed)),
+        Inconclusive => refuted > 0,
     };
     Some(NightFinding {
         key,
@@ -162,8 +172,20 @@ fn classify(
         since_night,
         size,
         has_cluster_changed: false,
+        is_reproducible: refuted == 0
+            && earlier.map_or(shown >= RUNS_TO_CONFIRM, |earlier| earlier.is_reproducible),
         accepted,
     })
+}
+
+/// A failure that comes and goes can depend on which node wins the election. Only the benchmark has the time to find out.
+pub(super) fn runs_to_refute(finding: &NightFinding, item: Option<&ItemRuns>) -> usize {
+    let is_intermittent = finding.key.kind == Failure && !finding.is_reproducible;
+    if is_intermittent && item.is_some_and(|item| item.is_benchmark) {
+        benchmark::CONFIRMING_RUNS_MAX
+    } else {
+        RUNS_TO_CONFIRM
+    }
 }
 
 fn was_decided(night: &Night, item: &str) -> bool {
@@ -203,10 +225,17 @@ fn decides(night: &Night, finding: &NightFinding) -> bool {
         // A cluster that no longer recovers makes a run inconclusive.
         Inconclusive => {
             let is_calm = item.is_none_or(|item| {
-                item.runs.iter().flat_map(|run| &run.measured).any(|run| !run.is_overloaded)
+                item.runs
+                    .iter()
+                    .filter(|run| !run.is_crowded_out())
+                    .flat_map(|run| &run.measured)
+                    .any(|run| !run.is_overloaded)
             });
             item.is_some_and(|item| item.is_benchmark)
-                || finding.status == New && was_decided(night, &key.item) && is_calm
+                || finding.status == New
+                    && was_decided(night, &key.item)
+                    && is_calm
+                    && !item.is_some_and(ItemRuns::judges_latency)
         }
     }
 }

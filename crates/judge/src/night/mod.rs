@@ -11,7 +11,8 @@ mod tests;
 pub use evidence::{Measured, NightEvidence, NightRun};
 
 use crate::compare::experiment::{Settings, shown};
-use evidence::Night;
+use evidence::{Night, VERSION};
+use findings::ClusterChange;
 use std::collections::BTreeSet;
 use vaultquake_model::{
     BenchmarkOutcome, FailOn, FindingKind, FindingStatus, NightFinding, NightHistory, NightPoint, PromiseRow,
@@ -28,7 +29,12 @@ impl NightEvidence {
         let night = &Night::new(self, suite);
         let promises = Vec::from_iter(self.promises.iter().map(|promise| promises::judge(night, promise)));
         let since_last_night = self.changes_from(&self.history.settings);
-        let findings = findings::findings(night, &promises, !since_last_night.is_empty());
+        let change = match self.settings(&self.runs).filter(|_| !since_last_night.is_empty()) {
+            Some(now) if now.get(VERSION) != self.history.settings.get(VERSION) => ClusterChange::Version,
+            Some(_) => ClusterChange::Settings,
+            None => ClusterChange::None,
+        };
+        let findings = findings::findings(night, &promises, change);
         let against = self.against.as_ref().and_then(|runs| self.settings(runs));
         let mut report = SloReport {
             version: 1,
@@ -46,6 +52,7 @@ impl NightEvidence {
             costs: night.items.iter().filter_map(|item| promises::cost(night, item)).collect(),
             earlier_nights: self.history.nights,
         };
+        report.changes.extend(self.edits.iter().cloned());
         report.verdict = verdict(night, &report);
         report
     }
@@ -53,18 +60,29 @@ impl NightEvidence {
     /// Whether another run of the item could change what the night says of it.
     pub fn wants_repeat(&self, suite: &SuiteReport, item: &SuiteItem) -> bool {
         let night = Night::new(self, suite);
-        let Some(item) = night.item(&item.to_string()).filter(|_| self.fail_on == FailOn::News) else {
-            return false;
+        let Some(item) = night.item(&item.to_string()) else { return false };
+        let needs_a_run_alone = item.runs.iter().all(|run| run.is_crowded_out());
+        if needs_a_run_alone || self.fail_on != FailOn::News {
+            return needs_a_run_alone;
+        }
+        let runs_wanted = |finding: &NightFinding| match finding.status {
+            _ if finding.key.kind == FindingKind::Inconclusive
+                && item.judges_latency()
+                && !item.is_benchmark =>
+            {
+                0
+            }
+            FindingStatus::New => findings::RUNS_TO_CONFIRM,
+            FindingStatus::Known if finding.refuted > 0 && finding.shown == 0 => {
+                findings::runs_to_refute(finding, Some(item))
+            }
+            FindingStatus::Flaky => findings::runs_to_refute(finding, Some(item)),
+            FindingStatus::Known | FindingStatus::Gone => 0,
         };
-        let is_unconfirmed = |finding: &NightFinding| {
-            finding.key.item == item.name
-                && match finding.status {
-                    FindingStatus::New => finding.key.kind != FindingKind::Violation || finding.refuted > 0,
-                    FindingStatus::Known => finding.refuted > 0,
-                    FindingStatus::Gone | FindingStatus::Flaky => false,
-                }
-        };
-        item.runs.len() < findings::RUNS_TO_CONFIRM && self.judge(suite).findings.iter().any(is_unconfirmed)
+        self.judge(suite)
+            .findings
+            .iter()
+            .any(|finding| finding.key.item == item.name && item.runs.len() < runs_wanted(finding))
             || benchmark::wants_repeat(&night, item)
     }
 
@@ -92,7 +110,14 @@ impl NightEvidence {
             });
             benchmark::update_baseline(&mut own.outages_ms, &item, is_accepted);
         }
+        let is_regression = |finding: &NightFinding| {
+            finding.key.kind == FindingKind::Regression && is_open(finding) && finding.accepted.is_none()
+        };
+        let may_be_worse = report.findings.iter().any(is_regression)
+            || report.benchmarks.iter().any(|row| row.outcome == BenchmarkOutcome::Undecided)
+            || report.verdict != Some(Verdict::Pass) && history.baseline_commit.is_some();
         NightHistory {
+            baseline_commit: self.commit.clone().filter(|_| !may_be_worse).or(history.baseline_commit),
             nights: history.nights.saturating_add(1),
             promises: report.promises.clone(),
             findings: open.collect(),
@@ -164,7 +189,7 @@ fn with_history(night: &Night, mut row: PromiseRow, findings: &[NightFinding]) -
 
 fn verdict(night: &Night, report: &SloReport) -> Option<Verdict> {
     let undecided = night.items.iter().filter(|item| item.decided().next().is_none()).count();
-    let is_uncompared = night.evidence.against.is_some()
+    let is_uncompared = night.evidence.needs_comparison
         && (report.benchmarks.is_empty()
             || report.benchmarks.iter().any(|row| row.outcome == BenchmarkOutcome::NoBaseline));
     let is_complete = night.suite.end == SuiteEnd::Whole

@@ -15,6 +15,8 @@ pub(super) struct JudgedPromise {
     pub row: PromiseRow,
     /// Whether a miss is a finding by itself, because no scenario fails for it.
     pub needs_finding: bool,
+    /// How bad the miss is. A latency has none, because the next night may have another machine.
+    pub size: Option<f64>,
 }
 
 fn budget_of(promise: &Objective) -> Option<ErrorBudget> {
@@ -53,7 +55,7 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
     };
     if let Some(budget) = budget_of(promise) {
         spend(night, budget, &mut row);
-        return JudgedPromise { row, needs_finding: true };
+        return JudgedPromise { size: row.measured.map(|percent| 100.0 - percent), row, needs_finding: true };
     }
     let mut readings = readings(night, &row);
     let is_expected = readings.iter().any(|reading| reading.row.gating);
@@ -64,7 +66,14 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
         readings.retain(is_undisturbed);
     }
     sum_up(&readings, &mut row);
-    JudgedPromise { row, needs_finding: !is_expected && night.evidence.are_promises_own }
+    let least = readings
+        .iter()
+        .filter(|reading| reading.verdict() == Verdict::Fail)
+        .filter_map(|reading| reading.row.measured)
+        .reduce(f64::min);
+    let size =
+        least.filter(|_| direction(&row.target) == Direction::Lower && !needs_the_whole_machine(&row.id));
+    JudgedPromise { row, size, needs_finding: !is_expected && night.evidence.are_promises_own }
 }
 
 /// What one run says of a promise.
@@ -138,18 +147,28 @@ fn sum_up(readings: &[Reading], promise: &mut PromiseRow) {
     else {
         return;
     };
-    let (word, counted_verdict) =
-        if status == Missed { ("missed", Verdict::Fail) } else { ("kept", Verdict::Pass) };
-    let count = readings.iter().filter(|reading| reading.verdict() == counted_verdict).count();
-    promise.note = format!("{word} in {count} of {}", counted(readings.len() as u64, "run"));
-    if needs_the_whole_machine(&promise.id) {
-        promise.note += &format!(" at {:.0} requests a second", worst.run.requests_per_second());
-    }
-    if status != Holds {
-        promise.note += &format!("; worst in {}", worst.item.item.scenario);
-        promise.note.extend(worst.cause().map(|cause| format!(": {cause}")));
-    }
+    promise.note = describe(readings, worst, status);
     (promise.status, promise.measured) = (status, worst.row.measured);
+}
+
+fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> String {
+    let counts = [(Verdict::Fail, "missed"), (Verdict::Pass, "kept"), (Verdict::Inconclusive, "undecided")]
+        .map(|(verdict, word)| {
+            let count = readings.iter().filter(|reading| reading.verdict() == verdict).count();
+            (count > 0).then(|| format!("{word} in {}", counted(count as u64, "run")))
+        });
+    let (mut note, scenario) =
+        (Vec::from_iter(counts.into_iter().flatten()).join(", "), &worst.item.item.scenario);
+    if readings.iter().all(|reading| reading.item.name == worst.item.name) {
+        note += &format!(" of {scenario}");
+    } else if readings.iter().any(|reading| reading.row.measured != worst.row.measured) || status != Holds {
+        note += &format!("; worst in {scenario}");
+    }
+    if needs_the_whole_machine(&worst.row.id) {
+        note += &format!(" at {:.0} requests a second", worst.run.requests_per_second());
+    }
+    note.extend(worst.cause().filter(|_| status != Holds).map(|cause| format!(": {cause}")));
+    note
 }
 
 /// Charges the month with the dearest fault of the benchmark.
@@ -161,7 +180,7 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
     let allowed = budget.allows(cost_s).map_or("any number".into(), |count| count.floor().to_string());
     promise.measured = Some(ErrorBudget::availability_percent(cost_s * failures));
     promise.note = format!(
-        "{} costs {cost_s:.1} s; {} % allows {allowed} a month, and the month assumes {failures}",
+        "the median {} costs {cost_s:.1} s; {} % allows {allowed} a month, and the month assumes {failures}",
         item.item.scenario, budget.target_percent
     );
     let is_spent = cost_s * failures > budget.month_s();

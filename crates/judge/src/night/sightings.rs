@@ -2,7 +2,7 @@
 
 use super::evidence::{ItemRuns, NightRun};
 use crate::compare::metrics::direction;
-use crate::verdict::TOO_LATE;
+use crate::verdict::is_only_late;
 use std::collections::BTreeMap;
 use vaultquake_model::{Direction, FindingKey, FindingKind, InvariantId, ObjectiveId, Verdict};
 
@@ -55,10 +55,9 @@ impl ItemRuns<'_> {
                 all.insert(self.key(FindingKind::Failure, &row.id), sighting(reason(&row.id), None));
             }
             for violation in unknown {
-                let is_late = TOO_LATE.iter().any(|code| violation.code() == Some(code.name()));
                 let key = FindingKey {
                     code: violation.code.clone(),
-                    ..self.key(kind(is_of_safety(&row.id) && !is_late), &row.id)
+                    ..self.key(kind(is_of_safety(&row.id) && !is_only_late(violation)), &row.id)
                 };
                 all.entry(key)
                     .or_insert_with(|| sighting(&format!("{}: {}", row.id, violation.summary), None));

@@ -47,7 +47,7 @@ fn run(name: &str, seconds: f64) -> NightRun {
         folder: None,
         took_ms: 1.0,
     };
-    NightRun { listed, measured: Some(measured) }
+    NightRun { listed, measured: Some(measured), has_harness_failed: false }
 }
 
 fn runs(name: &str, seconds: &[f64]) -> Vec<NightRun> {
@@ -141,6 +141,7 @@ fn a_failure_is_flaky_new_known_worse_and_gone() {
         nights.expect(runs(OTHER, &[70.0, 9.0]), Pass, &[Flaky]).promises[0].status,
         PromiseStatus::Undecided
     );
+    assert!(nights.wants_repeat(BENCHMARK, &[70.0, 9.0, 9.0]) && !nights.wants_repeat(OTHER, &[70.0, 9.0]));
     nights.expect(runs(OTHER, &[70.0, 71.0]), Fail, &[New]);
     assert!(!nights.wants_repeat(OTHER, &[70.0]) && nights.wants_repeat(OTHER, &[9.0]));
     nights.expect(runs(OTHER, &[75.0]), Pass, &[Known]);
@@ -198,7 +199,10 @@ fn a_longer_outage_is_news_within_its_promise_and_never_becomes_the_baseline_by_
     );
     let busy = nights.expect(edited(slow(), |run| run.is_overloaded = true), Pass, &[]);
     assert_eq!(busy.benchmarks[0].outcome, BenchmarkOutcome::Undecided);
+    // The earlier files are as slow, so the cause is elsewhere.
+    nights.evidence.against = Some(slow());
     nights.expect(slow(), Fail, &[New]);
+    nights.evidence.against = None;
     assert_eq!(nights.expect(slow(), Pass, &[Known]).benchmarks[0].baseline_ms.len(), 3);
     nights.accept("outage", None);
     nights.expect(slow(), Pass, &[Known]);
@@ -216,7 +220,7 @@ fn latency_is_compared_only_with_runs_that_took_turns() {
     let mut nights = Nights::new();
     nights.expect(reads(1_000), Pass, &[]);
     nights.expect(reads(3_000), Pass, &[]);
-    nights.evidence.against = Some(Vec::new());
+    (nights.evidence.against, nights.evidence.needs_comparison) = (Some(Vec::new()), true);
     nights.expect(reads(1_000), Inconclusive, &[]);
     nights.evidence.against = Some(reads(1_000));
     nights.expect(reads(1_100), Pass, &[]);
@@ -239,6 +243,8 @@ fn availability_is_what_the_faults_leave_of_the_budget() {
     nights.accept("availability", None);
     let accepted = &nights.expect(kill(), Pass, &[Known]).promises[1];
     assert_eq!((accepted.status, accepted.accepted.as_deref()), (PromiseStatus::Missed, Some("agreed")));
+    (nights.evidence.accepted, nights.evidence.failures_per_month) = (Vec::new(), 40.0);
+    nights.expect(kill(), Fail, &[New]);
 }
 
 #[test]
@@ -267,4 +273,79 @@ fn a_scenario_that_no_longer_runs_is_news_once() {
     nights.suite.left_out[0].reason = LeftOutFor::Unsupported;
     nights.expect(runs(BENCHMARK, &[9.0]), Inconclusive, &[New]);
     nights.expect(runs(BENCHMARK, &[9.0]), Pass, &[Known]);
+}
+
+#[test]
+fn a_changed_setting_ends_only_a_violation_that_every_run_showed() {
+    let sound = || runs(BENCHMARK, &[9.0, 9.0]);
+    for (passes, verdict, status) in [(Vec::new(), Pass, Gone), (sound(), Fail, Known)] {
+        let mut nights = Nights::new();
+        nights.expect([edited(sound(), lose_a_write), passes].concat(), Fail, &[New]);
+        nights.expect(
+            edited(sound(), |run| drop(run.settings.insert("ui".into(), "true".into()))),
+            verdict,
+            &[status],
+        );
+    }
+}
+
+#[test]
+fn a_run_alone_replaces_a_parallel_one_without_a_verdict_but_not_one_with_a_lost_write() {
+    let parallel = || {
+        edited(runs(OTHER, &[9.0]), |run| (run.result.control.side_by_side, run.is_overloaded) = (4, true))
+    };
+    let (mut nights, blank) = (Nights::new(), edited(parallel(), |run| run.result.verdict = Inconclusive));
+    nights.evidence.runs.clone_from(&blank);
+    assert!(nights.evidence.wants_repeat(&nights.suite, &item(OTHER)));
+    nights.expect([blank, runs(OTHER, &[9.0])].concat(), Pass, &[]);
+    nights.expect(
+        [edited(parallel(), |run| run.result.verdict = Fail), runs(OTHER, &[9.0])].concat(),
+        Pass,
+        &[],
+    );
+    nights.expect([edited(parallel(), lose_a_write), runs(OTHER, &[9.0])].concat(), Fail, &[New]);
+}
+
+#[test]
+fn a_repeat_excuses_a_failed_setup_and_no_later_error() {
+    for (has_harness_failed, verdict) in [(false, Some(Pass)), (true, None)] {
+        let Nights { mut evidence, suite } = Nights::new();
+        evidence.runs = runs(OTHER, &[9.0, 9.0]);
+        (evidence.runs[0].measured, evidence.runs[0].has_harness_failed) = (None, has_harness_failed);
+        assert_eq!(evidence.judge(&suite).verdict, verdict);
+    }
+}
+
+#[test]
+fn files_with_a_regression_do_not_become_the_baseline() {
+    let mut nights = Nights::new();
+    for (commit, seconds, verdict, statuses, baseline) in [
+        ("a", 10.0, Pass, &[][..], "a"),
+        ("b", 20.0, Fail, &[New], "a"),
+        ("b", 20.0, Pass, &[Known], "a"),
+        ("c", 10.0, Pass, &[Gone], "c"),
+    ] {
+        nights.evidence.commit = Some(commit.into());
+        nights.expect(
+            runs(BENCHMARK, &[0.1, 0.2, 0.3, 0.4, 0.5].map(|noise| seconds + noise)),
+            verdict,
+            statuses,
+        );
+        assert_eq!(nights.evidence.history.baseline_commit.as_deref(), Some(baseline));
+    }
+}
+
+#[test]
+fn a_slower_health_check_shows_behind_elections_that_vary_more() {
+    let with_lag = |lag_s: f64| {
+        edited(runs(BENCHMARK, &[9.0, 10.0, 12.0, 14.0, 15.0]), |run| {
+            let (route, cost) = run.cost.as_mut().unwrap();
+            run.result.failovers[0].phases_ms.first_write = Some(cost.seconds * 1e3);
+            (*route, cost.seconds) = ("service:balancer".into(), cost.seconds * 1.01 + lag_s);
+        })
+    };
+    let mut nights = Nights::new();
+    nights.evidence.against = Some(with_lag(0.3));
+    nights.expect(with_lag(0.6), Pass, &[]);
+    assert!(nights.expect(with_lag(2.0), Fail, &[New]).findings[0].summary.contains("the balancer"));
 }

@@ -2,8 +2,8 @@
 //! and every client came back.
 
 use super::measurement::Measurement;
-use crate::facts::{Facts, Part};
-use crate::history::Counts;
+use crate::disruption::disruption;
+use crate::facts::{Facts, Part, by_second};
 use vaultquake_model::{
     Account, Bound, Budget, ERROR_BUDGET_ROW, ErrorBudget, InvariantId, InvariantRow, ObjectiveId,
     ObjectiveRow, Unit, Verdict,
@@ -46,20 +46,17 @@ pub fn budget(facts: &Facts) -> Option<Budget> {
     })
 }
 
-/// The time without service that one operation and route lost to the faults. For the time from each fault to the next
-/// one, or to the end of the run: the share of requests that failed, times the length.
+/// The time without service that one operation and route lost from the first fault on.
 fn burned_ms(facts: &Facts, part: &Part) -> f64 {
-    let mut starts_ms: Vec<f64> = facts.disturbing_faults().map(|fault| fault.requested_ms).collect();
-    starts_ms.sort_by(f64::total_cmp);
-    starts_ms.push(facts.watched_until_ms());
-    let windows = starts_ms.windows(2).map(|pair| (pair[0], pair[1]));
-    let ops = facts.of_part(part);
-    windows
-        .map(|(start_ms, end_ms)| {
-            let Counts { all, unserved, .. } = ops.counts_within(start_ms, end_ms);
-            unserved as f64 / all.max(1) as f64 * (end_ms - start_ms).max(0.0)
-        })
-        .sum()
+    let causes_ms = facts
+        .disturbing_faults()
+        .flat_map(|it| [Some(it.requested_ms), it.heal_requested_ms, it.healed_ms()]);
+    let causes_ms = Vec::from_iter(causes_ms.flatten());
+    let from_ms = (causes_ms.iter().copied().fold(f64::INFINITY, f64::min) / 1e3).floor() * 1e3;
+    let seconds = by_second(facts.of_part(part).within(from_ms, facts.watched_until_ms()), |_| None);
+    let (operation, route) = (part.operation(facts), part.route.to_string());
+    let pauses = facts.outages.iter().filter(|it| it.operation == operation && it.route == route);
+    disruption(&Vec::from_iter(&seconds), &Vec::from_iter(pauses), &causes_ms, None).seconds * 1e3
 }
 
 /// Why the projected month of [`budget`] does not show that the promise is kept; `None` if nothing speaks against it.

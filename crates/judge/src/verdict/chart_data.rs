@@ -1,12 +1,12 @@
 //! The data for the charts of a report.
 
-use crate::facts::{Facts, LISTED_OUTAGE_MS, Latencies, LoadOps, Sizes};
+use crate::facts::{Facts, LISTED_OUTAGE_MS, Latencies, LoadOps, Sizes, by_second};
 use crate::history::{Request, Shape};
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    ChartData, ErrorCount, ErrorKind, Event, Lane, Outcome, PercentileCurve, Phase, RampStage, Second, Series,
+    ChartData, ErrorCount, ErrorKind, Event, Lane, Outcome, PercentileCurve, Phase, RampStage, Series,
 };
 
 /// The percentiles at which the curves have points.
@@ -62,27 +62,7 @@ fn latency_us(op: Request) -> Option<u64> {
 }
 
 fn series(facts: &Facts, load: &LoadOps) -> Series {
-    let (mut ops, mut seconds) = (facts.of_load(load).iter().peekable(), Vec::new());
-    while let Some(number) = ops.peek().map(|op| op.due_us / 1_000_000) {
-        let (mut served, mut failed, mut unknown) = (0, 0, 0);
-        let of_second = std::iter::from_fn(|| ops.next_if(|op| op.due_us / 1_000_000 == number));
-        let counted = of_second.inspect(|op| match op.outcome {
-            _ if op.is_served => served += 1,
-            Outcome::Failed => failed += 1,
-            _ => unknown += 1,
-        });
-        let latencies = Latencies::of(counted.filter_map(latency_us));
-        seconds.push(Second {
-            start_ms: number as f64 * 1e3,
-            served,
-            failed,
-            unknown,
-            p50_us: latencies.quantile_us(0.5),
-            p99_us: latencies.quantile_us(0.99),
-            max_us: latencies.max_us(),
-        });
-    }
-    Series { name: load.name.clone(), seconds }
+    Series { name: load.name.clone(), seconds: by_second(facts.of_load(load).iter(), latency_us) }
 }
 
 fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {

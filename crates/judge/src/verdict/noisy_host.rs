@@ -13,7 +13,7 @@ use vaultquake_model::{
 };
 
 /// These say only that something took too long. The other violations of their invariants have no excuse.
-pub(crate) const TOO_LATE: [Code; 4] =
+const TOO_LATE: [Code; 4] =
     [Code::StormLoginsUnserved, Code::StormLeasesRemain, Code::NodesAgreedLate, Code::RaftIndexBehind];
 /// For so long after its time, a starved server may still be revoking a lease.
 const SLOW_REVOCATION_MS: f64 = 5_000.0;
@@ -57,12 +57,16 @@ pub(super) fn excuse_for_busy_machine(
             excuse(&mut row.verdict, &mut row.note, &why);
         }
     }
-    let is_late = |violation: &Violation| TOO_LATE.iter().any(|code| violation.code() == Some(code.name()));
     for row in invariants.iter_mut().filter(|row| !row.violations.is_empty()) {
-        if row.violations.iter().all(|violation| is_late(violation) || is_slow_revocation(violation)) {
+        if row.violations.iter().all(is_only_late) {
             excuse(&mut row.verdict, &mut row.note, &why);
         }
     }
+}
+
+/// Whether a slow machine can cause it.
+pub(crate) fn is_only_late(violation: &Violation) -> bool {
+    TOO_LATE.iter().any(|code| violation.code() == Some(code.name())) || is_slow_revocation(violation)
 }
 
 /// A token is refused by its time, but a lease ends only once a worker of the server has revoked it.

@@ -130,3 +130,49 @@ fn overload_excuses_a_lease_that_ends_a_little_late_and_no_token() {
         assert_eq!(judge(&with_cpu(run.build(), |_| used)).verdict, verdict, "{sent_ms} {used:?}");
     }
 }
+
+#[test]
+fn parallel_runs_that_fill_the_machine_after_the_fault_are_an_overload() {
+    let mut run = with_cpu(slow_failover(), |_| IDLE);
+    for entry in run.journal.iter_mut().filter(|entry| entry.t_ms > 12e3) {
+        if let Event::Cpu { siblings, .. } = &mut entry.event {
+            *siblings = 1.6;
+        }
+    }
+    check(&run, Verdict::Inconclusive, &[BY_LOAD]);
+}
+
+#[test]
+fn no_overload_excuses_a_cluster_that_logs_why_it_has_no_leader() {
+    use vaultquake_model::Role::{Active, Standby};
+    for (error, from_ms, role, fails) in [
+        ("failed to load response wrapping policy", 35e3, Standby, true),
+        ("context deadline exceeded", 35e3, Standby, false),
+        ("failed to load response wrapping policy", 13e3, Standby, false),
+        ("failed to load response wrapping policy", 35e3, Active, false),
+    ] {
+        let mut run = kill_run();
+        for (name, later_ms) in [("n1", 0.0), ("n2", 1e3), ("n3", 2e3)] {
+            run = run.log(
+                name,
+                from_ms + later_ms,
+                &format!("core: post-unseal setup failed: error=\"{error}\""),
+            );
+            run = run.event(
+                34e3,
+                Event::Role {
+                    node: node(name),
+                    role: if name == "n2" { role } else { Standby },
+                    previous_ms: 33.9e3,
+                },
+            );
+        }
+        let result = judge(&with_cpu(run.build(), |_| BUILDING));
+        assert_eq!(
+            result.verdict == Verdict::Fail && result.reasons[0].contains(error),
+            fails,
+            "{:?}",
+            result.reasons
+        );
+    }
+}

@@ -151,8 +151,8 @@ pub const NODE_FAULT: Precondition = Precondition {
 
 pub const LEADER_FAULT: Precondition = Precondition {
     is_missing: |it| it.no_step(|step| changes_leader(step, it.nodes())),
-    why: "no fault hits the leader while the other nodes keep running",
-    help: "use a fault with the target `leader`, `each` or a node id, or expect something else",
+    why: "no fault takes the leader out while the other nodes keep running",
+    help: "aim `kill`, `pause`, `isolate` or `hang-disk` at `leader`, `each` or a node id, or expect something else",
 };
 
 pub const PARTITION: Precondition = Precondition {

@@ -53,6 +53,7 @@ impl Step {
             | FaultKind::Corrupt
             | FaultKind::FillData
             | FaultKind::SlowDisk
+            | FaultKind::HangDisk
             | FaultKind::FailDisk => {
                 Some((NO_DATA, "disturb the storage instead, as with `kill: storage`, or use Raft"))
             }

@@ -100,6 +100,7 @@ kinds! {
     Corrupt => corruption::CORRUPT,
     MigrateSeal => seal_change::MIGRATE_SEAL,
     ForceRestore => seal_change::FORCE_RESTORE,
+    HangDisk => power::HANG_DISK,
 }
 
 impl FaultKind {
@@ -198,7 +199,7 @@ impl FaultKind {
     pub fn failing_disks(self) -> &'static [Disk] {
         match self {
             FaultKind::PowerLoss => &Disk::ALL,
-            FaultKind::FailDisk => &[Disk::Data],
+            FaultKind::FailDisk | FaultKind::HangDisk => &[Disk::Data],
             _ => &[],
         }
     }

@@ -37,3 +37,16 @@ pub static FAIL_DISK: Descriptor = Descriptor {
     end: End::Healed,
     options: &[],
 };
+
+pub static HANG_DISK: Descriptor = Descriptor {
+    name: "hang-disk",
+    description: "\
+        Makes every write to the node's data disk wait until the heal, while the server goes on sending \
+        heartbeats. `slow-disk` with `writes: 0/s` is the same. Needs root.",
+    example: "hang-disk: leader",
+    done: "with a hanging data disk",
+    targets: &allowed_targets::LIMITED,
+    effect: Effect::Disturbs,
+    end: End::Healed,
+    options: &[],
+};

@@ -18,7 +18,7 @@ pub struct SloReport {
     pub promises: Vec<PromiseRow>,
     /// Those that decide the verdict come first.
     pub findings: Vec<NightFinding>,
-    /// How the cluster differs from that of the last night or of `--against`, such as `nodes: 3 → 5`.
+    /// How the cluster differs from that of the last night or of `--against`, such as `nodes: 3 → 5` or `haproxy.cfg:10`.
     pub changes: Vec<String>,
     pub benchmarks: Vec<BenchmarkRow>,
     pub costs: Vec<FaultCost>,
@@ -45,6 +45,7 @@ impl FailOn {
 pub struct SuitePolicy {
     pub fail_on: FailOn,
     pub uses_spare_time: bool,
+    pub is_parallel: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -162,8 +163,11 @@ pub struct NightFinding {
     pub since_night: u64,
     /// How bad it was then, such as the length of an outage. Null if it has no size.
     pub size: Option<f64>,
-    /// Whether the cluster has changed since it was last shown.
+    /// Whether a change of the cluster may have ended it since it was last shown.
     pub has_cluster_changed: bool,
+    /// Whether every run on the unchanged cluster has shown it, and more than one.
+    #[serde(default)]
+    pub is_reproducible: bool,
     pub accepted: Option<String>,
 }
 
@@ -201,7 +205,8 @@ impl BenchmarkMetric {
     names!(Outage = "outage", ReadLatency = "read-latency");
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The gravest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BenchmarkOutcome {
     Worse,
@@ -233,6 +238,8 @@ pub struct NightHistory {
     pub findings: Vec<NightFinding>,
     pub settings: BTreeMap<String, String>,
     pub items: BTreeMap<String, ItemHistory>,
+    /// The Git commit of the twin's files in the last night without a regression.
+    pub baseline_commit: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -92,7 +92,7 @@ impl fmt::Display for SuiteItem {
     }
 }
 
-/// `suite.json`: what ran in a night, and what was left out. It is written again after each run, so the
+/// `suite.json`: what ran in a night, and what was left out. It is written again as runs end, so the
 /// results survive whatever happens later.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SuiteReport {

@@ -149,7 +149,7 @@ pub fn budget(result: &RunResult) -> Option<Block> {
         };
         let keeps = if budget.projected_month_percent >= budget.target_percent { "keeps" } else { "breaks" };
         let before = format!(
-            "The faults of this run cost {burned} of service (the failed share multiplied by the time, for \
+            "The faults of this run cost {burned} of service (outages and the failed share of other seconds, for \
              the worst workload and route), which is {share} of a month's budget. With {failures} a month, \
              each with the same average cost, the availability of the month would be "
         );

@@ -282,6 +282,7 @@ pub(crate) fn for_run(
         FaultKind::Kill => Box::new(PerNode(kill::Kill)),
         FaultKind::PowerLoss => Box::new(PerNode(power_loss::PowerLoss)),
         FaultKind::FailDisk => Box::new(power_loss::FailDisk::default()),
+        FaultKind::HangDisk => Box::new(PerNode(power_loss::HangDisk::default())),
         FaultKind::Join => Box::new(PerNode(members::Join)),
         FaultKind::RemovePeer => Box::new(PerNode(members::RemovePeer)),
         FaultKind::Corrupt => {

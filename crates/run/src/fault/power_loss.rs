@@ -1,12 +1,13 @@
-//! `power-loss` and `fail-disk`. Both cut a file system off from its device: the first after the server was killed, the second
-//! while it runs.
+//! `power-loss`, `fail-disk` and `hang-disk`. All cut a file system off from its device: the first after the server was killed,
+//! the others while it runs.
 
 use super::per_node::{NodeFault, PerNode};
 use super::{Applied, FaultContext, FaultError, Injected, JointFault, symptoms};
-use std::sync::{Arc, OnceLock};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 use vaultquake_cluster::backend::{Ability, Signal};
-use vaultquake_cluster::machine::{MountedDisk, blocking, cut_power};
+use vaultquake_cluster::machine::{FrozenDisk, MountedDisk, blocking, cut_power};
 use vaultquake_model::error::{Context, Error};
 use vaultquake_model::{DamageEvent, DamageProbe, Disk, NodeId};
 
@@ -113,6 +114,36 @@ impl NodeFault for DiskErrors {
         };
         remount(context, node).await?;
         Ok(format!("{ended}; its disk is mounted again; {}", context.start_and_unseal(node).await?))
+    }
+}
+
+#[derive(Default)]
+pub struct HangDisk {
+    frozen: Mutex<BTreeMap<NodeId, FrozenDisk>>,
+}
+
+impl NodeFault for HangDisk {
+    fn needs(&self) -> &'static [Ability] {
+        &[Ability::FillDisk]
+    }
+
+    async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
+        let disk = disk(context, node, Disk::Data)?;
+        let frozen = blocking(move || disk.freeze()).await.context("cannot make the disk hang")?;
+        let at_ms = context.journal.ms_of(frozen.since);
+        self.frozen.lock().unwrap().insert(node.clone(), frozen);
+        Ok(Applied { at_ms, evidence: format!("a test write to the data disk of {node} does not return") })
+    }
+
+    async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
+        let frozen = self
+            .frozen
+            .lock()
+            .unwrap()
+            .remove(node)
+            .ok_or_else(|| FaultError::NotApplicable("its disk does not hang".into()))?;
+        blocking(move || frozen.thaw()).await.context("the disk still hangs")?;
+        Ok(format!("the test write has returned; {}", context.serves_again(node).await?))
     }
 }
 

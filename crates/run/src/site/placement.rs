@@ -11,7 +11,7 @@ use vaultquake_model::error::Result;
 use vaultquake_model::{ConfigFile, FaultKind, InvariantId, NodeHost, Placement, Scenario, bail};
 
 /// These faults write a node's configuration or certificate, or know the nodes by Vaultquake's ids.
-const NEED_REWRITING: [FaultKind; 9] = {
+const NEED_REWRITING: [FaultKind; 10] = {
     use FaultKind::*;
     [
         Lose,
@@ -20,6 +20,7 @@ const NEED_REWRITING: [FaultKind; 9] = {
         RenewCertificate,
         ExpireCertificate,
         FailDisk,
+        HangDisk,
         Corrupt,
         MigrateSeal,
         ForceRestore,

@@ -91,7 +91,7 @@ pub(crate) struct RawOptions {
     /// node must serve every request.
     #[schemars(with = "Option<DurationText>")]
     pub rest: Option<Text>,
-    /// For `slow-disk`: how many writes reach the disk, such as `20/s`.
+    /// For `slow-disk`: how many writes reach the disk, such as `20/s`. With `0/s` it hangs.
     #[schemars(with = "Option<RateText>")]
     pub writes: Option<Text>,
     /// For `limit-cpu`: number of CPU cores, from 0.01 to 64.
@@ -185,7 +185,12 @@ impl<'de> Deserialize<'de> for RawStep {
             fn visit_map<A: MapAccess<'de>>(self, keys: A) -> Result<RawStep, A::Error> {
                 let mut faults = Vec::new();
                 let sorter = Sorter { keys, faults: &mut faults };
-                let options = RawOptions::deserialize(MapAccessDeserializer::new(sorter))?;
+                let mut options = RawOptions::deserialize(MapAccessDeserializer::new(sorter))?;
+                if let [RawFault { kind: kind @ FaultKind::SlowDisk, .. }] = &mut faults[..]
+                    && options.writes.take_if(|writes| writes.value == "0/s").is_some()
+                {
+                    *kind = FaultKind::HangDisk;
+                }
                 faults.sort_by_key(|fault| fault.kind);
                 Ok(RawStep { options, faults })
             }

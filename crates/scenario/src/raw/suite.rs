@@ -29,6 +29,9 @@ pub(crate) struct RawSuite {
     pub fail_on: Option<Text>,
     /// Whether the time that is left goes to scenarios of other nights, first those that have waited longest. Defaults to false.
     pub use_spare_time: Option<bool>,
+    /// Whether runs share the machine, as far as it has room. The first group, repeats and scenarios that judge latency still
+    /// run alone. Defaults to false.
+    pub parallel: Option<bool>,
     /// The groups, in the order in which they run. If time is short, the last ones are left out first.
     #[schemars(length(min = 1))]
     pub groups: Spanned<Vec<Spanned<RawGroup>>>,

@@ -4,7 +4,7 @@ use super::link;
 use crate::error_collector::ErrorCollector;
 use crate::raw::step::{RawFault, RawOptions, RawStep};
 use crate::spanned::Spanned;
-use crate::yaml::Text;
+use crate::yaml::{Text, shorten};
 use vaultquake_model::{ByteCount, Disk, FaultKind, Rate, ResourceFault, Span};
 
 /// Below this range nothing would be written between two heartbeats. Above it the limit would have no effect.
@@ -45,12 +45,12 @@ pub(crate) fn check(
         }
         FaultKind::SlowDisk => {
             let Some(text) = &raw.writes else { return needs("writes", "20/s") };
-            let writes = checker.quantity::<Rate>(text)?;
-            if !WRITES_PER_S.contains(&writes.0) || writes.0.fract() != 0.0 {
-                let help = "use a whole number from 1/s to 10000/s, as the kernel requires";
-                checker.error(text, format!("a disk cannot be limited to {writes}"), help);
+            let is_possible = |writes: &Rate| WRITES_PER_S.contains(&writes.0) && writes.0.fract() == 0.0;
+            let Some(writes) = text.value.parse().ok().filter(is_possible) else {
+                let help = "use a whole number from 1/s to 10000/s, as the kernel requires, or 0/s for a disk that hangs";
+                checker.error(text, format!("a disk cannot be limited to {}", shorten(&text.value)), help);
                 return None;
-            }
+            };
             ResourceFault::SlowDisk { writes }
         }
         FaultKind::LimitCpu => {

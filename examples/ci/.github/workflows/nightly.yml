@@ -19,6 +19,9 @@ jobs:
     timeout-minutes: 75
     steps:
       - uses: actions/checkout@v6
+        with:
+          # With `--like`, a night compares your files with those of an earlier commit.
+          fetch-depth: 0
       - name: Run the suite
         id: vaultquake
         # Replace OWNER/REPOSITORY with the repository of Vaultquake.

@@ -1,0 +1,120 @@
+//! Whether the machine has room for one more parallel run.
+//!
+//! A server that falls behind its load gets ever more connections, and does not catch up. So each run reserves the cores that
+//! it needs while all its nodes serve, although it takes less during setup and outages. What a request costs on this machine
+//! and server is learnt from the runs that have passed.
+
+use crate::schedule::{BusyShare, Places};
+use vaultquake_cluster::machine;
+use vaultquake_model::{RunResult, Scenario, Verdict, Workload};
+
+/// A scenario has more load than a drill, and weighs as much as this many of a drill's servers.
+const WEIGHT: u32 = 8;
+const USABLE_SHARE: f64 = 0.95;
+/// In a moving average.
+const SHARE_OF_LATEST: f64 = 0.3;
+/// That of Vault with an audit device on a virtual core, until a run has passed.
+const ASSUMED_READ_S: f64 = 0.005;
+/// What an idle node and its observers cost each second, in reads.
+const READS_PER_NODE: f64 = 8.0;
+/// For what a run sends as fast as it can: many secrets or leases, the revocations that a new leader
+/// catches up on, or the walks through the API of an upgrade.
+const BULK_CORES: f64 = 0.4;
+
+/// What one request costs, in reads.
+fn reads_per_request(workload: Workload) -> f64 {
+    match workload {
+        Workload::Program => 100.0,
+        _ if workload.reads_a_secret() => 1.0,
+        _ => 3.0,
+    }
+}
+
+pub struct Admission {
+    pub runs_max: u16,
+    cores: f64,
+    busy_share: BusyShare,
+    busy_cores: f64,
+    /// What other programs and the hypervisor took during the last runs.
+    foreign_cores: f64,
+    /// The CPU time of the servers in the runs that have passed, and their work in reads.
+    spent_s: f64,
+    reads: f64,
+}
+
+impl Admission {
+    /// `jobs` is that of `--jobs`.
+    pub fn new(jobs: Option<u16>) -> Self {
+        Self {
+            runs_max: jobs.unwrap_or_else(|| Places::of_this_machine(WEIGHT).now),
+            cores: machine::facts().cores.into(),
+            busy_share: BusyShare::watch(),
+            busy_cores: 0.0,
+            foreign_cores: 0.0,
+            spent_s: ASSUMED_READ_S,
+            reads: 1.0,
+        }
+    }
+
+    /// To be called after each window.
+    pub fn measure(&mut self) {
+        self.busy_cores += SHARE_OF_LATEST * (self.busy_share.take() * self.cores - self.busy_cores);
+    }
+
+    pub fn learn(&mut self, scenario: &Scenario, result: &RunResult) {
+        let foreign_s = result.control.cpu_s.other + result.control.cpu_s.steal;
+        self.foreign_cores +=
+            SHARE_OF_LATEST * (foreign_s / result.control.windows.max(1) as f64 - self.foreign_cores);
+        if result.verdict != Verdict::Pass || has_bulk(scenario) {
+            return;
+        }
+        let whole = || result.load.iter().filter(|row| row.phase == "all");
+        let served_share = whole().map(|row| row.ok).sum::<u64>() as f64
+            / whole().map(|row| row.planned).sum::<u64>().max(1) as f64;
+        self.spent_s += result.control.cpu_s.servers;
+        self.reads += reads_per_second(scenario, served_share) * result.control.windows as f64;
+    }
+
+    pub fn cores_for(&self, scenario: &Scenario) -> f64 {
+        reads_per_second(scenario, 1.0) * self.spent_s / self.reads
+            + if has_bulk(scenario) { BULK_CORES } else { 0.0 }
+    }
+
+    /// `reserved` has the cores of each run that is going on.
+    pub fn has_room(&self, scenario: &Scenario, reserved: &[f64]) -> bool {
+        let taken = self.busy_cores.max(self.foreign_cores + reserved.iter().sum::<f64>());
+        reserved.is_empty()
+            || reserved.len() < self.runs_max.into()
+                && taken + self.cores_for(scenario) <= USABLE_SHARE * self.cores
+    }
+}
+
+fn reads_per_second(scenario: &Scenario, served_share: f64) -> f64 {
+    let of_load: f64 =
+        scenario.load.iter().map(|load| load.rate.highest() * reads_per_request(load.workload)).sum();
+    of_load * served_share + READS_PER_NODE * f64::from(scenario.blueprint.nodes)
+}
+
+fn has_bulk(scenario: &Scenario) -> bool {
+    scenario.keys.is_some_and(|keys| keys > 1_000)
+        || scenario.deployment.fill.is_some()
+        || scenario.uses_a_database()
+        || scenario.replaces_versions()
+        || scenario.timeline.iter().any(|step| step.count.is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::suite::plan::tests::shipped;
+
+    #[test]
+    fn a_quiet_moment_gives_no_room_that_is_reserved_and_one_run_always_has_room() {
+        let (plan, mut admission) = (shipped(0), Admission { cores: 2.0, ..Admission::new(Some(4)) });
+        let [heavy, light] = [0, 3].map(|place| &plan.tonight[place].planned.scenario);
+        let reserved = [admission.cores_for(heavy)];
+        assert!(admission.has_room(light, &reserved) && !admission.has_room(heavy, &reserved));
+        admission.foreign_cores = 1.0;
+        assert!(!admission.has_room(light, &reserved) && admission.has_room(heavy, &[]));
+    }
+}

@@ -1,0 +1,175 @@
+//! The twin that takes turns with tonight's in the benchmark: that of `--against`, or of the files of an earlier night.
+//!
+//! The user's files can hold secrets, so the history has only their commit, and Git supplies their content.
+
+use super::launcher::Launcher;
+use crate::error::CommandError;
+use crate::interrupts::Interrupts;
+use crate::options::RunOptions;
+use crate::progress_output::Console;
+use crate::twin_of_run::TwinOfRun;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::Arc;
+use tempfile::TempDir;
+use vaultquake_model::error::Result;
+use vaultquake_model::{BenchmarkMetric, NightHistory, bail};
+
+pub struct Baseline {
+    pub launcher: Launcher,
+    /// Where tonight's files differ from its own, such as `haproxy.cfg:10`.
+    pub edits: Vec<String>,
+    _checkout: Option<TempDir>,
+}
+
+impl Baseline {
+    pub fn read(
+        paths: Vec<PathBuf>,
+        typed: &RunOptions,
+        terminal: &Arc<Console>,
+        interrupts: &Arc<Interrupts>,
+    ) -> Result<Self, CommandError> {
+        let mut options = RunOptions { out: typed.out.join("against/runs"), ..typed.clone() };
+        options.like.like = paths;
+        let cluster = TwinOfRun::read(&options, terminal, interrupts)
+            .map_err(|error| CommandError { why: error.why.replacen("--like", "--against", 1), ..error })?;
+        Ok(Self { launcher: Launcher::new(cluster, terminal.clone()), edits: Vec::new(), _checkout: None })
+    }
+
+    /// # Errors
+    /// Why there is none, for the report.
+    pub fn of_earlier_night(
+        history: &NightHistory,
+        typed: &RunOptions,
+        terminal: &Arc<Console>,
+        interrupts: &Arc<Interrupts>,
+    ) -> Result<Self> {
+        let files = TrackedFiles::find(&typed.like.like)
+            .ok_or("that needs a twin whose files are in Git, or --against")?;
+        let commit = history.baseline_commit.as_ref().ok_or("no earlier night had committed files")?;
+        let edits = files.edits_since(commit)?;
+        // Only a comparison can show that reads are fast again.
+        if edits.is_empty()
+            && history.findings.iter().all(|finding| finding.key.check != BenchmarkMetric::ReadLatency.name())
+        {
+            bail!("your files have not changed");
+        }
+        terminal.line(&format!("the benchmark takes turns with your files of commit {commit:.8}"));
+        let (checkout, paths) = files.check_out(commit)?;
+        let read = Self::read(paths, typed, terminal, interrupts).map_err(|error| {
+            terminal.line(&error.why);
+            format!("your files of commit {commit:.8} give no twin")
+        })?;
+        Ok(Self { edits, _checkout: Some(checkout), ..read })
+    }
+}
+
+/// The paths of `--like`, if they are all in one repository.
+pub struct TrackedFiles {
+    root: PathBuf,
+    /// Relative to the root.
+    paths: Vec<PathBuf>,
+}
+
+impl TrackedFiles {
+    pub fn find(like: &[PathBuf]) -> Option<Self> {
+        let paths: Vec<_> = like.iter().map(|path| path.canonicalize().ok()).collect::<Option<_>>()?;
+        let root =
+            PathBuf::from(output(git(folder_of(paths.first()?)).args(["rev-parse", "--show-toplevel"]))?);
+        output(git(&root).args(["ls-files", "--error-unmatch", "--"]).args(&paths))?;
+        let paths = paths
+            .iter()
+            .map(|path| Some(path.strip_prefix(&root).ok()?.to_owned()))
+            .collect::<Option<_>>()?;
+        Some(Self { root, paths })
+    }
+
+    /// `None` if they have changes that are not committed.
+    pub fn commit(&self) -> Option<String> {
+        output(git(&self.root).args(["rev-parse", "HEAD"]))
+            .filter(|head| self.edits_since(head).is_ok_and(|edits| edits.is_empty()))
+    }
+
+    /// Each changed file with its first changed line. A file counts with its folder, because it can name its neighbours.
+    fn edits_since(&self, commit: &str) -> Result<Vec<String>> {
+        let diff = |options: &[&str], paths: &[PathBuf]| {
+            output(
+                git(&self.root)
+                    .args(["diff", "--no-color", "--no-ext-diff"])
+                    .args(options)
+                    .args([commit, "--"])
+                    .args(paths),
+            )
+        };
+        let folders =
+            Vec::from_iter(self.paths.iter().map(|path| folder_of(&self.root.join(path)).to_owned()));
+        let is_id = commit.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let Some(names) = is_id.then(|| diff(&["--name-only", "-z"], &folders)).flatten() else {
+            bail!("this clone lacks the commit {commit:.8} of the earlier night; fetch the whole history")
+        };
+        let with_line = |name: &str| {
+            let hunks = diff(&["--unified=0"], &[name.into()])?;
+            let added = hunks.lines().find_map(|line| line.strip_prefix("@@ ")?.split_once(" +"))?.1;
+            Some(format!("{name}:{}", added.split([',', ' ']).next()?))
+        };
+        Ok(names.split_terminator('\0').map(|name| with_line(name).unwrap_or(name.into())).collect())
+    }
+
+    /// With an index of its own, so that the repository stays as it is.
+    fn check_out(&self, commit: &str) -> Result<(TempDir, Vec<PathBuf>)> {
+        let private = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+        let folder = tempfile::Builder::new().permissions(private).tempdir()?;
+        let root = folder.path().join("files").join(self.root.file_name().unwrap_or_default());
+        let prefix = format!("--prefix={}/", root.display());
+        for arguments in [&["read-tree", commit][..], &["checkout-index", "--all", &prefix]] {
+            output(git(&self.root).args(arguments).env("GIT_INDEX_FILE", folder.path().join("index")))
+                .ok_or_else(|| format!("Git cannot check out the commit {commit:.8}"))?;
+        }
+        Ok((folder, self.paths.iter().map(|path| root.join(path)).collect()))
+    }
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|_| path.is_file()).unwrap_or(path)
+}
+
+fn git(folder: &Path) -> Command {
+    let mut command = Command::new("git");
+    command.args(["--literal-pathspecs", "--no-optional-locks"]).current_dir(folder);
+    command
+}
+
+fn output(command: &mut Command) -> Option<String> {
+    let output = command.output().ok().filter(|output| output.status.success())?;
+    Some(String::from_utf8_lossy(&output.stdout).trim_end().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+
+    #[test]
+    fn the_earlier_files_come_from_git_and_the_present_ones_stay() {
+        let repository = tempfile::tempdir().unwrap();
+        let run = |arguments: &str| output(git(repository.path()).args(arguments.split(' '))).unwrap();
+        let like = [repository.path().join("my files")];
+        fs::create_dir(&like[0]).unwrap();
+        fs::write(like[0].join("a.hcl"), "old").unwrap();
+        run("init");
+        assert!(TrackedFiles::find(&like).is_none());
+        run("add .");
+        run("-c user.name=test -c user.email=test@example.test -c commit.gpgsign=false commit -m first");
+        let files = TrackedFiles::find(&like).unwrap();
+        let commit = files.commit().unwrap();
+        fs::write(like[0].join("a.hcl"), "newer").unwrap();
+        assert_eq!(files.commit(), None);
+        let (_checkout, earlier) = files.check_out(&commit).unwrap();
+        assert_eq!(
+            [&earlier[0], &like[0]].map(|folder| fs::read_to_string(folder.join("a.hcl")).unwrap()),
+            ["old", "newer"]
+        );
+        assert_eq!(files.edits_since(&commit).unwrap(), ["my files/a.hcl:1"]);
+        assert!(files.edits_since("0123abcd").is_err() && files.edits_since("--cached").is_err());
+    }
+}
