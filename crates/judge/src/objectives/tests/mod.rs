@@ -475,9 +475,9 @@ fn the_budget_is_burned_by_what_the_faults_made_fail() {
     let run = kill_run().build();
     let budget = budget(&Facts::of(&run)).expect("availability is promised");
     assert!((budget.month_budget_ms - 259_200.0).abs() < 1e-3);
-    // 220 of 560 writes failed in the 28 s after the fault.
-    assert!((budget.burned_ms - 11_000.0).abs() < 10.0, "{budget:?}");
-    assert!((budget.burned_share_percent - 4.2438).abs() < 1e-2);
+    // Writes failed for 11 s, and the next response took 2 ms.
+    assert!((budget.burned_ms - 11_002.0).abs() < 1e-6, "{budget:?}");
+    assert!((budget.burned_share_percent - 4.2446).abs() < 1e-3);
     assert!((budget.projected_month_percent - 99.9995756).abs() < 1e-6);
     assert_eq!(super::budget(&Facts::of(&steady_run().build())), None);
 }
