@@ -2,6 +2,7 @@
 //!
 //! Normally this is one second. Without a leader no lease can end, so the second starts when a node leads again.
 //! A leader that works off the leases that ended meanwhile gets a tenth of a second more for each one that it removes in time.
+//! A lease that ends just after the takeover waits behind them, so it gets that time too.
 //! While the database is down, the server cannot drop the role and tries again. Its delay doubles with each attempt
 //! (20 s, 40 s, …) and varies by up to half. After the database is back, the server may finish the current delay.
 //!
@@ -26,6 +27,8 @@ pub(super) struct Grace<'f> {
     clocks: &'f Clocks,
     /// Start, end, and the time that the server has after the end. Sorted by time.
     disruptions: Vec<(f64, f64, f64)>,
+    /// From each takeover until the leader must have caught up.
+    backlogs: Vec<RangeInclusive<f64>>,
     /// How long each acknowledged request that used the database took.
     requests: Spans<f64>,
     without_leader_ms: f64,
@@ -49,6 +52,7 @@ impl<'f> Grace<'f> {
             (from_ms, to_ms, later_ms.fold(GRACE_MS, extend))
         };
         let mut disruptions: Vec<_> = leaderless.iter().map(with_backlog).collect();
+        let backlogs = disruptions.iter().map(|(_, to_ms, granted_ms)| *to_ms..=to_ms + granted_ms).collect();
         let retry = |(from_ms, to_ms): (f64, f64)| {
             (from_ms, to_ms, GRACE_MS + next_attempt_within_ms(to_ms - from_ms))
         };
@@ -64,6 +68,7 @@ impl<'f> Grace<'f> {
             without_database_ms: length(&watch.away),
             requests: requests(operations),
             disruptions,
+            backlogs,
         }
     }
 
@@ -74,7 +79,8 @@ impl<'f> Grace<'f> {
 
     /// The time until which a role may exist if its lease ended at `end_ms`.
     pub fn until_ms(&self, end_ms: f64) -> f64 {
-        let mut until_ms = end_ms + GRACE_MS;
+        let backlogs = self.backlogs.iter().filter(|backlog| backlog.contains(&end_ms));
+        let mut until_ms = backlogs.map(|backlog| *backlog.end()).fold(end_ms + GRACE_MS, f64::max);
         for (from_ms, to_ms, granted_ms) in &self.disruptions {
             if *from_ms > until_ms {
                 break;
@@ -182,6 +188,15 @@ fn leaderless(facts: &Facts) -> Vec<(f64, f64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lease_that_ends_after_the_takeover_waits_only_for_the_backlog() {
+        let run = vaultquake_model::testing::RunBuilder::new().build();
+        let facts = Facts::of(&run);
+        let grace =
+            Grace { backlogs: vec![10e3..=13e3], ..Grace::new(&facts, &Watch::from_facts(&facts), &[], &[]) };
+        assert_eq!([5e3, 10.5e3, 12.5e3].map(|end_ms| grace.until_ms(end_ms)), [6e3, 13e3, 13.5e3]);
+    }
 
     #[test]
     fn the_delay_doubles_with_each_attempt_that_must_have_failed() {
