@@ -8,10 +8,11 @@ load:
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 10s
 timeline:
-  - { at: 0s, seal: follower, heal_after: 15s }
+  - { at: 0s, seal: follower, heal_after: 60s }
 alerts:
-  scale: 0.1
-  fires: [{ alert: SealStatus, within: 12s }]
-recovery: { hold: 10s }
+  # With a smaller scale, a few slow requests make HighLatency fire.
+  scale: 0.5
+  fires: [{ alert: SealStatus, within: 55s }]
+recovery: { hold: 15s }
 expect: [alerts]
 tags: [alerts]

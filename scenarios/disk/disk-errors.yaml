@@ -8,7 +8,8 @@ load:
 steady: 5s
 timeline:
   - { at: 0s, fail-disk: follower, heal_after: 15s }
-  - { at: 20s, fail-disk: leader, heal_after: 25s, when: whole }
+  # The follower has just restarted, and then waits longer for an election (docs/outages.md).
+  - { at: 20s, fail-disk: leader, heal_after: 45s, when: whole }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
 expect: [failover.mttr, no-lost-writes, linearizable, single-leader, recovery.redundancy, damage-noticed, replicas-equal]

@@ -84,7 +84,7 @@ impl WorkloadFactory {
             Workload::Kv2Metadata => Arc::new(kv2_metadata::Kv2Metadata { keys }),
             Workload::Kv2Write => Arc::new(kv2_write::Kv2Write::new(keys)),
             Workload::Kv2Cas if keys.cas().is_empty() => {
-                Arc::new(kv2_contended_cas::Kv2ContendedCas { keys })
+                Arc::new(kv2_contended_cas::Kv2ContendedCas { keys, uncontended: Default::default() })
             }
             Workload::Kv2Cas => self.kv2_cas.clone(),
             how @ (Workload::Kv2Delete | Workload::Kv2Undelete | Workload::Kv2Destroy) => {
