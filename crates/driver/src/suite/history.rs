@@ -43,6 +43,20 @@ impl HistoryFile {
         self.histories.get(&self.key).cloned().unwrap_or_default()
     }
 
+    /// For the page of a first night, because a cluster that was renamed would otherwise lose its findings unnoticed.
+    pub fn other_names(&self) -> impl Iterator<Item = String> {
+        let others = self
+            .histories
+            .iter()
+            .filter(|(_, history)| !self.histories.contains_key(&self.key) && history.nights > 0);
+        others.map(|(other, _)| {
+            format!(
+                "the history: `{}` is new in {FILE}, and the findings of `{other}` do not count for it",
+                self.key
+            )
+        })
+    }
+
     pub fn write(&mut self, own: NightHistory, out: &RunFolder) -> Result<(), RecordError> {
         self.histories.insert(self.key.clone(), own);
         out.write_whole(FILE, &serde_json::to_vec(self).expect("model types serialise")).map(drop)
@@ -52,6 +66,16 @@ impl HistoryFile {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_renamed_cluster_is_told_of_its_history() {
+        let out = tempfile::tempdir().unwrap();
+        let read = |key: &str| HistoryFile::read(out.path(), key.into()).unwrap();
+        read("old")
+            .write(NightHistory { nights: 1, ..Default::default() }, &RunFolder::at(out.path()))
+            .unwrap();
+        assert_eq!(["old", "new"].map(|key| read(key).other_names().count()), [0, 1]);
+    }
 
     #[test]
     fn a_damaged_history_is_not_taken_for_an_empty_one() {

@@ -57,6 +57,7 @@ impl SuiteRunner {
         evidence.history = history.own();
         evidence.against = baseline.as_ref().map(|_| Vec::new());
         evidence.edits = baseline.as_ref().map(|baseline| baseline.edits.clone()).unwrap_or_default();
+        evidence.edits.extend(history.other_names());
         spare.sort_by_cached_key(|entry| {
             evidence.history.items.get(&entry.item.to_string()).map(|item| item.last_run)
         });

@@ -3,8 +3,8 @@
 use crate::compare::experiment::{Settings, settings};
 use crate::disruption::{Disruption, Meter};
 use vaultquake_model::{
-    AcceptedCheck, ChartData, FailOn, FindingKind, LoadRow, NightHistory, Objective, ObjectiveId, Phase,
-    Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict, needs_the_whole_machine,
+    AcceptedCheck, ChartData, FailOn, FindingKey, FindingKind, LoadRow, NightHistory, Objective, ObjectiveId,
+    Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict, needs_the_whole_machine,
 };
 
 /// The words of a balancer's file that are followed by a number that times its health checks. No other part is recorded.
@@ -190,6 +190,14 @@ impl<'n> Night<'n> {
             item.runs.retain(|run| !run.is_crowded_out());
         }
         Self { evidence, suite, items }
+    }
+
+    /// The runs that can refute a finding. The name of an upgrade has its versions, so the next upgrade inherits a violation.
+    pub fn heir(&self, key: &FindingKey) -> Option<&ItemRuns<'n>> {
+        let is_orphan = key.kind == FindingKind::Violation
+            && self.suite.left_out.iter().all(|left| left.item.to_string() != key.item);
+        self.item(&key.item)
+            .or_else(|| self.items.iter().find(|item| is_orphan && item.item.scenario == key.scenario))
     }
 
     pub fn item(&self, name: &str) -> Option<&ItemRuns<'n>> {

@@ -14,7 +14,9 @@ use crate::compare::metrics::sample;
 use std::collections::BTreeMap;
 use vaultquake_model::FindingKind::{Error, Failure, Inconclusive, Regression, Violation};
 use vaultquake_model::FindingStatus::{Flaky, Gone, Known, New};
-use vaultquake_model::{BenchmarkOutcome, FailOn, FindingKey, LeftOutFor, NightFinding, PromiseStatus};
+use vaultquake_model::{
+    BenchmarkOutcome, FailOn, FindingKey, LeftOutFor, NightFinding, PromiseStatus, SuiteItem,
+};
 
 pub(super) const RUNS_TO_CONFIRM: usize = 2;
 const GROWTH_THAT_IS_NEWS: f64 = 1.5;
@@ -78,7 +80,7 @@ fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> BTreeMap<Finding
         }
     }
     for (key, tally) in all.iter_mut().filter(|(key, _)| key.kind != Regression) {
-        tally.refuted = night.item(&key.item).map_or(0, |item| item.refutations(key));
+        tally.refuted = night.heir(key).map_or(0, |item| item.refutations(key));
     }
     for (item, row) in night.items.iter().filter_map(|item| Some((item, benchmark::compare(night, item)?))) {
         let tally = all.entry(item.key(Regression, row.metric.name())).or_default();
@@ -196,8 +198,13 @@ fn is_in_suite(night: &Night, key: &FindingKey) -> bool {
     match key.item.as_str() {
         "" => night.evidence.promises.iter().any(|promise| promise.id == key.check),
         name => {
-            night.item(name).is_some()
-                || night.suite.left_out.iter().any(|left| left.item.to_string() == name)
+            let may_inherit = |item: &SuiteItem| key.kind == Violation && item.scenario == key.scenario;
+            night.heir(key).is_some()
+                || night
+                    .suite
+                    .left_out
+                    .iter()
+                    .any(|left| left.item.to_string() == name || may_inherit(&left.item))
         }
     }
 }

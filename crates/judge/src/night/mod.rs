@@ -79,11 +79,10 @@ impl NightEvidence {
             FindingStatus::Flaky => findings::runs_to_refute(finding, Some(item)),
             FindingStatus::Known | FindingStatus::Gone => 0,
         };
-        self.judge(suite)
-            .findings
-            .iter()
-            .any(|finding| finding.key.item == item.name && item.runs.len() < runs_wanted(finding))
-            || benchmark::wants_repeat(&night, item)
+        self.judge(suite).findings.iter().any(|finding| {
+            night.heir(&finding.key).is_some_and(|heir| heir.name == item.name)
+                && item.runs.len() < runs_wanted(finding)
+        }) || benchmark::wants_repeat(&night, item)
     }
 
     /// The history for the next night. Nobody may have read a night that did not end, so it adds only its safety violations.

@@ -225,6 +225,13 @@ fn latency_is_compared_only_with_runs_that_took_turns() {
     nights.evidence.against = Some(reads(1_000));
     nights.expect(reads(1_100), Pass, &[]);
     nights.expect(reads(1_300), Fail, &[New]);
+    for (medians_us, is_noisy) in [([1_000, 1_000, 1_050], false), ([700, 1_000, 1_900], true)] {
+        let Nights { mut evidence, suite } = Nights::new();
+        (evidence.against, evidence.runs) =
+            (Some(reads(1_000)), medians_us.map(|us| reads(us).remove(0)).into());
+        assert_eq!(evidence.wants_repeat(&suite, &item(BENCHMARK)), is_noisy);
+        assert_eq!(evidence.judge(&suite).benchmarks[0].summary.contains("could hide"), is_noisy);
+    }
 }
 
 #[test]
@@ -348,4 +355,22 @@ fn a_slower_health_check_shows_behind_elections_that_vary_more() {
     nights.evidence.against = Some(with_lag(0.3));
     nights.expect(with_lag(0.6), Pass, &[]);
     assert!(nights.expect(with_lag(2.0), Fail, &[New]).findings[0].summary.contains("the balancer"));
+}
+
+#[test]
+fn a_lost_write_outlasts_the_versions_in_the_name_of_its_run() {
+    let night = |version: &str, mut upgrades: Vec<NightRun>| {
+        upgrades.iter_mut().for_each(|run| run.listed.item.server = Some(version.into()));
+        [
+            edited(runs(BENCHMARK, &[9.0]), |run| {
+                drop(run.settings.insert("version".into(), version.into()))
+            }),
+            upgrades,
+        ]
+        .concat()
+    };
+    let mut nights = Nights::new();
+    nights.expect(night("1", edited(runs(OTHER, &[9.0]), lose_a_write)), Fail, &[New]);
+    nights.expect(night("2", Vec::new()), Fail, &[Known]);
+    nights.expect(night("2", runs(OTHER, &[9.0, 9.0])), Pass, &[Gone]);
 }
