@@ -19,6 +19,8 @@ use vaultquake_model::{Edit, Impact, Phrase, SettingChange, SettingValue};
 
 const OTHER_OUTPUT: &str = "The same input gets another HMAC or convergent ciphertext, so a client that searches by \
                             it finds nothing, unless it sends `key_version`";
+const OTHER_KEY: &str =
+    "Whoever verifies or decrypts with a copy of the old key fails at what the new one makes";
 const TRIED: &str = "No request that was tried loses or gains access to what existed";
 /// The default of the provider's `max_lease_ttl_seconds`.
 const TERRAFORM_TTL_NS: u64 = 1_200_000_000_000;
@@ -158,16 +160,7 @@ impl Evidence<'_> {
                     }
                     _ => Impact::new(Undecided, "The copy does not show who knows the old password"),
                 },
-                (_, "keys" | "latest_version") if is_rotated => {
-                    let key = &object.stored[0];
-                    let of_hmacs =
-                        self.users(|used| object.serves(&used.path) && used.path.contains("/hmac/"));
-                    match of_hmacs.filter(|users| !users.is_empty()) {
-                        Some(users) => Impact::new(Undecided, OTHER_OUTPUT).concerning(users),
-                        None if key["convergent_encryption"] == true => Impact::new(Undecided, OTHER_OUTPUT),
-                        None => Impact::new(Inferred, "The older versions of the key stay"),
-                    }
-                }
+                (_, "keys" | "latest_version") if is_rotated => self.rotation(object),
                 (Subject::Other(Some(mount)), "issuer" | "client_id") if mount.plugin == "identity" => {
                     let users = self
                         .users(|used| object.serves(&used.path) && used.path != object.path)
@@ -222,6 +215,23 @@ impl Evidence<'_> {
         }
         if edit.impacts.is_empty() {
             edit.impacts.push(Impact::new(Inferred, "Its settings have the same effect"));
+        }
+    }
+
+    /// Every request for a rotated transit key still succeeds, but clients can compute with what it returns.
+    fn rotation(&self, key: &Object) -> Impact {
+        let users = |parts: &[&str]| {
+            self.users(|used| key.serves(&used.path) && parts.iter().any(|part| used.path.contains(part)))
+                .filter(|users| !users.is_empty())
+        };
+        let is_deterministic = key.stored[0]["convergent_encryption"] == true
+            || self.log.is_none() && key.returned[0]["type"] == "hmac";
+        let signers = users(&["/sign/"]).filter(|_| users(&["/verify/"]).is_none());
+        match (users(&["/hmac/", "/cmac/"]), users(&["/export/"]).or(signers)) {
+            (Some(users), _) => Impact::new(Undecided, OTHER_OUTPUT).concerning(users),
+            _ if is_deterministic => Impact::new(Undecided, OTHER_OUTPUT),
+            (_, Some(users)) => Impact::new(Undecided, OTHER_KEY).concerning(users),
+            _ => Impact::new(Inferred, "The older versions of the key stay"),
         }
     }
 
