@@ -4,13 +4,10 @@ use super::facts::DrillFacts;
 use super::wording::time;
 use crate::copy::KeyShares;
 use crate::plan::commands::Cli;
-use crate::plan::rollback::restore_steps;
+use crate::plan::rollback::{join_command, restore_steps};
 use vaultquake_model::{PlanStep, Product, RestoreReport, counted, utc_date};
 
 pub const RUNBOOK: &str = "runbook.md";
-
-/// A paragraph, and the lines of its code block.
-type Step = (String, String);
 
 /// `None` unless the voters have served.
 pub fn runbook(report: &RestoreReport, facts: &DrillFacts) -> Option<String> {
@@ -34,9 +31,12 @@ pub fn runbook(report: &RestoreReport, facts: &DrillFacts) -> Option<String> {
             needed(shares)
         },
     );
-    for (number, (words, commands)) in (1..).zip(steps(product, shares)) {
-        text += &format!("\n{number}. {words}\n\n");
-        text.extend(commands.lines().map(|line| format!("       {line}\n")));
+    for (number, PlanStep { title, text: words, commands, check, otherwise, .. }) in
+        (1..).zip(steps(product, shares))
+    {
+        text += &format!("\n{number}. {title}. {words}\n\n");
+        text.extend(commands.iter().map(|command| format!("       {}\n", command.line)));
+        text += &format!("\n   **Go on when** {check}. **If not:** {otherwise}\n");
     }
     Some(text)
 }
@@ -46,78 +46,76 @@ fn needed(shares: &KeyShares) -> String {
     format!("{} of the old cluster's {}", shares.needed, counted(shares.issued as u64, kind))
 }
 
-fn steps(product: Product, shares: &KeyShares) -> Vec<Step> {
-    let (program, place, option) = match product {
-        Product::Vault => {
-            ("vault", "at the top level", r#"enable_unauthenticated_access = ["generate-root"]"#)
-        }
-        Product::OpenBao => ("bao", "in its listener", "disable_unauthed_generate_root_endpoints = false"),
+fn steps(product: Product, shares: &KeyShares) -> Vec<PlanStep> {
+    const FIRST: &str = "ADDRESS_OF_THE_FIRST_NODE";
+    let (option, decode) = match product {
+        Product::Vault => (
+            r#"`enable_unauthenticated_access = ["generate-root"]` at the top level"#,
+            "operator generate-root -decode=ENCODED -otp=OTP",
+        ),
+        Product::OpenBao => (
+            "`disable_unauthed_generate_root_endpoints = false` in its listener",
+            // OpenBao's command needs a token even to decode.
+            "write -field=token sys/decode-token encoded_token=ENCODED otp=OTP",
+        ),
     };
-    let cli = Cli(product);
-    let (address, unset) = (cli.address_variable(), cli.clear_overrides().line);
-    let run = |lines: &[&str]| {
-        String::from_iter(
-            lines.iter().filter(|line| !line.is_empty()).map(|line| format!("{program} {line}\n")),
-        )
+    let (cli, keys) = (Cli(product), (!shares.are_for_recovery).then(|| needed(shares)));
+    let [init, load, restart] = restore_steps(cli, "backup.snap", keys.as_deref());
+    let start = PlanStep {
+        title: "Start one empty node".into(),
+        text: format!(
+            "Remove every `retry_join` from the configuration of the new nodes, so that none joins the old cluster. Their \
+             `api_addr` and `cluster_addr` must name the new machines. Create the folders and collectors of your audit \
+             devices. Current versions make a root token without another token only with {option}. Leave the other nodes off."
+        ),
+        commands: vec![cli.clear_overrides(), cli.point_at(FIRST), cli.run("status")],
+        check: "`Initialized` is `false`".into(),
+        otherwise: "Stop, because you have reached another cluster.".into(),
+        took_ms: None,
     };
-    let keys = (!shares.are_for_recovery).then(|| needed(shares));
-    let restore = restore_steps(cli, "backup.snap", keys.as_deref());
-    let (unseal, enter) = (if keys.is_some() { "operator unseal" } else { "" }, restore[2].text.clone());
-    let [init, load, restart] =
-        restore.map(|PlanStep { title, text, commands, check, otherwise, .. }| {
-            let lines = commands.into_iter().map(|command| command.line + "\n");
-            (format!("{title}. {text} Go on when {check}. If not: {otherwise}"), String::from_iter(lines))
-        });
-    vec![
-        (
-            format!(
-                "Remove every `retry_join` from the configuration of the new nodes, so that none joins the \
-                 old cluster. Their `api_addr` and `cluster_addr` must name the new machines. Create the \
-                 folders and collectors of your audit devices. Start one node with an empty data folder, and \
-                 leave the others off. Current versions make a root token without another token only with \
-                 this option {place}:"
-            ),
-            option.to_owned(),
+    let root_token = PlanStep {
+        title: "Make a root token".into(),
+        text: format!(
+            "The first command prints NONCE and OTP. Run the second with {}, each in a file `share` without a line end. \
+             The last run prints ENCODED.",
+            needed(shares)
         ),
-        (
-            "Point the shell for the next steps at that node. The other variables would override its address \
-             or your login. **Go on only if `Initialized` is `false`,** because otherwise you have reached \
-             another cluster."
-                .to_owned(),
-            format!("{unset}\nexport {address}=ADDRESS_OF_THE_FIRST_NODE\n{program} status"),
+        commands: [
+            "write -force -format=json sys/generate-root/attempt",
+            "write -format=json sys/generate-root/update nonce=NONCE key=@share",
+            decode,
+            "login",
+        ]
+        .map(|arguments| cli.run(arguments))
+        .into(),
+        check: "the login has succeeded".into(),
+        otherwise: "See that the node has the option of step 1.".into(),
+        took_ms: None,
+    };
+    let joining = [cli.point_at("ADDRESS_OF_THIS_NODE"), join_command(cli, FIRST)].into_iter();
+    let join = PlanStep {
+        title: "Join each other node".into(),
+        text: format!(
+            "Start it with an empty data folder and without `retry_join`. Without TLS, leave the CA out. {}",
+            restart.text
         ),
-        init, load, restart,
-        (
-            format!(
-                "Make a root token. The first command prints NONCE and OTP. Run the second with {}, each in \
-                 a file `share` without a line end. The last run prints ENCODED.",
-                needed(shares)
-            ),
-            run(&[
-                "write -force -format=json sys/generate-root/attempt",
-                "write -format=json sys/generate-root/update nonce=NONCE key=@share",
-                match product {
-                    Product::Vault => "operator generate-root -decode=ENCODED -otp=OTP",
-                    // OpenBao's command needs a token even to decode.
-                    Product::OpenBao => "write -field=token sys/decode-token encoded_token=ENCODED otp=OTP",
-                },
-                "login",
-            ]),
-        ),
-        (
-            format!(
-                "Start each other node with an empty data folder and without `retry_join`. Point \
-                 `{address}` at it, and join it. {enter}"
-            ),
-            run(&["operator raft join -leader-ca-cert=@ca.pem ADDRESS_OF_THE_FIRST_NODE", unseal]),
-        ),
-        (
-            "Wait until every node is a voter. Then revoke the root token, delete `share`, and remove the \
-             option of step 1. Put `retry_join` back only if it can find no node of the old cluster."
-                .to_owned(),
-            run(&["operator raft list-peers", "token revoke -self"]),
-        ),
-    ]
+        commands: joining
+            .chain(keys.map(|_| cli.run("operator unseal")))
+            .chain([cli.run("operator raft list-peers")])
+            .collect(),
+        check: "every node is a voter".into(),
+        otherwise: "Read the log of the node that is missing.".into(),
+        took_ms: None,
+    };
+    let finish = PlanStep {
+        title: "Revoke the root token".into(),
+        text: "Delete `share`, and remove the option of step 1. Put `retry_join` back only if it can find no node of the old cluster.".into(),
+        commands: vec![cli.run("token revoke -self")],
+        check: "the command has succeeded".into(),
+        otherwise: "Repeat it, because this token never expires.".into(),
+        took_ms: None,
+    };
+    vec![start, init, load, restart, root_token, join, finish]
 }
 
 #[cfg(test)]
@@ -128,7 +126,7 @@ mod tests {
     fn each_program_is_directed_by_its_own_variables() {
         for (product, prefix) in [(Product::Vault, "VAULT"), (Product::OpenBao, "BAO")] {
             let steps = steps(product, &KeyShares::default());
-            let commands = &steps[1].1;
+            let commands = String::from_iter(steps[0].commands.iter().map(|command| &*command.line));
             assert!(commands.starts_with(&format!("unset {prefix}_AGENT_ADDR {prefix}_TOKEN")), "{commands}");
             assert!(commands.contains(&format!("export {prefix}_ADDR=")), "{commands}");
             assert_eq!(format!("{steps:?}").contains("VAULT_ADDR"), product == Product::Vault);
@@ -138,8 +136,12 @@ mod tests {
     #[test]
     fn no_node_starts_with_the_retry_join_of_the_old_cluster() {
         let steps = steps(Product::Vault, &KeyShares::default());
-        assert!(steps[0].0.starts_with("Remove every `retry_join`"));
-        let (words, _) = steps.iter().find(|(_, commands)| commands.contains("raft join")).unwrap();
+        assert!(steps[0].text.starts_with("Remove every `retry_join`"));
+        let words = &steps
+            .iter()
+            .find(|step| step.commands.iter().any(|it| it.line.contains("raft join")))
+            .unwrap()
+            .text;
         assert!(words.contains("without `retry_join`"), "{words}");
     }
 }
