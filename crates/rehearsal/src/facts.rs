@@ -180,7 +180,9 @@ fn last_words(run: &SavedRun, node: &NodeId) -> Option<String> {
             // The first line of an error often only says where it is.
             let first = exit_reason(&failure.said)?;
             let lines = failure.said.iter().map(String::as_str).skip_while(|line| *line != first);
-            Some(Vec::from_iter(lines.take(3)).join(" "))
+            let continued =
+                lines.skip(1).take_while(|line| *line != first && !line.contains(" [INFO]")).take(2);
+            Some(continued.fold(first.to_owned(), |words, line| format!("{words} {line}")))
         }
         _ => None,
     })

@@ -21,6 +21,9 @@ const QUICK_CHECKS: &str = "inter 500ms fall 2 rise 1";
 pub fn run_all(group: &mut Group) {
     let trials = vec![
         group.trial("plans_an_upgrade_by_new_machines", has_namespaces, |()| upgrade_plan::by_new_machines()),
+        group.trial("plans_an_upgrade_of_one_pod", has_namespaces, |()| upgrade_plan::of_one_pod()),
+        group
+            .trial("gets_new_plugins_with_the_new_version", has_namespaces, |()| upgrade_plan::new_plugins()),
         group.trial("plans_nothing_with_broken_files", has_namespaces, |()| upgrade_plan::broken_new_files()),
         group.trial("loses_requests_unless_drained", has_namespaces, |()| {
             upgrade_plan::drained_restart("ignore", true)

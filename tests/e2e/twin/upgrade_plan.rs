@@ -51,6 +51,45 @@ pub fn by_new_machines() -> Result<(), Failed> {
         "{page}"
     );
     assert!(page.contains("Add --snapshot") && plan.instructions.rollbacks.len() == 2, "{page}");
+    let judged = result(&find_runs(&team.place)[0]);
+    assert!(
+        judged
+            .invariants
+            .iter()
+            .any(|row| row.id == "served-through-every-node" && row.gating && row.checked > 0)
+    );
+    Ok(())
+}
+
+pub fn of_one_pod() -> Result<(), Failed> {
+    let team = Team::new("plan-one-pod", "raft", "shamir");
+    team.state("upgrade_by: pods\nnodes: 1\nunseal_takes: 3s\n");
+    let (sheet, page) = rehearse(&team, &[], &[0, 2])?;
+    assert!(page.contains("kubectl delete pod kv1") && page.contains("--replicas=0"), "{page}");
+    assert!(sheet.plan.ok_or("no plan")?.outages[0].longest_ms > 3e3, "{page}");
+    Ok(())
+}
+
+pub fn new_plugins() -> Result<(), Failed> {
+    let team = Team::new("new-plugins", "raft", "shamir");
+    let _original = team.add_snapshot(false);
+    ["old", "new"].iter().try_for_each(|folder| fs::create_dir(team.place.join(folder)))?;
+    let folder = format!(
+        "read: sys/config/state/sanitized, data.plugin_directory: {:?}",
+        team.place.join("new").canonicalize()?
+    );
+    team.write(
+        "s.yaml",
+        &format!(
+            "name: plugins\nsummary: Made by a test.\nblueprint: alphapulse\nnodes: 1\nserver: {{ next_plugins: new }}\n\
+             warm_up: 1s\nsteady: 3s\nload: [{{ workload: kv2.write, route: leader, rate: 10/s }}]\n\
+             timeline: [{{ at: 0s, upgrade: each }}]\nexpect: [{{ {folder}, as: operator }}]\n"
+        ),
+    );
+    let mut command = vaultquake();
+    command.current_dir(&team.place).args(["run", "s.yaml", "--from", FROM, "--to", TO, "--out", "out"]);
+    command.args(["--snapshot", "prod.snap", "--keys", "keys", "--plugins", "old"]);
+    Running::start(&team.place, &mut command).end(RUN_WITHIN).expect_code(0);
     Ok(())
 }
 

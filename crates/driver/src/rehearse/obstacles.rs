@@ -1,8 +1,8 @@
-//! What the record of a cluster has against beginning an upgrade.
+//! What a cluster's record, versions and files have against beginning an upgrade.
 
 use vaultquake_intake::running::{Member, Record};
 use vaultquake_model::Verdict::{self, Fail, Inconclusive};
-use vaultquake_model::{CopyFinding, Version, shell_quote};
+use vaultquake_model::{CopyFinding, Server, ServerConfig, Version, shell_quote};
 
 /// A node that has fallen behind gets a second copy of its store, and the way back needs another.
 const DISK_PERCENT_MAX: f64 = 85.0;
@@ -35,8 +35,41 @@ pub(super) fn obstacles(record: &Record, version: &str) -> Vec<Obstacle> {
     found
 }
 
+pub(super) fn downgrade(from: &Server, to: &Server) -> Option<Obstacle> {
+    let what = format!(
+        "{} is older than {}, and no vendor allows a failover to an older version.",
+        to.version, from.version
+    );
+    (from.product == to.product && numbers(&to.version)? < numbers(&from.version)?).then(|| {
+        obstacle(
+            "downgrade",
+            Fail,
+            what,
+            "Go back by a snapshot from before the upgrade, as the plan of that upgrade says.",
+        )
+    })
+}
+
+/// Rewritten files always get the option, so their servers cannot show that it is missing.
+pub(super) fn lacking_mlock(config: &ServerConfig, from: &Server, to: &Server) -> Option<Obstacle> {
+    const OPTION: &str = "disable_mlock";
+    let needs_it = |server: &Server| server.is_vault() && numbers(&server.version) >= Some([1, 20, 0]);
+    let has_it = config.options.iter().any(|option| option.is(OPTION));
+    let what = format!(
+        "Your files lack `{OPTION}`, without which Vault {} does not start. The rehearsal added it.",
+        to.version
+    );
+    (needs_it(to) && !needs_it(from) && !has_it).then(|| {
+        obstacle(OPTION, Inconclusive, what, "Add `disable_mlock = true` to the files of every node.")
+    })
+}
+
+fn numbers(version: &str) -> Option<[u64; 3]> {
+    Some(Version::parse(version)?.numbers)
+}
+
 pub(super) fn is_other_version(one: &str, other: &str) -> bool {
-    Version::parse(one).map(|it| it.numbers) != Version::parse(other).map(|it| it.numbers)
+    numbers(one) != numbers(other)
 }
 
 fn of_member(Member { id, votes, is_alive, version }: &Member, rehearsed: &str) -> Option<Obstacle> {
@@ -77,6 +110,17 @@ fn of_member(Member { id, votes, is_alive, version }: &Member, rehearsed: &str) 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn versions_can_be_an_obstacle() {
+        let [old, new] =
+            &["1.19.0", "1.21.4"].map(|version| Server { product: "vault".into(), version: version.into() });
+        assert!(downgrade(new, old).is_some() && downgrade(old, new).is_none());
+        let mut config = ServerConfig::default();
+        assert!(lacking_mlock(&config, old, new).is_some() && lacking_mlock(&config, old, old).is_none());
+        config.disable_mlock();
+        assert!(lacking_mlock(&config, old, new).is_none());
+    }
 
     #[test]
     fn each_flaw_of_a_sound_record_is_an_obstacle() {

@@ -13,12 +13,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use vaultquake_client::Client;
 use vaultquake_collect::{Target, collect};
+use vaultquake_configcheck::Address;
 use vaultquake_intake::running::Record;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    Acceptance, Accepted, RehearsalReport, ResourceKind, Seen, UpgradePlan, UpgradeReport, bail, fits_glob,
+    Acceptance, PlannedCluster, PlannedNode, RehearsalReport, ResourceKind, Seen, UpgradeMethod, UpgradePlan,
+    UpgradeReport, bail,
 };
 use vaultquake_rehearsal::plan::write_instructions;
 use vaultquake_report as report;
@@ -30,6 +32,8 @@ const PAGE: &str = "today";
 struct Today {
     record: Record,
     cluster_id: Value,
+    /// The response of `sys/leader`.
+    leader: Value,
     /// Of secrets engines and of auth methods; `Null` if the token may not read it.
     mount_tables: [Value; 2],
 }
@@ -39,20 +43,9 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
     let today = runtime().map_err(CommandError::setup)?.block_on(read_cluster())?;
     let mut found = differences(&sheet.copy, &plan, &today);
     found.extend(obstacles(&today.record, &sheet.copy.from.version));
-    found.retain(|(name, _)| {
-        !accepted
-            .iter()
-            .any(|it| matches!(&it.what, Accepted::Difference { name: own } if fits_glob(own, name)))
-    });
+    found.extend(name_leader(&mut plan.cluster, &today));
+    found.retain(|(name, _)| !accepted.iter().any(|entry| entry.what.names_obstacle(name)));
     let leader = today.record.nodes.first().map(|report| &report.node);
-    match plan.cluster.nodes.iter().position(|node| leader.is_some_and(|leader| node.name() == leader)) {
-        Some(index) => plan.cluster.leader = index,
-        None => {
-            let what =
-                format!("The steps do not know the leader `{}` by name.", leader.map_or("", String::as_str));
-            found.push(obstacle("", Pass, what, "See that it comes last."));
-        }
-    }
     if sheet.copy.verdict != Pass {
         found.insert(
             0,
@@ -97,6 +90,36 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
     Ok(verdict.into())
 }
 
+/// Steps that take another node for the leader would stop the real one first.
+fn name_leader(cluster: &mut PlannedCluster, today: &Today) -> Option<Obstacle> {
+    let leader = today.record.nodes.first().map_or("", |report| &report.node);
+    let of_raft = today.leader["leader_cluster_address"].as_str().and_then(Address::parse);
+    let of_raft = of_raft.map(|address| PlannedNode::placeholder(address.host));
+    let is_its = |node: &PlannedNode| {
+        today.leader["leader_address"] == *node.address
+            || of_raft.as_ref().is_some_and(|own| {
+                cluster.method == UpgradeMethod::Pods && own.pod().is_some() && own.pod() == node.pod()
+            })
+    };
+    let by_address = || cluster.nodes.iter().position(is_its);
+    if let Some(index) = cluster.nodes.iter().position(|node| node.name() == leader).or_else(by_address) {
+        cluster.leader = index;
+        return None;
+    }
+    let planned = cluster.nodes.get(cluster.leader)?;
+    Some(if planned.name() == PlannedNode::unnamed(cluster.leader + 1).name() {
+        obstacle("", Pass, format!("In the steps, {} is today's leader `{leader}`.", planned.host), "")
+    } else {
+        let what = format!("The steps know the leader `{leader}` neither by its id nor by its address.");
+        obstacle(
+            "name of the leader",
+            Inconclusive,
+            what,
+            "Give each file its `node_id`, and rehearse again.",
+        )
+    })
+}
+
 fn read(folder: &Path) -> Result<(RehearsalReport, UpgradePlan)> {
     let path = folder.join(REHEARSAL_JSON);
     let read = || -> Result<RehearsalReport> { Ok(serde_json::from_slice(&std::fs::read(&path)?)?) };
@@ -128,7 +151,8 @@ async fn read_cluster() -> Result<Today, CommandError> {
         client.get(path).await.map(|response| response.body[key].clone()).unwrap_or_default()
     };
     let mount_tables = [read("sys/mounts", "data").await, read("sys/auth", "data").await];
-    Ok(Today { record, cluster_id: read("sys/seal-status", "cluster_id").await, mount_tables })
+    let leader = client.get("sys/leader").await.map(|response| response.body).unwrap_or_default();
+    Ok(Today { record, leader, cluster_id: read("sys/seal-status", "cluster_id").await, mount_tables })
 }
 
 /// Every cluster has these, and no inventory lists them.
@@ -205,7 +229,31 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::PlannedNode;
+
+    #[test]
+    fn the_leader_must_be_known_unless_the_steps_have_placeholders() {
+        let record = Record::parse("sound.yaml".as_ref(), Record::EXAMPLE).unwrap();
+        let today = Today {
+            record,
+            cluster_id: Value::Null,
+            leader: json!({ "leader_address": "https://b:8200", "leader_cluster_address": "https://c.internal:8201" }),
+            mount_tables: Default::default(),
+        };
+        let named = |hosts: [&str; 2]| {
+            let node = |host: &str| PlannedNode {
+                address: format!("https://{host}:8200"),
+                ..PlannedNode::placeholder(host.into())
+            };
+            let mut cluster = PlannedCluster {
+                nodes: hosts.map(node).into(),
+                method: UpgradeMethod::Pods,
+                ..Default::default()
+            };
+            (name_leader(&mut cluster, &today).map(|(_, finding)| finding.verdict), cluster.leader)
+        };
+        assert_eq!([["x", "b"], ["x", "c"]].map(named), [(None, 1); 2]);
+        assert_eq!([["x", "d"], ["NODE_1", "NODE_2"]].map(named), [(Some(Inconclusive), 0), (Some(Pass), 0)]);
+    }
 
     #[test]
     fn only_what_has_changed_since_the_rehearsal_differs() {
@@ -220,7 +268,8 @@ mod tests {
         let found = |edit: fn(&mut Today)| {
             let mount_tables =
                 [json!({ "sys/": {}, "secret/": {} }), json!({ "token/": {}, "approle/": {} })];
-            let mut today = Today { record: record.clone(), cluster_id: "one".into(), mount_tables };
+            let mut today =
+                Today { record: record.clone(), cluster_id: "one".into(), leader: Value::Null, mount_tables };
             edit(&mut today);
             String::from_iter(differences(&sheet, &plan, &today).into_iter().map(|(name, _)| name))
         };

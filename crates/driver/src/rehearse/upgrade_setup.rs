@@ -1,6 +1,6 @@
 //! Makes the run of a rehearsal from its twin: the steps that fit the team's way, and what comes with the new version.
 
-use super::obstacles::obstacles;
+use super::obstacles::{downgrade, lacking_mlock, obstacles};
 use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
@@ -14,15 +14,16 @@ use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     AbortWhen, InvariantId, NodeHost, ObjectiveId, PlannedCluster, Rate, RatePlan, Rollout, Scenario,
-    ServerConfig, Span, SuiteBackend, UpgradeMethod, bail,
+    ServerConfig, Span, SuiteBackend, UpgradeMethod, Workload, bail,
 };
 use vaultquake_rehearsal::sandbox::{Installed, Rehearsal, RunPlan};
 use vaultquake_rehearsal::{plan, preflight};
-use vaultquake_run::site::planned_nodes;
 use vaultquake_scenario::{describe_config, find_named, fit_config_to_copy};
 
 /// Each line of the load then shows an outage of 100 ms, and two cores carry five nodes.
 const RATE_MAX: f64 = 10.0;
+/// For the longer upgrade of a large cluster, after which every token must be revoked.
+const LOGINS_MAX: f64 = 1.0;
 
 pub(super) struct Upgrade<'u> {
     pub options: &'u RehearseOptions,
@@ -45,6 +46,7 @@ impl Upgrade<'_> {
         rehearsal
             .obstacles
             .extend(self.sources.record().into_iter().flat_map(|it| obstacles(it, &run.from.server.version)));
+        rehearsal.obstacles.extend(downgrade(&run.from.server, &run.last_server().server));
         loop {
             let mut placed = run.clone();
             self.twin.place(&mut placed.scenario, true, &run.from.server);
@@ -53,6 +55,11 @@ impl Upgrade<'_> {
             of_config.iter().for_each(|line| self.terminal.line(line));
             placed.overrides.extend(of_config);
             rehearsal.cluster = Some(self.cluster(&placed.scenario));
+            let rewritten = self.twin.spec.config.as_ref().filter(|_| !has_hosts);
+            rehearsal.obstacles.extend(
+                rewritten
+                    .and_then(|config| lacking_mlock(config, &run.from.server, &run.last_server().server)),
+            );
             let (exit, folder) = launch(placed, rehearsal.clone())?;
             let fallback = FileRecords::read(&folder).fallback(&run.scenario);
             let Some(scenario) = fallback.filter(|_| has_hosts && exit == Exit::Trouble) else {
@@ -66,23 +73,21 @@ impl Upgrade<'_> {
     fn add_steps(&self, run: &mut RunPlan) -> Result<()> {
         let is_a_move = run.from.server.product != run.last_server().server.product;
         let (method, scenario) = (self.sources.upgrade_method(), &mut run.scenario);
-        if method == UpgradeMethod::Replacement {
-            let has_nginx = scenario.deployment.client_path.balancers.iter().any(|own| own.kind.is_nginx());
-            if scenario.blueprint.nodes < 3 || has_nginx || !self.options.to_files.is_empty() {
-                bail!(
-                    "new machines are rehearsed only with three nodes or more, and without nginx and --to-files; \
-                     write `upgrade_by: in-place` in vaultquake.yaml"
-                );
-            }
-            // It needs a healthy cluster between a node's stop and its removal.
-            scenario.expect.retain(|id| id != InvariantId::ServedThroughEveryNode.name());
+        let has_nginx = scenario.deployment.client_path.balancers.iter().any(|own| own.kind.is_nginx());
+        if method == UpgradeMethod::Replacement
+            && (scenario.blueprint.nodes < 3 || has_nginx || !self.options.to_files.is_empty())
+        {
+            bail!(
+                "new machines are rehearsed only with three nodes or more, and without nginx and --to-files; \
+                 write `upgrade_by: in-place` in vaultquake.yaml"
+            );
         }
         for load in &mut scenario.load {
-            load.rate = RatePlan::Constant(Rate(load.rate.highest().min(RATE_MAX)));
+            let is_costly = load.workload == Workload::ApproleLogin && scenario.blueprint.nodes > 3;
+            let most = if is_costly { LOGINS_MAX } else { RATE_MAX };
+            load.rate = RatePlan::Constant(Rate(load.rate.highest().min(most)));
         }
         scenario.recovery.hold = Span::from_secs(5);
-        // The load gets its keys for this time, and the first node is unsealed three times.
-        scenario.recovery.within.0 += scenario.unseal_takes().0 * u32::from(scenario.blueprint.nodes + 2);
         scenario.timeline = plan::timeline(method, scenario, is_a_move);
         if self.options.to_plugins.is_some() && self.sources.flags.copy.plugins.is_none() {
             bail!(
@@ -90,9 +95,10 @@ impl Upgrade<'_> {
             );
         }
         let plugins = self.options.to_plugins.as_deref().map(preflight::plugins).transpose();
-        let plugins = plugins.explain(|why| why.to_string().replacen("--plugins", "--to-plugins", 1))?;
+        scenario.deployment.next_plugins =
+            plugins.explain(|why| why.to_string().replacen("--plugins", "--to-plugins", 1))?;
         let config = self.add_next_files(scenario).context("--to-files")?;
-        scenario.deployment.rehearsal = Some(Rollout { config, plugins }.into());
+        scenario.deployment.rehearsal = Some(Rollout { config }.into());
         self.twin.check_start(scenario, SuiteBackend::Process)
     }
 
@@ -106,7 +112,7 @@ impl Upgrade<'_> {
             Sources::read(TwinFlags { like, ..TwinFlags::default() }).and_then(|it| it.describe(None, None));
         let next = next.map_err(|error| error.why.replacen("--like: ", "", 1))?.spec;
         let hosts = &mut scenario.deployment.hosts.listed;
-        if hosts.is_empty() || hosts.len() != next.hosts.len() {
+        if hosts.is_empty() || hosts.len() > next.hosts.len() {
             bail!(
                 "it has the files of {} nodes, and --like those of {}; name both sets in the same form",
                 next.hosts.len(),
@@ -128,7 +134,7 @@ impl Upgrade<'_> {
     }
 
     fn cluster(&self, placed: &Scenario) -> PlannedCluster {
-        let (nodes, balancer) = (planned_nodes(placed), self.twin.spec.balancer.as_ref());
+        let (nodes, balancer) = (self.sources.planned_nodes(placed), self.twin.spec.balancer.as_ref());
         let leader = self.sources.record().and_then(|record| record.nodes.first());
         PlannedCluster {
             name: self.twin.name().map(str::to_owned),

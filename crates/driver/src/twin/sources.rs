@@ -5,9 +5,10 @@ use crate::error::{CommandError, usage};
 use crate::options::{CopyOptions, LikeOptions};
 use std::path::PathBuf;
 use vaultquake_intake::running::Record;
-use vaultquake_intake::{Deployment, Placed, survey_with};
+use vaultquake_intake::{Configuration, Deployment, Placed, survey_with};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{Blueprint, ServerConfig, bail};
+use vaultquake_model::{Blueprint, PlannedNode, Scenario, ServerConfig, UpgradeMethod, bail};
+use vaultquake_run::site::planned_nodes;
 use vaultquake_scenario::{FileKind, load_blueprint, read_config};
 
 /// What a command line says about the cluster.
@@ -125,7 +126,35 @@ impl Sources {
         self.record.as_ref()
     }
 
-    pub fn upgrade_method(&self) -> vaultquake_model::UpgradeMethod {
+    /// The scenario must have been placed.
+    pub fn planned_nodes(&self, scenario: &Scenario) -> Vec<PlannedNode> {
+        let mut nodes = planned_nodes(scenario, self.text_of_hosts());
+        // The bare name of a pod does not resolve.
+        for node in nodes
+            .iter_mut()
+            .filter(|node| self.upgrade_method() == UpgradeMethod::Pods && !node.host.contains('.'))
+        {
+            node.address = PlannedNode::placeholder(node.host.clone()).address;
+        }
+        nodes
+    }
+
+    /// All that the files of `--like` say about the nodes. Pods have no lasting address, so theirs are made up.
+    fn text_of_hosts(&self) -> Option<String> {
+        let deployment = self.deployment.as_ref().filter(|_| self.config.is_none())?;
+        let has_files = deployment.facts.configuration.value() != Some(&Configuration::Defaults);
+        let texts = deployment.server.hosts.iter().filter(|_| has_files).flat_map(|host| {
+            host.configuration
+                .iter()
+                .map(|file| &file.text)
+                .chain(&host.names)
+                .chain(host.process.environment.values())
+        });
+        let text = Vec::from_iter(texts.map(String::as_str)).join("\n");
+        Some(if deployment.is_on_kubernetes { text.replace("192.0.2.", "") } else { text })
+    }
+
+    pub fn upgrade_method(&self) -> UpgradeMethod {
         self.deployment.as_ref().map(Deployment::upgrade_method).unwrap_or_default()
     }
 

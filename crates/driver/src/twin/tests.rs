@@ -307,3 +307,20 @@ fn every_pair_of_parts_reaches_the_start_or_is_refused_with_a_reason() {
     }
     assert_eq!(started, [&SOURCES[..], &STORAGES, &SEALS, &KINDS].concat().into_iter().collect());
 }
+
+#[test]
+fn a_plan_has_only_the_names_that_the_files_state() {
+    let first_node = |team: Team| {
+        let sources = Sources::read(team.flags(&[""])).map_err(|error| error.why).unwrap();
+        let scenario = planned(&team.twin().unwrap(), "leader-kill").unwrap();
+        let node = sources.planned_nodes(&scenario).remove(0);
+        (node.host, node.raft_id)
+    };
+    assert_eq!(first_node(Team::new("raft", "shamir")), ("a.example".into(), Some("a".into())));
+    let template = "api_addr = \"http://${ip}:8200\"\ncluster_addr = \"https://${ip}:8201\"\n\
+                    storage \"raft\" {\npath = \"/data\"\nnode_id = \"${id}\"\n}\nlistener \"tcp\" {\naddress = \"0.0.0.0:8200\"\ntls_disable = true\n}\n";
+    let team = Team(tempfile::tempdir().unwrap())
+        .with("vault.hcl.tpl", template)
+        .with("vaultquake.yaml", &format!("{SHEET}nodes: 3\n"));
+    assert_eq!(first_node(team), ("NODE_1".into(), None));
+}

@@ -7,7 +7,7 @@ use vaultquake_input::{InputError, at_home, kind_of};
 use vaultquake_model::{Span, UpgradeMethod};
 
 /// A rolling restart waits this long for each node.
-const UNSEAL_TAKES_MAX: Span = Span::from_secs(10 * 60);
+const UNSEAL_TAKES_MAX: Span = vaultquake_model::Scenario::UNSEAL_TAKES_MAX;
 const NAME_MAX: usize = 64;
 
 impl TwinSources {

@@ -3,15 +3,23 @@
 use super::{Facts, FaultFact, QuietPeriod};
 use crate::history::Request;
 use std::collections::BTreeMap;
-use vaultquake_model::{ErrorKind, Event, FailedRequests, NodeId, RestRow, Role, UpgradeSide, UpgradeStep};
+use vaultquake_model::{
+    ErrorKind, Event, FailedRequests, FaultKind, NodeId, RestRow, Role, UpgradeSide, UpgradeStep,
+};
 
 impl Facts<'_> {
     /// The version that the fault gives its nodes. Only the scenario says it for a node that joins.
     pub(crate) fn installs(&self, fault: &FaultFact) -> Option<UpgradeSide> {
-        let mut steps = self.run.info.scenario.timeline.iter();
-        let of_step =
-            || steps.find(|step| step.fault == fault.kind && step.target == fault.target)?.installs();
-        fault.kind.installs().or_else(of_step)
+        if fault.kind != FaultKind::Join {
+            return fault.kind.installs();
+        }
+        self.run
+            .info
+            .scenario
+            .timeline
+            .iter()
+            .find(|step| step.fault == fault.kind && step.target == fault.target)?
+            .installs()
     }
 
     /// How many nodes ran this version before that moment.

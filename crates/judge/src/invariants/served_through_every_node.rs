@@ -9,7 +9,7 @@ use super::unserved_requests::Service;
 use super::{Checked, sentences};
 use crate::facts::{Facts, QuietPeriod};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{NodeId, Verdict, ViolationCode as Code, Workload};
+use vaultquake_model::{FaultKind, NodeId, Verdict, ViolationCode as Code, Workload};
 
 /// Fewer requests of one kind say nothing about a node.
 const ASKED_MIN: usize = 3;
@@ -17,11 +17,18 @@ const ASKED_MIN: usize = 3;
 const NEVER_ANSWERED_US: u64 = 5_000_000;
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts.disturbing_faults().any(|fault| fault.kind.installs().is_some())
+    facts.disturbing_faults().any(|fault| facts.installs(fault).is_some())
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let rests = facts.rests();
+    // A machine leaves by a stop and a removal, and the next one may join at once.
+    let (mut rests, mut steps) = (facts.rests(), Vec::from_iter(facts.disturbing_faults()));
+    let last = steps.last().map(|last| &last.id);
+    for leaving in steps.extract_if(.., |step| {
+        (step.stays_down() || step.kind == FaultKind::RemovePeer) && Some(&step.id) != last
+    }) {
+        rests.retain(|rest| rest.after.as_ref() != Some(&leaving.id));
+    }
     let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
     let mut rare = BTreeSet::new();
     for rest in &rests {
@@ -43,9 +50,8 @@ pub fn check(facts: &Facts) -> Checked {
         }
     }
     // There is a pause before the first step, after the last one, and between two steps.
-    let steps = facts.disturbing_faults().count();
-    if rests.len() <= steps {
-        let missed = steps + 1 - rests.len();
+    if rests.len() <= steps.len() {
+        let missed = steps.len() + 1 - rests.len();
         thin.push(format!("{missed} times the cluster had not recovered before the next step"));
     }
     let coverage = if thin.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
@@ -90,7 +96,6 @@ fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
-    use vaultquake_model::FaultKind;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
 

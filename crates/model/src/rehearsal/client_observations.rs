@@ -119,17 +119,14 @@ pub struct Difference {
     pub times: u64,
     /// The place of the edit behind it among those of the change.
     pub cause: Option<usize>,
+    /// Whether it is an unusual request of ours, and nothing suggests that a client sends one like it.
+    pub is_unused: bool,
 }
 
 impl Difference {
-    pub const OF_EMERGENCIES: [&str; 2] = ["sys/rekey/init", "sys/generate-root/attempt"];
-    pub const DOUBLED_SLASH: &str = "with a doubled slash";
-    pub const DOTS: &str = "with `..` in the path";
-
-    /// Whether it is a misspelt path or a request of an emergency, which no client is known to send.
+    /// A request that succeeds only afterwards is never one, because anybody could begin to send it.
     pub fn is_only_a_probe(&self) -> bool {
-        let is_misspelt = [Self::DOUBLED_SLASH, Self::DOTS].contains(&&*self.variant);
-        self.times == 0 && (is_misspelt || Self::OF_EMERGENCIES.contains(&&*self.path))
+        self.is_unused && self.times == 0 && (self.before.status / 100 == 2 || self.after.status >= 400)
     }
 }
 

@@ -106,6 +106,13 @@ pub enum Accepted {
     Difference { name: String },
 }
 
+impl Accepted {
+    /// Whether it accepts a defect of the cluster. `*` was written for differences in responses, so the entry must begin with the name.
+    pub fn names_obstacle(&self, name: &str) -> bool {
+        matches!(self, Self::Difference { name: pattern } if !pattern.starts_with('*') && fits_glob(pattern, name))
+    }
+}
+
 /// Whether the text fits a pattern in which `*` stands for any characters.
 pub fn fits_glob(pattern: &str, text: &str) -> bool {
     let Some((first, rest)) = pattern.split_once('*') else { return pattern == text };

@@ -59,6 +59,18 @@ impl PlannedNode {
         }
     }
 
+    pub fn unnamed(number: usize) -> Self {
+        Self::placeholder(format!("NODE_{number}"))
+    }
+
+    /// The first label of its host name, unless that is an address.
+    pub fn pod(&self) -> Option<&str> {
+        self.host
+            .split('.')
+            .next()
+            .filter(|label| label.contains(char::is_alphabetic) && !label.contains(':'))
+    }
+
     pub fn name(&self) -> &str {
         self.raft_id.as_deref().unwrap_or(&self.host)
     }
@@ -73,6 +85,9 @@ pub struct Procedure {
     pub key_threshold: usize,
     pub unseal_takes: Span,
     pub snapshot_ms: Option<f64>,
+    /// Whether other programs took enough of the machine to lengthen the outages.
+    #[serde(default)]
+    pub was_machine_busy: bool,
     pub trials: Vec<RestartTrial>,
     /// Empty unless every node was upgraded.
     pub turns: Vec<NodeTurn>,
@@ -123,12 +138,17 @@ pub struct Instructions {
     pub steps: Vec<PlanStep>,
     /// The number of the step that takes the snapshot.
     pub snapshot_step: usize,
-    /// The number of the step in which the new version begins to lead.
-    pub leader_step: usize,
-    /// Takes one node back before that step.
+    /// Takes one node back before the last step.
     pub undo: Option<PlanStep>,
     /// The ways back after it that worked.
     pub rollbacks: Vec<(RollbackMethod, Vec<PlanStep>)>,
+}
+
+impl Instructions {
+    /// The number of the step in which the new version begins to lead.
+    pub fn leader_step(&self) -> usize {
+        self.steps.len()
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

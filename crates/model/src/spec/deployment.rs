@@ -59,6 +59,9 @@ pub struct Deployment {
     /// As the scenario says it. See [`crate::Scenario::unseal_takes`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unseal_takes: Option<Span>,
+    /// The folder of plugins that comes with the new version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_plugins: Option<PathBuf>,
     /// Present when the run is that of `rehearse`, which ends at the first failure and walks the way back.
     #[serde(skip_serializing_if = "crate::is_unstored")]
     pub rehearsal: Option<Box<Rollout>>,
@@ -69,7 +72,6 @@ pub struct Deployment {
 pub struct Rollout {
     /// The options of the first node's `next_config`.
     pub config: Option<ServerConfig>,
-    pub plugins: Option<PathBuf>,
 }
 
 /// The percentages of failed requests above which `abort_when` stops a run.
@@ -109,10 +111,6 @@ pub struct TwinSettings {
 }
 
 impl Deployment {
-    pub fn next_plugins(&self) -> Option<&PathBuf> {
-        self.rehearsal.as_ref()?.plugins.as_ref()
-    }
-
     pub fn action_timeout(&self, action: usize) -> Option<Span> {
         self.action_timeouts.iter().find(|(index, _)| *index == action).map(|(_, timeout)| *timeout)
     }

@@ -83,6 +83,8 @@ impl<'de> Deserialize<'de> for Scenario {
 }
 
 impl Scenario {
+    pub const UNSEAL_TAKES_MAX: Span = Span::from_secs(10 * 60);
+
     /// The length of a long run; `None` for any other.
     pub fn stretched_to(&self) -> Option<Span> {
         self.deployment.stretched_to

@@ -239,6 +239,7 @@ pub fn lost_access() -> Difference {
         }),
         times: 4_812,
         cause: None,
+        is_unused: false,
     }
 }
 

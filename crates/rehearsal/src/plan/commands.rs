@@ -50,7 +50,9 @@ impl Machines<'_> {
     }
 
     pub fn pod(node: &PlannedNode) -> String {
-        shell_quote(node.host.split('.').next().unwrap_or_default())
+        shell_quote(
+            &node.pod().map_or(format!("POD_OF_{}", node.name()), |pod| pod.trim_start_matches('-').into()),
+        )
     }
 
     /// The remote shell reads the command once more.
@@ -60,6 +62,15 @@ impl Machines<'_> {
 
     pub fn service(node: &PlannedNode, verb: &str, server: &CopyServer) -> PlanCommand {
         Self::ssh(node, &format!("sudo systemctl {verb} {}", Cli::of(server).0.name()))
+    }
+
+    /// A StatefulSet runs the pods with the lowest numbers.
+    pub fn scale(pods: usize) -> PlanCommand {
+        not_run(format!("kubectl scale statefulset STATEFULSET --replicas={pods}"))
+    }
+
+    pub fn delete_pod(node: &PlannedNode) -> PlanCommand {
+        not_run(format!("kubectl delete pod {}", Self::pod(node)))
     }
 
     /// Such as `Vault 2.0.1 with its files`.
@@ -81,7 +92,7 @@ impl Machines<'_> {
             port if port.starts_with(':') => format!("tcp:127.0.0.1{port}"),
             address => format!("tcp:{address}"),
         };
-        ran(format!(
+        not_run(format!(
             "echo {} | ssh BALANCER {}",
             shell_quote(command),
             shell_quote(&format!("sudo socat stdio {}", shell_quote(&address)))

@@ -65,10 +65,6 @@ impl WayBack<'_> {
             written.last_mut().into_iter().for_each(|last| last.took_ms = Some(*took_ms));
             steps.extend(written);
         }
-        if self.machines.are_pods() {
-            // How pods stop, and where their volumes go, depends on the release.
-            steps.iter_mut().for_each(|step| step.commands.retain(|command| command.was_run));
-        }
         steps
     }
 
@@ -80,12 +76,15 @@ impl WayBack<'_> {
     /// With `leader`, the nodes are empty and join it.
     fn start(&self, nodes: &[PlannedNode], leader: Option<&PlannedNode>) -> PlanStep {
         let (cli, mut commands) = (Cli::of(self.from), Vec::new());
+        commands.extend(self.machines.are_pods().then(|| Machines::scale(self.nodes.len())));
         for node in nodes {
-            commands.extend([Machines::service(node, "start", self.from), cli.point_at(&node.address)]);
-            commands.extend(
-                leader.filter(|_| !node.has_retry_join).map(|leader| join_command(cli, &leader.address)),
-            );
-            commands.extend(self.keys().map(|_| cli.run("operator unseal")));
+            commands.extend((!self.machines.are_pods()).then(|| Machines::service(node, "start", self.from)));
+            let join =
+                leader.filter(|_| !node.has_retry_join).map(|leader| join_command(cli, &leader.address));
+            let own = Vec::from_iter(join.into_iter().chain(self.keys().map(|_| cli.run("operator unseal"))));
+            commands
+                .extend((!own.is_empty() || nodes.last() == Some(node)).then(|| cli.point_at(&node.address)));
+            commands.extend(own);
         }
         commands.push(cli.run("operator raft autopilot state"));
         let (title, otherwise, once) = match leader {
@@ -108,7 +107,21 @@ impl WayBack<'_> {
 
     fn write(&self, step: RollbackStep) -> Vec<PlanStep> {
         let (cli, first) = (Cli::of(self.from), &self.nodes[0]);
+        let are_pods = self.machines.are_pods();
         match step {
+            RollbackStep::StopAndDowngrade if are_pods => vec![PlanStep {
+                title: "Stop every pod".into(),
+                text: format!(
+                    "Clients are not served from here on. First see that the claims outlast their pods, and that nothing \
+                     scales the StatefulSet back. Afterwards give it {} again, still without replicas. The next steps need \
+                     a shell that reaches the addresses of pods.",
+                    self.machines.package(self.from)
+                ),
+                commands: vec![Machines::scale(0)],
+                check: "no pod is left".into(),
+                otherwise: "Wait for the end of their grace period.".into(),
+                took_ms: None,
+            }],
             RollbackStep::StopAndDowngrade => vec![PlanStep {
                 title: "Stop every node".into(),
                 text: format!(
@@ -122,6 +135,11 @@ impl WayBack<'_> {
             }],
             RollbackStep::StartAll => vec![self.start(self.nodes, None)],
             RollbackStep::EmptyStores => {
+                let on_volumes = if are_pods {
+                    "Mount each claim in a pod of your own, and move `raft` and `vault.db` into a new folder. "
+                } else {
+                    ""
+                };
                 let move_away = |node: &PlannedNode| {
                     let store = shell_quote(node.store.trim_end_matches('/'));
                     Machines::ssh(
@@ -133,18 +151,24 @@ impl WayBack<'_> {
                 };
                 vec![PlanStep {
                     title: "Put every store aside".into(),
-                    text: "Keep them, because only they have what was written since the snapshot.".into(),
-                    commands: self.nodes.iter().map(move_away).collect(),
+                    text: format!(
+                        "{on_volumes}Keep them, because only they have what was written since the snapshot."
+                    ),
+                    commands: self.nodes.iter().filter(|_| !are_pods).map(move_away).collect(),
                     check: "no data folder has `vault.db` or `raft`".into(),
                     otherwise: "Start no node that still has its store.".into(),
                     took_ms: None,
                 }]
             }
             RollbackStep::RestoreFirst => {
+                let [start_first, restart_first] = match are_pods {
+                    true => [Machines::scale(1), Machines::delete_pod(first)],
+                    false => ["start", "restart"].map(|verb| Machines::service(first, verb, self.from)),
+                };
                 let start = PlanStep {
                     title: format!("Start only {}", first.name()),
                     commands: vec![
-                        Machines::service(first, "start", self.from),
+                        start_first,
                         cli.clear_overrides(),
                         cli.point_at(&first.address),
                         cli.run("status"),
@@ -155,7 +179,7 @@ impl WayBack<'_> {
                 };
                 let [init, load, mut restart] = restore_steps(cli, SNAPSHOT_FILE, self.keys().as_deref());
                 restart.text += " Once it is active, log in as before the upgrade.";
-                restart.commands.insert(0, Machines::service(first, "restart", self.from));
+                restart.commands.insert(0, restart_first);
                 restart.commands.push(cli.run("login"));
                 vec![start, init, load, restart]
             }

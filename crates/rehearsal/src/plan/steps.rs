@@ -3,15 +3,15 @@
 use super::commands::{Cli, Machines, not_run, ran};
 use super::rollback::{SNAPSHOT_FILE, WayBack, join_command};
 use vaultquake_model::{
-    BalancerHandling, CopyServer, DrainCommands, Instructions, NodeTurn, PlanCommand, PlanStep,
-    PlannedCluster, PlannedNode, Procedure, TurnKind, UpgradeMethod, UpgradePlan, UpgradeReport, counted,
-    shell_quote,
+    BalancerHandling, CopyServer, DrainCommands, Instructions, NodeTurn, PlanStep, PlannedCluster,
+    PlannedNode, Procedure, TurnKind, UpgradeMethod, UpgradePlan, UpgradeReport, counted, shell_quote,
 };
 
 const HEALTH: &str = "operator raft autopilot state";
 const PEERS: &str = "operator raft list-peers";
 const UNDO: &str =
     "Take this node back, as under \"The way back\". Touch no other node before the cluster is healthy.";
+const LEAVE_STOPPED: &str = "Leave it stopped, and read its log. Touch no other node.";
 const ROLL_BACK: &str = "If another node leads, repair this one, and never start the old version beside it. If \
                          none leads, take the way back by the snapshot.";
 
@@ -70,15 +70,16 @@ pub(super) fn instructions(
         PlanStep {
             title: format!("Take {} back", new[0].name()),
             text: format!("{image}{}", step.text),
-            otherwise: "Leave it stopped, and read its log.".into(),
+            otherwise: LEAVE_STOPPED.into(),
             ..step
         }
     });
+    let nodes = if cluster.method == UpgradeMethod::Replacement { &new } else { &cluster.nodes };
     let way_back =
-        WayBack { machines: writer.machines, nodes: &new, from, to, key_threshold: procedure.key_threshold };
+        WayBack { machines: writer.machines, nodes, from, to, key_threshold: procedure.key_threshold };
     let walked = procedure.rollbacks.iter().filter(|rollback| rollback.error.is_none());
     let rollbacks = walked.rev().map(|rollback| (rollback.by, way_back.steps(rollback))).collect();
-    Instructions { leader_step: steps.len(), steps, snapshot_step, undo, rollbacks }
+    Instructions { steps, snapshot_step, undo, rollbacks }
 }
 
 struct Writer<'w> {
@@ -165,7 +166,12 @@ impl Writer<'_> {
         let role = if turn.led { "leader" } else { "standby" };
         let mut step = PlanStep {
             title: format!("Upgrade the {role} {}", node.name()),
-            otherwise: if turn.led || self.procedure.undo.is_none() { ROLL_BACK } else { UNDO }.into(),
+            otherwise: match self.procedure.undo {
+                _ if turn.led => ROLL_BACK,
+                Some(_) => UNDO,
+                None => LEAVE_STOPPED,
+            }
+            .into(),
             took_ms: Some(turn.took_ms),
             ..PlanStep::default()
         };
@@ -175,21 +181,24 @@ impl Writer<'_> {
         });
         if self.machines.are_pods() {
             step.text = "Delete its pod, and wait until the next one runs.".into();
-            step.commands.push(not_run(format!("kubectl delete pod {}", Machines::pod(node))));
+            step.commands.push(Machines::delete_pod(node));
         } else {
             step.text =
                 format!("First install {} on it, without restarting the service.", self.machines.package(to));
             drain.iter().for_each(|drain| self.take_out(drain, &mut step));
             step.commands.push(Machines::service(node, "stop", from));
-            step.commands.extend(self.wait_for_balancer(turn, &mut step.text));
+            self.wait_for_balancer(turn, &mut step);
             step.commands.extend([Machines::service(node, "start", to), self.cli.point_at(&node.address)]);
         }
         if turn.led {
-            step.text += " Do not make it step down.";
+            step.text += match self.machines.0.nodes.len() {
+                1 | 2 => " No client is served until it is back.",
+                _ => " Do not make it step down.",
+            };
         }
         self.unseal(node, to, &mut step);
         step.commands.extend(drain.map(|drain| self.machines.haproxy(&drain.put_back())));
-        if !turn.led {
+        if !turn.led && self.machines.0.nodes.len() > 2 {
             step.check += &format!(" that {} still leads", self.leader.name());
         }
         step
@@ -210,10 +219,17 @@ impl Writer<'_> {
         ]);
     }
 
-    fn wait_for_balancer(&self, turn: &NodeTurn, text: &mut String) -> Option<PlanCommand> {
-        let switch = self.machines.0.balancer_switch.filter(|_| turn.handling == BalancerHandling::Wait)?;
-        *text += " Leave it stopped until the balancer has marked it down, so that no client connects to it before it serves.";
-        Some(ran(format!("sleep {}", switch.0.as_secs() + 1)))
+    /// The rehearsal watched the balancer, and an operator waits for the longest time that it can need.
+    fn wait_for_balancer(&self, turn: &NodeTurn, step: &mut PlanStep) {
+        let (Some(switch), BalancerHandling::Wait) = (self.machines.0.balancer_switch, turn.handling) else {
+            return;
+        };
+        let seconds = switch.0.as_secs() + 1;
+        step.text += " Leave it stopped until the balancer has marked it down, so that no client connects to it before it serves.";
+        step.commands.push(not_run(format!("sleep {seconds}")));
+        let plain = self.procedure.turns.iter().find(|turn| turn.handling == BalancerHandling::Ignore);
+        let restart_ms = plain.map_or(self.procedure.unseal_takes.as_ms(), |plain| plain.took_ms);
+        step.took_ms = Some(turn.took_ms.max(seconds as f64 * 1e3 + restart_ms));
     }
 
     fn join(&self, turn: &NodeTurn, node: &PlannedNode, to: &CopyServer) -> PlanStep {

@@ -75,6 +75,8 @@ fn pods_go_in_descending_order_and_need_no_ssh() {
     let plan = written(|cluster, _| cluster.method = UpgradeMethod::Pods);
     assert!(script(&plan.steps[3]).starts_with("kubectl delete pod c\n"));
     assert!(!format!("{plan:?}").contains("ssh"));
+    let start = script(&plan.rollbacks[0].1[2]);
+    assert!(start.contains("--replicas=1\n") && start.contains("=ADDRESS_OF_a\n"), "{start}");
 }
 
 #[test]

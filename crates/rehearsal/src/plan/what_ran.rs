@@ -6,6 +6,9 @@ use vaultquake_model::{
     RouteOutage, RunResult, TurnKind, UpgradePlan, Workload,
 };
 
+/// Of all cores.
+const BUSY_SHARE: f64 = 0.25;
+
 /// The faults that upgraded the first node and took it back, and those of the upgrade itself.
 pub(crate) fn split_at_undo(faults: &[FaultRow]) -> (&[FaultRow], &[FaultRow]) {
     let undoes = |fault: &FaultRow| matches!(fault.kind, FaultKind::Downgrade | FaultKind::RemovePeer);
@@ -30,6 +33,9 @@ pub(crate) fn add_what_ran(plan: &mut UpgradePlan, result: &RunResult, run: &Sav
     if procedure.key_threshold > 0 {
         procedure.unseal_takes = run.info.scenario.unseal_takes();
     }
+    let (cpu_s, seconds) = (&result.control.cpu_s, result.control.windows as f64);
+    procedure.was_machine_busy =
+        cpu_s.other + cpu_s.steal > BUSY_SHARE * f64::from(run.info.machine.cores) * seconds;
     procedure.snapshot_ms = result.rehearsal.as_ref().and_then(|it| Some(it.snapshot.as_ref()?.took_ms));
     // The way back begins only where the upgrade has reached its end.
     if procedure.rollbacks.is_empty() {

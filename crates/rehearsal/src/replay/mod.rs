@@ -54,6 +54,7 @@ use run_and_diff::Comparison;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Instant;
+use unusual_requests::Usage;
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
 use vaultquake_model::{ClientFacts, Gap, LogShare};
@@ -65,6 +66,7 @@ pub struct Clients {
     logins: Logins,
     clients: Vec<Client>,
     log: Option<(Vec<Logged>, LogShare)>,
+    usage: Usage,
     change: Option<(Change, Option<LoggedUse>)>,
 }
 
@@ -101,6 +103,10 @@ impl Clients {
                 audit_replay::read(vaultquake_auditlog::read, audit_logs, known, progress).await?
             });
         }
+        let usage = match &traffic {
+            Some(traffic) if change.is_none() => Usage::new(traffic, old, &survey).await,
+            _ => Usage::default(),
+        };
         let began = Instant::now();
         let logins = Logins::prepare(old, &mut survey).await?;
         let made_up = log_in_for_templates(old, &logins, &mut survey).await;
@@ -123,12 +129,12 @@ impl Clients {
         let change = change.map(|change| (change, used));
         let counter = Counter::new("make a token for each client", clients.len() - ANONYMOUS - 1, progress);
         client_identity::make_tokens(old, &survey, &mut clients, &|| counter.add(1)).await;
-        Ok(Self { survey, objects, logins, clients, log, change })
+        Ok(Self { survey, objects, logins, clients, log, usage, change })
     }
 
     /// Both servers run on copies of the store that [`Self::prepare`] left.
     pub async fn compare(self, old: &Server, new: &Server, progress: &dyn Progress) -> Result<ClientFacts> {
-        let Self { mut survey, objects, mut logins, mut clients, log, change } = self;
+        let Self { mut survey, objects, mut logins, mut clients, log, usage, change } = self;
         let after = Survey::take(new).await?;
         // Without it, nobody would try the rules that a change has added.
         after
@@ -195,7 +201,7 @@ impl Clients {
         let causes = change
             .as_ref()
             .map(|(change, used)| Causes::new(change, (&rules, &clients), &plan, used.as_ref()));
-        Comparison::run(Sides { old, new }, (&rules, &clients), (plan, causes), facts, progress).await
+        Comparison::run(Sides { old, new }, (&rules, &clients, &usage), (plan, causes), facts, progress).await
     }
 }
 

@@ -11,6 +11,7 @@ use super::request::{MADE_UP, Operation, Purpose, Request};
 use super::request_order::{Phase, place, secret_of};
 use super::request_plan::{Group, Plan, Probe, Source};
 use super::response::Response;
+use super::unusual_requests::Usage;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -26,6 +27,7 @@ pub struct Comparison<'c> {
     sides: Sides<'c>,
     rules: &'c Rules<'c>,
     clients: &'c [Client],
+    usage: &'c Usage,
     /// By the path of the role.
     of_role: BTreeMap<&'c str, Vec<usize>>,
     groups: Vec<Group<'c>>,
@@ -63,7 +65,7 @@ impl<'c> Comparison<'c> {
     /// `facts` has what is known already.
     pub async fn run(
         sides: Sides<'c>,
-        (rules, clients): (&'c Rules<'c>, &'c [Client]),
+        (rules, clients, usage): (&'c Rules<'c>, &'c [Client], &'c Usage),
         (plan, causes): (Plan<'c>, Option<Causes<'c>>),
         facts: ClientFacts,
         progress: &dyn Progress,
@@ -73,7 +75,7 @@ impl<'c> Comparison<'c> {
             client.role.iter().for_each(|role| of_role.entry(role).or_default().push(number));
         }
         let seen = RefCell::new(Seen { facts, ..Seen::default() });
-        let this = Self { sides, rules, clients, of_role, groups: plan.groups, causes, seen };
+        let this = Self { sides, rules, clients, usage, of_role, groups: plan.groups, causes, seen };
         let mut phases: BTreeMap<Phase, Vec<Probe>> = BTreeMap::new();
         plan.probes
             .into_iter()
@@ -281,6 +283,7 @@ impl<'c> Comparison<'c> {
             rule: rule.map(|rule| rule.name()),
             times: 0,
             cause,
+            is_unused: self.usage.lacks(request, self.rules.old),
         };
         for number in concerned {
             let key = (*number, request.operation, difference.path.clone(), request.variant.clone(), effect);

@@ -1,27 +1,82 @@
 //! Quirks in the requests of some clients, which neither a policy nor a log shows. Servers clean a path, and respond at
 //! some, before they audit.
 
-use super::engine_requests::Objects;
+use super::compared_server::{Server, for_each};
+use super::engine_requests::{Objects, kind_of};
 use super::read_access_config::Survey;
 use super::request::{MADE_UP, Operation, Purpose, Request};
+use super::request_order::secret_of;
 use serde_json::{Value, json};
-use vaultquake_model::Difference;
+use std::collections::BTreeSet;
+use vaultquake_auditlog::{self as auditlog, Traffic};
 
-/// What monitoring and emergency procedures read.
-const OPEN: [&str; 5] = [
-    "sys/health",
-    "sys/seal-status",
-    "sys/leader",
-    Difference::OF_EMERGENCIES[0],
-    Difference::OF_EMERGENCIES[1],
-];
+/// No audit log has these.
+const OF_MONITORING: [&str; 3] = ["sys/health", "sys/seal-status", "sys/leader"];
+/// The plan has a step for these.
+const OF_EMERGENCIES: [&str; 2] = ["sys/rekey/init", "sys/generate-root/attempt"];
+const DOUBLED_SLASH: &str = "with a doubled slash";
+const DOTS: &str = "with `..` in the path";
+const LARGE_VALUE: &str = "with a value of 1.2 MB";
+const LONG_LIST: &str = "with a list of 20,000 items";
+const LARGE_SECRET_BYTES: usize = 1_000_000;
+
+/// What audit logs say about the unusual requests.
+#[derive(Default)]
+pub struct Usage {
+    /// Such as `pki/sign-verbatim`; `None` without logs, or with damaged ones.
+    endpoints: Option<BTreeSet<String>>,
+    /// A log hashes values, so only the store shows their size.
+    writes_large_secrets: bool,
+}
+
+fn endpoint<'p>(path: &'p str, survey: &Survey) -> &'p str {
+    if is_policy(path) { "sys/policies" } else { kind_of(path, survey).trim_end_matches('/') }
+}
+
+fn is_policy(path: &str) -> bool {
+    path.contains("sys/policies/acl/") || path.contains("sys/policy/")
+}
+
+impl Usage {
+    pub async fn new(traffic: &Traffic, server: &Server, survey: &Survey) -> Self {
+        use auditlog::Operation::{Create, Patch, Update};
+        let path = |logged: &auditlog::Request| format!("{}{}", logged.namespace, logged.path);
+        let writes =
+            traffic.requests.iter().filter(|logged| matches!(logged.operation, Create | Update | Patch));
+        let secrets = BTreeSet::from_iter(writes.map(path).filter(|path| secret_of(path, survey).is_some()));
+        let is_large = async |path: String| {
+            server.read(&path).await.is_some_and(|secret| secret.to_string().len() > LARGE_SECRET_BYTES)
+        };
+        let endpoints = traffic.requests.iter().map(|logged| endpoint(&path(logged), survey).to_owned());
+        Self {
+            endpoints: traffic.damaged_files.is_empty().then(|| endpoints.collect()),
+            writes_large_secrets: for_each(secrets, &is_large).await.contains(&true),
+        }
+    }
+
+    /// See [`vaultquake_model::Difference::is_unused`].
+    pub fn lacks(&self, request: &Request, survey: &Survey) -> bool {
+        let path = &&*request.path;
+        match (&*request.variant, &self.endpoints) {
+            _ if request.purpose != Purpose::Habit => false,
+            (DOUBLED_SLASH | DOTS, _) => true,
+            _ if OF_EMERGENCIES.contains(path) => true,
+            _ if OF_MONITORING.contains(path) || request.namespace_header.is_some() => false,
+            (_, None) => false,
+            (LARGE_VALUE, _) => !self.writes_large_secrets,
+            // The lists of a log are replayed with their length.
+            (LONG_LIST, _) => true,
+            (_, Some(used)) => !used.contains(endpoint(path, survey)),
+        }
+    }
+}
 
 fn habit(operation: Operation, path: impl Into<String>, variant: &str, body: Value) -> Request {
     Request { purpose: Purpose::Habit, variant: variant.to_owned(), ..Request::new(operation, path, body) }
 }
 
-pub fn without_token() -> [Request; 5] {
-    OPEN.map(|path| habit(Operation::Read, path, "", Value::Null))
+pub fn without_token() -> impl Iterator<Item = Request> {
+    OF_MONITORING.into_iter().chain(OF_EMERGENCIES).map(|path| habit(Operation::Read, path, "", Value::Null))
 }
 
 pub fn with_token(survey: &Survey, objects: &Objects) -> Vec<Request> {
@@ -33,14 +88,14 @@ pub fn with_token(survey: &Survey, objects: &Objects) -> Vec<Request> {
     let wrapped = Request { wrap_ttl_s: 60, ..Request::bare(Operation::Read, secret) };
     let unwrap = Request::using(Operation::Update, "sys/wrapping/unwrap", json!({}));
     let mut habits = vec![
-        read(format!("{first}//{rest}"), Difference::DOUBLED_SLASH),
-        read(format!("{first}/{MADE_UP}/../{rest}"), Difference::DOTS),
+        read(format!("{first}//{rest}"), DOUBLED_SLASH),
+        read(format!("{first}/{MADE_UP}/../{rest}"), DOTS),
         Request {
             namespace_header: Some(MADE_UP),
             ..read(secret.to_owned(), "with the header of a namespace that does not exist")
         },
-        hash("with a value of 1.2 MB", json!({ "input": "A".repeat(1_200_000) })),
-        hash("with a list of 20,000 items", json!({ "input": "", "batch_input": vec!["a"; 20_000] })),
+        hash(LARGE_VALUE, json!({ "input": "A".repeat(1_200_000) })),
+        hash(LONG_LIST, json!({ "input": "", "batch_input": vec!["a"; 20_000] })),
         Request { before: Some(Box::new(wrapped)), ..unwrap },
     ];
     for mount in survey.mounts.values().filter(|mount| !mount.is_auth) {
@@ -62,6 +117,28 @@ pub fn with_token(survey: &Survey, objects: &Objects) -> Vec<Request> {
 /// The upload of a policy by a client that may write it.
 pub fn of_policies(path: &str) -> Option<Request> {
     let text = format!("path \"{MADE_UP}\" {{\n  capabilities = [\"read\"]\n  capabilities = [\"list\"]\n}}");
-    let is_policy = path.contains("sys/policies/acl/") || path.contains("sys/policy/");
-    is_policy.then(|| habit(Operation::Update, path, "with a repeated attribute", json!({ "policy": text })))
+    is_policy(path)
+        .then(|| habit(Operation::Update, path, "with a repeated attribute", json!({ "policy": text })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_speaks_only_for_what_it_could_show() {
+        let unused = |usage: Usage| {
+            [("pki/sign", ""), ("pki/sign-verbatim", ""), ("sys/health", ""), ("sys/tools/hash", LARGE_VALUE)]
+                .map(|(path, variant)| {
+                    usage.lacks(&habit(Operation::Update, path, variant, Value::Null), &Survey::default())
+                })
+        };
+        let logged = |writes_large_secrets| Usage {
+            endpoints: Some(["pki/sign".into()].into()),
+            writes_large_secrets,
+        };
+        assert_eq!(unused(Usage::default()), [false; 4]);
+        assert_eq!(unused(logged(false)), [false, true, false, true]);
+        assert_eq!(unused(logged(true)), [false, true, false, false]);
+    }
 }

@@ -98,7 +98,7 @@ fn readable(Job { run, snapshot, plugins, task, .. }: &Job) -> Vec<PathBuf> {
     programs
         .chain(snapshot)
         .chain(plugins)
-        .chain(run.scenario.deployment.next_plugins())
+        .chain(&run.scenario.deployment.next_plugins)
         .chain(&run.prometheus)
         .cloned()
         .chain(postgres)

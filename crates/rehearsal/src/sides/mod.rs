@@ -149,7 +149,7 @@ impl<'s> Side<'s> {
         let rollout = scenario.deployment.rehearsal.take().filter(|_| name == AFTER).unwrap_or_default();
         scenario.deployment.config = rollout.config.or(scenario.deployment.config);
         let node = SingleNode::prepare(&sandbox.copied, server.program(), &scenario, place).map_err(ours)?;
-        if let Some(plugins) = &rollout.plugins {
+        if let Some(plugins) = scenario.deployment.next_plugins.as_ref().filter(|_| name == AFTER) {
             node_config::set_plugin_directory(&node.store.data.with_file_name(node_config::FILE), plugins)
                 .map_err(ours)?;
         }

@@ -70,6 +70,10 @@ impl<'a> Acceptances<'a> {
         .is_some()
     }
 
+    pub fn has_obstacle(&mut self, name: &str) -> bool {
+        self.first(|accepted| accepted.names_obstacle(name)).is_some()
+    }
+
     /// The facts as if the cluster had never had what may be gone.
     pub fn without_what_is_gone<'f>(&mut self, facts: &'f CopyFacts) -> Cow<'f, CopyFacts> {
         if !self.entries.iter().any(|entry| matches!(entry.what, Accepted::Gone { .. })) {

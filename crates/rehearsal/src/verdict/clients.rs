@@ -145,8 +145,7 @@ pub(super) fn judge<'f>(
         .map(|found| (&found.client, &found.path))
         .collect();
     others.retain(|found| !explained.contains(&(&found.client, &found.path)));
-    let (probes, others) =
-        others.into_iter().partition(|found| found.is_only_a_probe() && found.after.status >= 400);
+    let (probes, others) = others.into_iter().partition(|found| found.is_only_a_probe());
     let (probes, mut others) = (merged(probes, names), merged(others, names));
     if facts.change.is_none() {
         add_undecided(&others, found);
@@ -328,8 +327,7 @@ fn successes(row: &DifferenceRow) -> (bool, bool) {
 
 /// Only another error for a request that fails anyway is known to hit nobody.
 fn add_undecided(rows: &[DifferenceRow], found: &mut Findings) {
-    const SENT: &str =
-        "Find out whether a client sends it: look in its code, or run it on both sides with --check.";
+    const SENT: &str = "Find out whether a client sends it: give the rehearsal an --audit-log, look in its code, or run it on both sides with --check.";
     const READ: &str =
         "Find out whether a client relies on the old response: run it on both sides with --check.";
     let mut other_errors = 0;

@@ -26,9 +26,18 @@ const OF_A_MOUNT: [&str; 7] = [
 const AUDIT_REFUSED: &str = "audit-refused";
 
 const REPEATED_MIN: u64 = 5;
-/// The requests that are under way when a node stops end with these errors, on any version.
-const OF_A_FAILOVER: [&str; 9] =
-    ["leader", "sealed", "shut", "standby", "forward", "closed", "deadline", "timed out", "timeout"];
+/// Any version logs these while a node stops or joins.
+const OF_A_FAILOVER: [&str; 9] = [
+    "leadership lost",
+    "leadership transfer",
+    "not the leader",
+    "is sealed",
+    "shutting down",
+    "already shutdown",
+    "node not active",
+    "raft challenge",
+    "waiting for unseal keys",
+];
 
 /// What Vault says since 1.21 of a policy that has a key twice in one block.
 const KEY_TWICE: &str = "was already set";
@@ -40,6 +49,8 @@ pub(super) struct Findings {
     pub all: Vec<CopyFinding>,
     /// Differences that may hit a client and could not be decided, each by the name that accepts it.
     pub undecided: Vec<(String, CopyFinding)>,
+    /// Defects of the cluster or of its plan, named likewise.
+    pub obstacles: Vec<(String, CopyFinding)>,
     /// The entries of `--accept` that would settle other findings, each with what it is about.
     pub to_accept: Vec<(Accepted, String)>,
     pub gate: Gate,
@@ -66,6 +77,10 @@ impl Findings {
 
     pub fn add(&mut self, verdict: Verdict, what: impl Into<String>, advice: impl Into<String>) {
         self.all.push(CopyFinding { verdict, what: what.into(), advice: advice.into() });
+    }
+
+    pub fn add_obstacle(&mut self, name: String, what: String, advice: &str) {
+        self.obstacles.push((name, CopyFinding { verdict: Inconclusive, what, advice: advice.to_owned() }));
     }
 
     pub fn add_undecided(&mut self, name: String, what: String, how_to_decide: &str) {
@@ -195,7 +210,7 @@ fn dead_mounts(report: &UpgradeReport, rehearsed: Rehearsed, found: &mut Finding
     for row in report.things.iter().filter(is_dead) {
         let name = format!("{} {}", row.kind.words(), row.path);
         let what = format!("The {name} does not work. {}", row.why);
-        found.add_undecided(name, what, &row.advice);
+        found.add_obstacle(name, what, &row.advice);
     }
 }
 
@@ -371,7 +386,7 @@ fn unknown_errors(report: &UpgradeReport, found: &mut Findings) {
             "The new version logged this error {} times, and the old one never: {}",
             row.times, row.message
         );
-        found.add_undecided(format!("error {}", name.trim()), what, "Find its cause before you upgrade.");
+        found.add_obstacle(format!("error {}", name.trim()), what, "Find its cause before you upgrade.");
     }
     let unknown = others.len();
     if unknown > 0 {

@@ -14,7 +14,7 @@ mod new_log_messages;
 mod plugins;
 mod redact;
 mod resource_usage;
-mod rollback;
+pub(crate) mod rollback;
 pub(crate) mod store_paths;
 mod untested;
 mod upgrade_plan;
@@ -27,17 +27,17 @@ use accepted::Acceptances;
 use findings::Findings;
 use redact::Names;
 use vaultquake_model::{
-    Acceptance, Accepted, COPY_SHEET_VERSION, CopyFacts, CopyFinding, CopyStep, KmsOpening, RehearsalFacts,
+    Acceptance, Accepted, COPY_SHEET_VERSION, CopyFacts, CopyStep, KmsOpening, RehearsalFacts,
     RehearsalReport, Rehearsed, Seen, UpgradeReport, Verdict,
 };
 
 /// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
 /// same in the whole report.
 pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
-    let (mut report, undecided) =
+    let (mut report, Findings { undecided, obstacles, .. }) =
         of_contents(facts, &RehearsalFacts::default(), &Names::new(facts, hide_paths));
     report.undecided = undecided.len() as u64;
-    report.copy.findings.extend(undecided.into_iter().map(|(_, finding)| finding));
+    report.copy.findings.extend(obstacles.into_iter().chain(undecided).map(|(_, finding)| finding));
     decide(&mut report);
     report.copy
 }
@@ -53,7 +53,7 @@ pub fn judge_rehearsal(
     seen.clients.iter().for_each(|clients| clients::register(clients, &names));
     let mut accepted = Acceptances::new(accepted);
     let facts = accepted.without_what_is_gone(facts);
-    let (mut report, undecided) = of_contents(&facts, seen, &names);
+    let (mut report, Findings { undecided, obstacles, .. }) = of_contents(&facts, seen, &names);
     (report.rehearsed, report.checks) = (seen.rehearsed, seen.checks.clone());
     report.kms_opening = seen
         .kms_opening
@@ -84,14 +84,20 @@ pub fn judge_rehearsal(
         report.copy.not_tested.insert(0, untested::of_data());
         report.copy.isolation = "The cluster had none of your data.".into();
     }
-    for (name, finding) in std::mem::take(&mut found.undecided).into_iter().chain(undecided) {
-        if !accepted.has_difference(&name) {
-            report.undecided += u64::from(finding.verdict == Verdict::Inconclusive);
-            if finding.verdict != Verdict::Pass {
-                found.to_accept.push((Accepted::Difference { name }, finding.what.clone()));
-            }
-            found.all.push(finding);
+    let mut open = Vec::from_iter(
+        found.obstacles.drain(..).chain(obstacles).filter(|(name, _)| !accepted.has_obstacle(name)),
+    );
+    for (name, finding) in
+        found.undecided.drain(..).chain(undecided).filter(|(name, _)| !accepted.has_difference(name))
+    {
+        report.undecided += u64::from(finding.verdict == Verdict::Inconclusive);
+        open.push((name, finding));
+    }
+    for (name, finding) in open {
+        if finding.verdict != Verdict::Pass {
+            found.to_accept.push((Accepted::Difference { name }, finding.what.clone()));
         }
+        found.all.push(finding);
     }
     accepted.report(&names, &mut found);
     seen.usage.iter().for_each(|usage| resource_usage::judge(usage, &mut report.copy));
@@ -109,12 +115,8 @@ fn decide(report: &mut RehearsalReport) {
     report.copy.headline = headline::headline(report);
 }
 
-/// The upgrade report without its verdict and headline, and the undecided differences that are not in it yet.
-fn of_contents(
-    facts: &CopyFacts,
-    seen: &RehearsalFacts,
-    names: &Names,
-) -> (RehearsalReport, Vec<(String, CopyFinding)>) {
+/// The upgrade report without its verdict and headline, and the findings that are not in it yet because they can be accepted.
+fn of_contents(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names) -> (RehearsalReport, Findings) {
     let old = facts.control.as_ref().or(facts.before.as_ref());
     let (new, rehearsed) = (facts.after.as_ref(), seen.rehearsed);
     let (logs, logs_usual) = new_log_messages::new(facts, names);
@@ -165,9 +167,9 @@ fn of_contents(
         (report.changes, report.answers_compared, report.answers_changed) =
             (changes.rows, changes.compared, changes.changed);
     }
-    let found = findings::findings(facts, seen, &report, old, names);
-    report.findings = found.all;
-    (report.into(), found.undecided)
+    let mut found = findings::findings(facts, seen, &report, old, names);
+    report.findings = std::mem::take(&mut found.all);
+    (report.into(), found)
 }
 
 fn without_names(step: &CopyStep, names: &Names) -> CopyStep {

@@ -20,7 +20,7 @@ pub(super) fn judge(
     let obstacles = seen.obstacles.iter().cloned().map(|(name, CopyFinding { verdict, what, advice })| {
         (name, CopyFinding { verdict, what: names.text(&what), advice: names.text(&advice) })
     });
-    found.undecided.splice(..0, obstacles);
+    found.obstacles.extend(obstacles);
     if seen.lacks_snapshot {
         plan.procedure.cluster_id = None;
     }
@@ -46,7 +46,7 @@ fn way_back(plan: &mut UpgradePlan, row: &mut WayBackRow, lacks_snapshot: bool, 
     for rollback in &mut plan.procedure.rollbacks {
         match (rollback.by, &rollback.error) {
             (RollbackMethod::Snapshot, None) => {}
-            (RollbackMethod::Snapshot, Some(error)) => found.add_undecided(
+            (RollbackMethod::Snapshot, Some(error)) => found.add_obstacle(
                 "the way back".into(),
                 format!("The way back by the snapshot failed: {error}."),
                 "Read `logs/*.way-back.log`. Do not upgrade before you have restored a snapshot.",
@@ -82,10 +82,7 @@ fn hide_names(UpgradePlan { cluster, procedure, .. }: &mut UpgradePlan, names: &
     cluster.admin_socket = cluster.admin_socket.as_ref().map(|_| "/SOCKET".into());
     for (number, node) in (1..).zip(&mut cluster.nodes) {
         names.path(node.name());
-        *node = PlannedNode {
-            has_retry_join: node.has_retry_join,
-            ..PlannedNode::placeholder(format!("NODE_{number}"))
-        };
+        *node = PlannedNode { has_retry_join: node.has_retry_join, ..PlannedNode::unnamed(number) };
     }
     for rollback in &mut procedure.rollbacks {
         rollback.error = rollback.error.as_deref().map(|error| names.text(error));

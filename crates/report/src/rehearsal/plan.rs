@@ -7,6 +7,7 @@ use crate::document::Shape::{Number, Prose};
 use crate::document::Style::{Muted, Strong};
 use crate::document::terminal::fit;
 use crate::document::{Block, Format, Table, each, group, list, with_code};
+use crate::number_format::coarse_duration;
 use crate::twin::twin_lines;
 use vaultquake_model::{
     BalancerHandling, Effect, PlanStep, RehearsalReport, RollbackMethod, UpgradePlan, Verdict, counted,
@@ -16,16 +17,8 @@ use vaultquake_model::{
 const FIRST_MAX: usize = 3;
 const FIRST_COLUMNS_MAX: usize = 270;
 
-fn time(ms: f64) -> String {
-    match ms / 1e3 {
-        s if s < 10.0 => format!("{s:.1} s"),
-        s if s < 100.0 => format!("{s:.0} s"),
-        s => format!("{:.0} min", s / 60.0),
-    }
-}
-
 fn total(steps: &[PlanStep]) -> String {
-    time(steps.iter().filter_map(|step| step.took_ms).sum())
+    coarse_duration(steps.iter().filter_map(|step| step.took_ms).sum())
 }
 
 /// The lines below the verdict.
@@ -56,15 +49,31 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
     if let Some((_, steps)) = instructions.rollbacks.iter().find(|(by, _)| *by == RollbackMethod::Snapshot) {
         lines.push(format!(
             "The way back from step {} on: the snapshot of step {}, in {}. It loses what was written since.",
-            instructions.leader_step,
+            instructions.leader_step(),
             instructions.snapshot_step,
             total(steps),
+        ));
+    }
+    if let Some(refused) = Some(refused(whole)).filter(|it| report.verdict == Verdict::Pass && !it.is_empty())
+    {
+        lines.push(format!(
+            "These unusual requests fail afterwards: {}. No client is known to send them. Look for the like in your \
+             scripts, at any path.",
+            fit(&refused, FIRST_COLUMNS_MAX)
         ));
     }
     let untested =
         Vec::from_iter(report.not_tested.iter().filter(|it| !it.used_by.is_empty()).map(|it| &*it.what));
     lines.extend((!untested.is_empty()).then(|| format!("Not tested: {}.", untested.join("; "))));
     list(lines.iter().map(|line| with_code(line, format)))
+}
+
+/// The unusual requests that fail afterwards.
+fn refused(whole: &RehearsalReport) -> String {
+    let rows = whole.clients.iter().flat_map(|clients| &clients.differences);
+    let refused =
+        rows.filter(|row| row.access == Effect::Same && row.before.status < 400 && row.after.status >= 400);
+    Vec::from_iter(refused.map(|row| &*row.request)).join("; ")
 }
 
 fn cost(plan: &UpgradePlan) -> String {
@@ -82,11 +91,16 @@ fn cost(plan: &UpgradePlan) -> String {
     let otherwise = plain.zip(skipped).map(|(plain, skipped)| {
         format!(
             ", or {} without the {skipped} in step {}",
-            time(plain.outage_ms),
-            plan.instructions.leader_step
+            coarse_duration(plain.outage_ms),
+            plan.instructions.leader_step()
         )
     });
-    format!("Clients lose {}{}.", time(longest_ms), otherwise.unwrap_or_default())
+    let doubt = if plan.procedure.was_machine_busy {
+        " Other programs kept this machine busy, so it may be less."
+    } else {
+        ""
+    };
+    format!("Clients lose {}{}.{doubt}", coarse_duration(longest_ms), otherwise.unwrap_or_default())
 }
 
 pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
@@ -112,14 +126,17 @@ pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) 
 }
 
 fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
-    let rows = plan.outages.iter().map(|it| vec![it.clients.clone(), time(it.longest_ms), time(it.total_ms)]);
+    let rows = plan
+        .outages
+        .iter()
+        .map(|it| vec![it.clients.clone(), coarse_duration(it.longest_ms), coarse_duration(it.total_ms)]);
     let trials = Vec::from_iter(plan.procedure.trials.iter().map(|trial| {
         let how = match trial.handling {
             BalancerHandling::Wait => "when it waited for the balancer",
             BalancerHandling::Drain => "when it was drained first",
             BalancerHandling::Ignore | BalancerHandling::Cheapest => "when it came back at once",
         };
-        format!("{} {how}", time(trial.outage_ms))
+        format!("{} {how}", coarse_duration(trial.outage_ms))
     }));
     let mut remarks =
         vec!["Each figure is from one run, and single requests can fail at every stop.".to_owned()];
@@ -142,13 +159,11 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
         }
         Some(lines) => list(lines),
     };
-    let rows_of_requests = whole.clients.iter().flat_map(|clients| &clients.differences);
-    let refused = rows_of_requests
-        .filter(|row| row.access == Effect::Same && row.before.status < 400 && row.after.status >= 400);
-    let refused = Vec::from_iter(refused.map(|row| &*row.request)).join("; ");
     group![
         access,
-        Normal.text(with_code(&refused, format).between("These unusual requests fail afterwards: ", ".")),
+        Normal.text(
+            with_code(&refused(whole), format).between("These unusual requests fail afterwards: ", ".")
+        ),
         Table::new(&[("Requests", Prose), ("Longest outage", Number), ("In all", Number)], rows),
         Small.text(with_code(&remarks.join(" "), format)),
     ]
@@ -156,15 +171,18 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
 
 fn of_upgrade(plan: &UpgradePlan, format: Format) -> Block {
     let legend = "Run the lines one by one, and replace the words in capitals. The rehearsal sent the requests of \
-                  these commands. For lines marked `not run`, and for each installation, it signalled processes \
-                  and swapped their files instead, so adapt those to your machines. No time includes them.";
+                  these commands. For lines marked `not run`, and for each installation, it controlled its own \
+                  processes and files instead, so adapt those to your machines. No time includes an installation.";
     group![Small.text(with_code(legend, format)), numbered("", &plan.instructions.steps, format)]
 }
 
 fn numbered(prefix: &str, steps: &[PlanStep], format: Format) -> Block {
     each((1..).zip(steps), |(number, step)| {
-        let took =
-            step.took_ms.filter(|ms| *ms >= 100.0).map(|ms| format!(" ({})", time(ms))).unwrap_or_default();
+        let took = step
+            .took_ms
+            .filter(|ms| *ms >= 100.0)
+            .map(|ms| format!(" ({})", coarse_duration(ms)))
+            .unwrap_or_default();
         let lines = step
             .commands
             .iter()
@@ -182,7 +200,7 @@ fn numbered(prefix: &str, steps: &[PlanStep], format: Format) -> Block {
 }
 
 fn way_back(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
-    let (instructions, leader_step) = (&plan.instructions, plan.instructions.leader_step);
+    let (instructions, leader_step) = (&plan.instructions, plan.instructions.leader_step());
     let undo = instructions.undo.as_ref().map(|step| {
         let is_replaced = plan.cluster.method == vaultquake_model::UpgradeMethod::Replacement;
         let text = format!(

@@ -40,7 +40,12 @@ pub(super) async fn transfer(context: &FaultContext, wanted: &[NodeId]) -> Resul
         }
         if attempts == ATTEMPTS {
             last?;
-            bail!("{leader} leads instead, after {ATTEMPTS} step-downs");
+            let help = if nodes.len() > 3 {
+                "; with more than three voters, some rival must stay for the quorum, and the one that joined first wins, so remove the rivals first"
+            } else {
+                ""
+            };
+            bail!("{leader} leads instead, after {ATTEMPTS} step-downs{help}");
         }
         attempts += 1;
         let (mut paused, minority) = (Vec::new(), (nodes.len() - 1) / 2);

@@ -29,6 +29,7 @@ impl NodeFault for Join {
         let started = context.start(id).await?;
         if let Some(side) = self.0 {
             context.confirm_version(id, side).await?;
+            context.wait_for_key_holders().await;
         }
         context.view.set_presence(index, Presence::Joining);
         let leader = leader_among(context, &context.running_nodes()).await?;

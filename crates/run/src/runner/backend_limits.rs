@@ -40,6 +40,22 @@ pub fn refusal_on(backend: SuiteBackend, scenario: &Scenario, server: &Server) -
     limit.or_else(|| lacking_ability(backend, scenario))
 }
 
+/// Otherwise the run would pass without them.
+pub(super) fn refuse_next_plugins(
+    scenario: &Scenario,
+    backend: &super::BackendChoice,
+) -> Result<(), RunError> {
+    let has_plugins =
+        matches!(backend, super::BackendChoice::Copied { copied, .. } if copied.plugins().is_some());
+    if scenario.deployment.next_plugins.is_none() || has_plugins {
+        return Ok(());
+    }
+    let what =
+        "`next_plugins` replaces the plugins of your cluster: add --snapshot FILE --keys FILE --plugins DIR"
+            .into();
+    Err(RunError::Unsupported { backend: "process", what })
+}
+
 fn lacking_ability(backend: SuiteBackend, scenario: &Scenario) -> Option<String> {
     let lacks = |ability| match (backend, ability) {
         (SuiteBackend::Docker, _) => capabilities::of_docker(ability).lacks(),

@@ -17,6 +17,7 @@ use vaultquake_cluster::bootstrap::{Quiet, join_within, wait_for_redundancy};
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::{ProcedureEvent, Rollback, RollbackMethod, RollbackStep, UpgradeSide, bail};
 use vaultquake_rehearsal::copy::{first_end, read_part, restore, serve_again};
+use vaultquake_rehearsal::inventory::logs::without_credentials;
 
 const TAKEOVER_FAILED: &str = "post-unseal setup failed";
 const TAKEOVERS_MAX: usize = 3;
@@ -31,7 +32,8 @@ pub(super) async fn walk(run: &Run<'_>, before: &BeforeUpgrade) -> Result<()> {
     let is_a_move =
         run.request.upgraded_to.as_ref().is_some_and(|to| to.product != run.request.server.product);
     let walking = async {
-        walk.stop_and_downgrade().await;
+        // Each way begins with this step, and reports its error.
+        let _ = walk.stop_and_downgrade().await;
         Replicas::Tested.compare(cluster, run.journal, progress, run.stop).await;
         if !is_a_move {
             walk.take(RollbackMethod::OldProgram, "the old program").await;
@@ -66,7 +68,8 @@ impl Walk<'_> {
     async fn take(&self, by: RollbackMethod, name: &str) {
         self.run.progress.note(&format!("walking the way back by {name}"));
         let mut rollback = Rollback { by, steps: Vec::new(), error: None, leftovers: Vec::new() };
-        let operator = self.take_steps(&mut rollback).await;
+        let operator =
+            self.take_steps(&mut rollback).await.explain(|error| without_credentials(&error.to_string()));
         rollback.error = operator.as_ref().err().map(Error::to_string);
         if let Some(copied) = self.run.testbed.copied.as_ref().filter(|_| by == RollbackMethod::OldProgram) {
             copied.record_way_back(operator).await;
@@ -81,6 +84,15 @@ impl Walk<'_> {
             rollback.steps.push((*step, began.elapsed().as_secs_f64() * 1e3));
         }
         let operator = operator(self.faults).await?;
+        let version = operator.get("sys/seal-status").await?.body["version"].take();
+        if version != *self.run.request.server.version {
+            bail!("the leader still has version {version}");
+        }
+        if let Some(copied) =
+            self.run.testbed.copied.as_ref().filter(|_| rollback.by == RollbackMethod::Snapshot)
+        {
+            copied.check_restored(&operator).await?;
+        }
         let found = contents(&operator, &self.faults.prefix).await?;
         if let Some(path) = self.before.contents.difference(&found).next() {
             bail!("{path} is gone");
@@ -92,7 +104,7 @@ impl Walk<'_> {
     async fn take_step(&self, step: RollbackStep) -> Result<()> {
         let (cluster, within) = (self.faults.cluster.as_ref(), self.faults.back_within);
         match step {
-            RollbackStep::StopAndDowngrade => self.stop_and_downgrade().await,
+            RollbackStep::StopAndDowngrade => self.stop_and_downgrade().await?,
             RollbackStep::StartAll => {
                 let logs = self.log_ends();
                 tokio::select! {
@@ -119,12 +131,13 @@ impl Walk<'_> {
         Ok(())
     }
 
-    async fn stop_and_downgrade(&self) {
+    async fn stop_and_downgrade(&self) -> Result<()> {
         let cluster = &self.faults.cluster;
+        let replacing = || cluster.nodes().iter().map(|node| cluster.replace(&node.id, UpgradeSide::From));
         // A node that ignores the stop is killed, and only a second call replaces its program.
-        for _ in 0..2 {
-            join_all(cluster.nodes().iter().map(|node| cluster.replace(&node.id, UpgradeSide::From))).await;
-        }
+        join_all(replacing()).await;
+        try_join_all(replacing()).await?;
+        Ok(())
     }
 
     async fn start(&self, node: &Node) -> Result<()> {

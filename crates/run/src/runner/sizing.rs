@@ -27,7 +27,10 @@ pub(super) fn longest(scenario: &Scenario) -> Duration {
     });
     let steady = steady_for(scenario);
     let steady = if scenario.load.iter().any(is_ramp) { longest_ramp(steady) } else { steady };
+    // A rehearsal unseals its first node three times.
+    let unseals = if scenario.replaces_versions() { u32::from(scenario.blueprint.nodes) + 2 } else { 0 };
     scenario.warm_up.0
+        + scenario.unseal_takes().0 * unseals
         + steady
         + timeline.max().unwrap_or_default().max(scenario.actions_over().0)
         + scenario.recovery.within.0

@@ -91,6 +91,7 @@ impl Testbed {
         account: &Account,
     ) -> Result<Self, RunError> {
         backend_limits::refuse_unsupported(scenario, server, choice.nodes())?;
+        backend_limits::refuse_next_plugins(scenario, choice)?;
         let audit_by_api = server.is_vault();
         let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
         match choice {

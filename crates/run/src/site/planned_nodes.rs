@@ -5,18 +5,17 @@ use super::layout::{Layout, NodeLayout};
 use super::nodes::{scheme, store_path};
 use vaultquake_model::{PlannedNode, Scenario};
 
-/// A name that the twin has made up becomes a placeholder. The scenario must have been placed.
-pub fn planned_nodes(scenario: &Scenario) -> Vec<PlannedNode> {
+/// A name that the twin has made up becomes a placeholder, because a command with it could reach another machine.
+///
+/// `stated` has the team's texts before their gaps were filled; `None` if the hosts have just those. The scenario must have been placed.
+pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<PlannedNode> {
     let (hosts, count) = (&scenario.deployment.hosts.listed, scenario.blueprint.nodes.into());
-    let texts = hosts.iter().flat_map(|host| {
-        host.config.iter().map(|file| &file.text).chain(&host.names).chain(host.environment.values())
-    });
-    let stated = String::from_iter(texts.map(String::as_str)).to_lowercase();
-    let is_stated = |name: &String| stated.contains(&name.to_lowercase());
+    let of_hosts = || hosts.iter().flat_map(|host| &host.config).map(|file| &*file.text).collect();
+    let stated = stated.unwrap_or_else(of_hosts).to_lowercase();
+    let is_stated = |name: &String| has_word(&stated, &name.to_lowercase());
     let has_files = hosts.first().is_some_and(|host| !host.config.is_empty());
     let layout = has_files.then(|| Layout::new(hosts, count, |host| &host.config).ok()).flatten();
-    let mut nodes =
-        Vec::from_iter((1..=count).map(|number| PlannedNode::placeholder(format!("NODE_{number}"))));
+    let mut nodes = Vec::from_iter((1..=count).map(PlannedNode::unnamed));
     for (node, NodeLayout { names, config, .. }) in
         nodes.iter_mut().zip(layout.into_iter().flat_map(|it| it.nodes))
     {
@@ -33,7 +32,16 @@ pub fn planned_nodes(scenario: &Scenario) -> Vec<PlannedNode> {
         node.raft_id = config.node_id().filter(is_stated);
         node.has_retry_join =
             ["leader_api_addr", "auto_join"].iter().any(|key| !config.texts(key).is_empty());
-        store_path(&config).filter(|path| path.starts_with('/')).inspect(|path| node.store.clone_from(path));
+        store_path(&config)
+            .filter(|path| path.starts_with('/') && is_stated(path))
+            .inspect(|path| node.store.clone_from(path));
     }
     nodes
+}
+
+/// `10.0.0.1` is no word of `10.0.0.11`.
+fn has_word(text: &str, word: &str) -> bool {
+    let is_of_name = |c: char| c.is_alphanumeric() || "._-".contains(c);
+    text.match_indices(word)
+        .any(|(at, _)| !text[..at].ends_with(is_of_name) && !text[at + word.len()..].starts_with(is_of_name))
 }

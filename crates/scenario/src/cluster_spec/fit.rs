@@ -5,8 +5,8 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Autopilot, Blueprint, FaultKind, NodeId, Objective, ObjectiveId, Placement, Route, Scenario, Span, Step,
-    Target, bail,
+    Autopilot, Blueprint, FaultKind, InvariantId, NodeId, Objective, ObjectiveId, Placement, Route, Scenario,
+    Span, Step, Target, bail,
 };
 
 /// Between the end of the dead voters and the scenario's first step.
@@ -92,6 +92,10 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     }
     if cluster.blueprint.is_some() {
         scenario.blueprint_file.clone_from(&cluster.blueprint);
+    }
+    if is_built_in && scenario.replaces_versions() && scenario.blueprint.nodes == 1 {
+        let of_several = [ObjectiveId::FailoverMttr.name(), InvariantId::NodeAgreement.name()];
+        scenario.expect.retain(|id| !of_several.contains(&&**id));
     }
     if is_a_failover(scenario) && scenario.blueprint.nodes == 1 {
         bail!(

@@ -135,6 +135,10 @@ pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
             "open_metrics" => changed(tuning.open_metrics),
         },
     };
+    server.set(
+        "next_plugins",
+        json!(scenario.deployment.next_plugins.as_ref().map(|it| it.to_string_lossy())).into(),
+    );
     server.set("trailing_logs", json!(tuning.trailing_logs).into());
     let is_empty = matches!(&server, Node::Map(entries) if entries.is_empty());
     file.set("server", if is_empty { json!(null).into() } else { server });

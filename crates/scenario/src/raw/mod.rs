@@ -147,6 +147,8 @@ pub(super) struct RawServer {
     /// The number of the host that is initialised, counted from 1. Its node is `n1`, and leads first. Defaults to 1.
     #[schemars(with = "Option<u8>", range(min = 1))]
     pub first_host: Option<Text>,
+    /// For an upgrade with `--snapshot`: the folder that replaces that of `--plugins` with the new version, relative to this file.
+    pub next_plugins: Option<Text>,
     /// `true`: the addresses and paths of `config` are replaced, even where the files could run as they are.
     pub rewrite: Option<bool>,
     /// Multiplier for Raft's timeouts, 1 to 10. With the server's default of 5, writes stop for about 11 s after the leader

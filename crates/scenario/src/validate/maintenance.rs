@@ -5,9 +5,7 @@ use crate::raw::RawScenario;
 use crate::raw::step::{RawOptions, RawStep};
 use crate::spanned::Spanned;
 use crate::yaml::Text;
-use vaultquake_model::{BalancerHandling, FaultKind, Scenario, Span, Step, Target, UpgradeSide};
-
-const UNSEAL_TAKES_MAX: Span = Span::from_secs(10 * 60);
+use vaultquake_model::{BalancerHandling, FaultKind, Scenario, Step, Target, UpgradeSide};
 
 /// Balancers never run on Kubernetes, where `drain` empties a host.
 pub(crate) fn drain_means_the_balancer(raw: &mut RawScenario) {
@@ -54,8 +52,25 @@ pub(crate) fn complete(
 ) {
     if let Some(text) = &raw.unseal_takes {
         scenario.deployment.unseal_takes = checker.quantity(text);
-        if scenario.deployment.unseal_takes > Some(UNSEAL_TAKES_MAX) {
-            checker.error(text, "`unseal_takes` is too long", format!("write at most {UNSEAL_TAKES_MAX}"));
+        if scenario.deployment.unseal_takes > Some(Scenario::UNSEAL_TAKES_MAX) {
+            checker.error(
+                text,
+                "`unseal_takes` is too long",
+                format!("write at most {}", Scenario::UNSEAL_TAKES_MAX),
+            );
+        }
+    }
+    if let Some(text) = raw.server.as_ref().and_then(|server| server.next_plugins.as_ref()) {
+        scenario.deployment.next_plugins =
+            checker.folder.join(&text.value).canonicalize().ok().filter(|it| it.is_dir());
+        if scenario.deployment.next_plugins.is_none() {
+            checker.error(
+                text,
+                "`next_plugins` is no folder",
+                "name the folder of the new plugins, relative to this file",
+            );
+        } else if !scenario.replaces_versions() {
+            checker.error(text, "no node gets `next_plugins`", "add a step such as `upgrade: each`");
         }
     }
     let has_haproxy =

@@ -126,7 +126,7 @@ impl ProcessCluster {
         let spare_nodes = options.deployment.membership.spare_nodes;
         let pipes_logs = options.deployment.stretched_to.is_some();
         let plugins =
-            options.tuning.plugins.clone().zip(options.deployment.next_plugins().cloned()).map(Into::into);
+            options.tuning.plugins.clone().zip(options.deployment.next_plugins.clone()).map(Into::into);
         let ProcessOptions { binary, upgrade_to, .. } = options;
         Ok(Self {
             nodes,

@@ -41,6 +41,8 @@ use vaultquake_model::{
 const LEADER_WITHIN: Duration = Duration::from_secs(60);
 /// Tens of thousands of secrets take more than the usual time on a busy machine.
 const INVENTORY_WITHIN: Duration = Duration::from_secs(2 * 60 * 60);
+/// Revoking the tokens of the load can outlast a request, and a mount that is half removed looks broken.
+const REMOVALS_MAX: usize = 10;
 /// How often the nodes are looked at while the copy is brought up.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
@@ -348,7 +350,13 @@ impl CopiedCluster {
         let mut ours = find_ours(&operator).await?;
         // The original may have been used for tests, too.
         ours.retain(|made| made.name().starts_with(prefix));
-        let (_, left) = remove(&operator, &ours).await;
+        let mut left = Vec::new();
+        for _ in 0..REMOVALS_MAX {
+            (_, left) = remove(&operator, &ours).await;
+            if left.is_empty() {
+                break;
+            }
+        }
         for error in left {
             progress.step(&format!("left in the copy: {error}"), Duration::ZERO);
         }

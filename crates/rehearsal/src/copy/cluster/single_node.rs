@@ -260,6 +260,24 @@ impl CopiedCluster {
         self.record().way_back = way_back;
     }
 
+    /// Fails unless a cluster that was restored after the upgrade has every mount and secret of the copy.
+    #[doc(hidden)]
+    pub async fn check_restored(&self, operator: &Client) -> Result<()> {
+        self.unseal_namespaces(operator).await?;
+        let found = collect::take(operator, &self.options).await?;
+        let facts = self.record();
+        let old = facts.control.as_ref().ok_or("nothing was read before the upgrade")?;
+        let (lost, unread) = crate::verdict::rollback::lost(&facts, old, &found);
+        // An inventory of very many secrets is cut off on every side.
+        let (_, never_read) = crate::verdict::rollback::lost(&facts, old, old);
+        match lost + unread.saturating_sub(never_read) {
+            0 => Ok(()),
+            count => {
+                Err(format!("{count} mounts, logins or secrets are missing, different or unreadable").into())
+            }
+        }
+    }
+
     /// Starts the old version on another copy of the store, in a cluster of one node.
     pub async fn try_way_back(&self, cluster: &dyn Cluster, progress: &dyn Progress) {
         self.logs.lock().unwrap().begin(CopyStage::WayBack, cluster);

@@ -3,7 +3,9 @@
 mod known_messages;
 mod parse_line;
 
-use parse_line::{Line, general, general_logger, parsed, without_credentials};
+pub use parse_line::without_credentials;
+
+use parse_line::{Line, general, general_logger, parsed};
 use std::collections::BTreeMap;
 use vaultquake_model::{CopyStage, EgressAttempt, LogGroup, LogLevel};
 

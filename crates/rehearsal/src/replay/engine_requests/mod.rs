@@ -171,7 +171,7 @@ fn after_all(path: &str, is_prefix: bool) -> String {
 }
 
 /// The mount of a path with the folder that follows, such as `kv/data/`. In an unversioned store all paths are alike.
-fn kind_of<'p>(path: &'p str, survey: &Survey) -> &'p str {
+pub(super) fn kind_of<'p>(path: &'p str, survey: &Survey) -> &'p str {
     let Some((mount, rest)) = survey.mount_of(path) else { return path };
     match rest.find('/') {
         _ if mount.is_kv() && !mount.is_versioned => &path[..mount.path.len()],

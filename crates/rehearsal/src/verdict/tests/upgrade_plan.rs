@@ -50,10 +50,10 @@ fn an_obstacle_counts_unless_it_is_accepted() {
     let mut seen = client_facts(Vec::new());
     let finding = CopyFinding { verdict: Fail, what: "It is dead.".into(), advice: String::new() };
     (seen.plan, seen.obstacles) = (planned(false, |_| {}).plan, vec![("dead voter a".into(), finding)]);
-    let entry =
-        Acceptance { what: Accepted::Difference { name: "dead voter a".into() }, reason: "is back".into() };
-    assert_eq!(judge_rehearsal(&copy_facts(), &seen, &[], false).copy.verdict, Fail);
-    assert_eq!(judge_rehearsal(&copy_facts(), &seen, &[entry], false).copy.verdict, Pass);
+    for (name, verdict) in [("dead voter b", Fail), ("*", Fail), ("dead voter a", Pass)] {
+        let entry = Acceptance { what: Accepted::Difference { name: name.into() }, reason: "is back".into() };
+        assert_eq!(judge_rehearsal(&copy_facts(), &seen, &[entry], false).copy.verdict, verdict, "{name}");
+    }
 }
 
 #[test]
@@ -75,6 +75,7 @@ fn an_error_that_the_new_version_repeats_bars_go() {
         });
         judge_rehearsal(&facts, &client_facts(Vec::new()), &[], false).copy
     };
+    assert_eq!(judged("plugin is shut down: connection closed", 5).verdict, Inconclusive);
     let repeated = judged("cannot decode an entry", 5);
     assert!(repeated.verdict == Inconclusive && repeated.headline.contains("cannot decode an entry"));
     assert_eq!(
@@ -86,8 +87,7 @@ fn an_error_that_the_new_version_repeats_bars_go() {
 #[test]
 fn a_probe_of_ours_counts_only_if_a_client_sends_it() {
     for (times, verdict) in [(0, Pass), (1, Inconclusive)] {
-        let probe =
-            Difference { path: "sys/rekey/init".into(), effect: Effect::Same, times, ..lost_access() };
+        let probe = Difference { is_unused: true, effect: Effect::Same, times, ..lost_access() };
         assert_eq!(
             judge_rehearsal(&copy_facts(), &client_facts(vec![probe]), &[], false).copy.verdict,
             verdict
