@@ -126,6 +126,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_requests_of_an_emergency_are_probes_even_without_a_log() {
+        let unused = without_token().filter(|request| Usage::default().lacks(request, &Survey::default()));
+        assert_eq!(
+            Vec::from_iter(unused.map(|request| request.path)),
+            ["sys/rekey/init", "sys/generate-root/attempt"]
+        );
+    }
+
+    #[test]
     fn a_log_speaks_only_for_what_it_could_show() {
         let unused = |usage: Usage| {
             [("pki/sign", ""), ("pki/sign-verbatim", ""), ("sys/health", ""), ("sys/tools/hash", LARGE_VALUE)]
