@@ -23,7 +23,8 @@ pub fn run_all(group: &mut Group) {
         group.trial(WITH_FIX, installed, |()| fixes()),
         group.trial(TUTORIAL, installed, |()| crate::tutorial::its_commands_work()),
     ];
-    group.run_or_share(group.only_weekly(trials, &[WITH_FIX, TUTORIAL]), &[RANKS, SHEET_ALONE]);
+    // A neighbour's drills would excuse the Agent's exit, which `RANKS` has to see several times.
+    group.run_or_share(group.only_weekly(trials, &[WITH_FIX, TUTORIAL]), &[SHEET_ALONE]);
 }
 
 /// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all nodes.
