@@ -7,7 +7,7 @@ load:
   - { workload: kv2.read, route: any, rate: 60/s, arrivals: poisson }
   - { workload: kv2.write, route: any, rate: 20/s }
   - { workload: kv2.cas, route: leader, rate: 5/s }
-  - { workload: approle.login, route: any, rate: 3/s, arrivals: poisson }
+  - { workload: approle.login, route: any, rate: 3/s }
   - { workload: isolation.probe, route: any, rate: 20/s }
 steady: 10s
 timeline:

@@ -111,8 +111,11 @@ impl Upgrade<'_> {
         let next =
             Sources::read(TwinFlags { like, ..TwinFlags::default() }).and_then(|it| it.describe(None, None));
         let next = next.map_err(|error| error.why.replacen("--like: ", "", 1))?.spec;
+        // The twin may have fewer hosts than its files, if the cluster has fewer voters.
+        let today = self.sources.describe(None, None).map_err(|error| error.why)?.spec.hosts.len();
         let hosts = &mut scenario.deployment.hosts.listed;
-        if hosts.is_empty() || hosts.len() > next.hosts.len() {
+        let today = today.max(hosts.len());
+        if hosts.is_empty() || hosts.len() > next.hosts.len() || next.hosts.len() > today {
             bail!(
                 "it has the files of {} nodes, and --like those of {}; name both sets in the same form",
                 next.hosts.len(),

@@ -22,13 +22,12 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     // A machine leaves by a stop and a removal, and the next one may join at once.
-    let (mut rests, mut steps) = (facts.rests(), Vec::from_iter(facts.disturbing_faults()));
+    let (rests, mut steps) = (facts.rests(), Vec::from_iter(facts.disturbing_faults()));
     let last = steps.last().map(|last| &last.id);
-    for leaving in steps.extract_if(.., |step| {
+    let leaving = Vec::from_iter(steps.extract_if(.., |step| {
         (step.stays_down() || step.kind == FaultKind::RemovePeer) && Some(&step.id) != last
-    }) {
-        rests.retain(|rest| rest.after.as_ref() != Some(&leaving.id));
-    }
+    }));
+    let is_required = |rest: &&QuietPeriod| leaving.iter().all(|step| rest.after.as_ref() != Some(&step.id));
     let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
     let mut rare = BTreeSet::new();
     for rest in &rests {
@@ -36,12 +35,12 @@ pub fn check(facts: &Facts) -> Checked {
         thin.extend(hidden_by_quota(facts, rest, &asked));
         for running in facts.running_at(rest.start_ms) {
             let of_node = asked.iter().filter(|((node, _), _)| *node == running);
-            if !of_node.clone().any(|(_, ops)| ops.requests >= ASKED_MIN) {
+            if is_required(&rest) && !of_node.clone().any(|(_, ops)| ops.requests >= ASKED_MIN) {
                 thin.push(format!("{running} received too few requests {}", rest.when));
             }
             for (kind, ops) in of_node {
                 if ops.requests < ASKED_MIN {
-                    rare.insert(kind.1);
+                    rare.extend(is_required(&rest).then_some(kind.1));
                     continue;
                 }
                 checked += ops.requests as u64;
@@ -50,8 +49,9 @@ pub fn check(facts: &Facts) -> Checked {
         }
     }
     // There is a pause before the first step, after the last one, and between two steps.
-    if rests.len() <= steps.len() {
-        let missed = steps.len() + 1 - rests.len();
+    let required = rests.iter().filter(is_required).count();
+    if required <= steps.len() {
+        let missed = steps.len() + 1 - required;
         thin.push(format!("{missed} times the cluster had not recovered before the next step"));
     }
     let coverage = if thin.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
@@ -157,6 +157,20 @@ mod tests {
         assert_eq!(verdict, Verdict::Inconclusive);
         assert_eq!(found.note, "1 times the cluster had not recovered before the next step");
         assert!(!has_data(&Facts::of(&kill_run().build())));
+    }
+
+    #[test]
+    fn the_pause_after_a_node_has_left_is_judged_too() {
+        let mut run = upgraded(|t_ms, node| match node {
+            "n3" if (12e3..25e3).contains(&t_ms) => Response::refused(1.0),
+            _ => Response::ok(2.0),
+        });
+        for entry in run.journal.iter_mut().filter(|entry| entry.t_ms == 12e3) {
+            if let vaultquake_model::Event::FaultRequested { kind, .. } = &mut entry.event {
+                *kind = FaultKind::RemovePeer;
+            }
+        }
+        assert_eq!(verdict(check, &run).0, Verdict::Fail);
     }
 
     fn is_redundancy(entry: &vaultquake_model::Entry) -> bool {

@@ -192,12 +192,16 @@ impl<'n> Night<'n> {
         Self { evidence, suite, items }
     }
 
-    /// The runs that can refute a finding. The name of an upgrade has its versions, so the next upgrade inherits a violation.
+    /// The runs that can refute a finding. The name of an upgrade has its versions, so the next upgrade on the same
+    /// backend inherits a violation.
     pub fn heir(&self, key: &FindingKey) -> Option<&ItemRuns<'n>> {
         let is_orphan = key.kind == FindingKind::Violation
             && self.suite.left_out.iter().all(|left| left.item.to_string() != key.item);
-        self.item(&key.item)
-            .or_else(|| self.items.iter().find(|item| is_orphan && item.item.scenario == key.scenario))
+        self.item(&key.item).or_else(|| {
+            self.items
+                .iter()
+                .find(|item| is_orphan && item.name.split(',').next() == key.item.split(',').next())
+        })
     }
 
     pub fn item(&self, name: &str) -> Option<&ItemRuns<'n>> {

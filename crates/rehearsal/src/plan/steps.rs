@@ -1,6 +1,6 @@
 //! Writes each turn of the procedure as a step for an operator.
 
-use super::commands::{Cli, Machines, not_run, ran};
+use super::commands::{Cli, Machines, not_run};
 use super::rollback::{SNAPSHOT_FILE, WayBack, join_command};
 use vaultquake_model::{
     BalancerHandling, CopyServer, DrainCommands, Instructions, NodeTurn, PlanStep, PlannedCluster,
@@ -214,7 +214,7 @@ impl Writer<'_> {
         }
         step.commands.extend([
             self.machines.haproxy(&drain.take_out()),
-            ran(format!("sleep {}", DrainCommands::GRACE.0.as_secs())),
+            not_run(format!("sleep {}", DrainCommands::GRACE.0.as_secs())),
             self.machines.haproxy(&drain.close_connections()),
         ]);
     }

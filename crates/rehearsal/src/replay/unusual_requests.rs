@@ -25,7 +25,7 @@ const LARGE_SECRET_BYTES: usize = 1_000_000;
 pub struct Usage {
     /// Such as `pki/sign-verbatim`; `None` without logs, or with damaged ones.
     endpoints: Option<BTreeSet<String>>,
-    /// A log hashes values, so only the store shows their size.
+    /// A log hashes values, so only the store shows their size. A secret that cannot be read may be large.
     writes_large_secrets: bool,
 }
 
@@ -45,11 +45,12 @@ impl Usage {
             traffic.requests.iter().filter(|logged| matches!(logged.operation, Create | Update | Patch));
         let secrets = BTreeSet::from_iter(writes.map(path).filter(|path| secret_of(path, survey).is_some()));
         let is_large = async |path: String| {
-            server.read(&path).await.is_some_and(|secret| secret.to_string().len() > LARGE_SECRET_BYTES)
+            server.read(&path).await.is_none_or(|secret| secret.to_string().len() > LARGE_SECRET_BYTES)
         };
         let endpoints = traffic.requests.iter().map(|logged| endpoint(&path(logged), survey).to_owned());
         Self {
-            endpoints: traffic.damaged_files.is_empty().then(|| endpoints.collect()),
+            endpoints: (traffic.damaged_files.is_empty() && traffic.damaged_lines == 0)
+                .then(|| endpoints.collect()),
             writes_large_secrets: for_each(secrets, &is_large).await.contains(&true),
         }
     }

@@ -54,12 +54,12 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
             total(steps),
         ));
     }
-    if let Some(refused) = Some(refused(whole)).filter(|it| report.verdict == Verdict::Pass && !it.is_empty())
+    if let Some(changed) = Some(changed(whole)).filter(|it| report.verdict == Verdict::Pass && !it.is_empty())
     {
         lines.push(format!(
-            "These unusual requests fail afterwards: {}. No client is known to send them. Look for the like in your \
+            "These unusual requests fail or change afterwards: {}. No client is known to send them. Look for the like in your \
              scripts, at any path.",
-            fit(&refused, FIRST_COLUMNS_MAX)
+            fit(&changed, FIRST_COLUMNS_MAX)
         ));
     }
     let untested =
@@ -68,12 +68,16 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
     list(lines.iter().map(|line| with_code(line, format)))
 }
 
-/// The unusual requests that fail afterwards.
-fn refused(whole: &RehearsalReport) -> String {
+/// The unusual requests that fail afterwards, or get another response.
+fn changed(whole: &RehearsalReport) -> String {
     let rows = whole.clients.iter().flat_map(|clients| &clients.differences);
-    let refused =
-        rows.filter(|row| row.access == Effect::Same && row.before.status < 400 && row.after.status >= 400);
-    Vec::from_iter(refused.map(|row| &*row.request)).join("; ")
+    let changed = rows.filter(|row| {
+        row.access == Effect::Same
+            && row.before.status < 400
+            && row.times_in_log == 0
+            && row.accepted.is_none()
+    });
+    Vec::from_iter(changed.map(|row| &*row.request)).join("; ")
 }
 
 fn cost(plan: &UpgradePlan) -> String {
@@ -162,7 +166,8 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
     group![
         access,
         Normal.text(
-            with_code(&refused(whole), format).between("These unusual requests fail afterwards: ", ".")
+            with_code(&changed(whole), format)
+                .between("These unusual requests fail or change afterwards: ", ".")
         ),
         Table::new(&[("Requests", Prose), ("Longest outage", Number), ("In all", Number)], rows),
         Small.text(with_code(&remarks.join(" "), format)),

@@ -96,6 +96,11 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     if is_built_in && scenario.replaces_versions() && scenario.blueprint.nodes == 1 {
         let of_several = [ObjectiveId::FailoverMttr.name(), InvariantId::NodeAgreement.name()];
         scenario.expect.retain(|id| !of_several.contains(&&**id));
+        // No other node takes over, so the promise limits the restart.
+        let outage = ObjectiveId::FailoverRto.name();
+        if cluster.promised_failover.is_some() && !scenario.expects(outage) {
+            scenario.expect.push(outage.into());
+        }
     }
     if is_a_failover(scenario) && scenario.blueprint.nodes == 1 {
         bail!(
