@@ -1,6 +1,7 @@
 //! The slow tier: the program on real servers, containers and network namespaces. `cargo e2e` runs it, and
 //! `cargo e2e docker::` one group. A test that lacks a requirement is skipped with its name and the reason.
 
+mod applications;
 mod assess;
 mod attach;
 mod attached_vault;
@@ -60,6 +61,7 @@ const BESIDE_A_BUILD: Groups = &[
     ("twin", twin::run_all),
     ("night", night::run_all),
     ("vault", vault::run_all),
+    ("applications", applications::run_all),
     ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),
     ("supervisor", supervisor::run_all),

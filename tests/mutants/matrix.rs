@@ -75,9 +75,11 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     unjudged.chain(unplanned).collect()
 }
 
-/// All checkers, in their usual order.
+/// All checkers of servers, in their usual order. The bugs of applications are planted in `tests/e2e/applications.rs`.
 fn columns() -> Vec<&'static str> {
-    InvariantId::ALL.map(InvariantId::name).into_iter().chain([ACTIONS_ROW]).collect()
+    let of_servers =
+        InvariantId::ALL.into_iter().filter(|id| !vaultquake_model::Application::LAWS.contains(id));
+    of_servers.map(InvariantId::name).chain([ACTIONS_ROW]).collect()
 }
 
 /// Nothing shows that these checkers can fail on a real cluster.

@@ -66,6 +66,9 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     }
     stretch_all(options, &mut planned)?;
     for planned in &mut planned {
+        options.application.apply(&mut planned.scenario).map_err(usage)?;
+        // A schedule from the file would replay the run without the application.
+        planned.source.take_if(|_| options.application.app.is_some());
         storage::apply(options, &mut planned.scenario, &mut |text| terminal.line(text)).map_err(usage)?;
     }
     let backend =

@@ -28,6 +28,7 @@ mod version;
 
 pub use account::*;
 pub use criteria::*;
+pub use evidence::application::*;
 pub use evidence::certificate::*;
 pub use evidence::client_delivery::*;
 pub use evidence::crash_log::*;

@@ -3,8 +3,8 @@
 use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
-    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW,
-    ObjectiveId, Outage, QUOTA_ROW, RunResult, Verdict,
+    Application, CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW,
+    OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, QUOTA_ROW, RunResult, Verdict,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
@@ -29,6 +29,8 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     // These fail every run, so they are the most important news.
     findings.extend(failure(result, InvariantId::ServerSound));
     findings.extend(failure(result, InvariantId::ReplicasEqual));
+    findings.extend(applications(result));
+    findings.extend(excused_lapses(result));
     findings.extend(overload);
     findings.extend(violated_beside_the_verdict(result));
     if has_operations(result) {
@@ -38,6 +40,7 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     findings.extend(limited(result));
     findings.extend(latency(result));
     findings.extend(network::stale_phrase(result));
+    findings.extend(overstay(result));
     findings.extend(restored(result));
     findings.extend(lost_writes(result));
     if findings.is_empty() {
@@ -52,6 +55,33 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
 fn failure(result: &RunResult, id: InvariantId) -> Option<String> {
     let row = result.invariants.iter().find(|row| row.id == id.name() && row.verdict == Verdict::Fail)?;
     violations::headline(row)
+}
+
+fn applications(result: &RunResult) -> Option<String> {
+    let laws = result
+        .invariants
+        .iter()
+        .filter(|row| row.gating && Application::LAWS.iter().any(|law| law.name() == row.id));
+    let held = laws.clone().filter(|row| row.verdict == Verdict::Pass).count();
+    Some(laws.count())
+        .filter(|all| *all > 0)
+        .map(|all| format!("{held} of {} for applications held", number_format::counted(all as u64, "law")))
+}
+
+fn excused_lapses(result: &RunResult) -> Option<String> {
+    let row = result.invariants.iter().find(|row| row.id == InvariantId::AppKeepsCredentials.name())?;
+    (row.verdict == Verdict::Pass && !row.note.is_empty()).then(|| row.note.clone())
+}
+
+/// An outage may excuse it, so the row can pass.
+fn overstay(result: &RunResult) -> Option<String> {
+    const NOTABLE_MS: f64 = 3_000.0;
+    let ms = result
+        .invariants
+        .iter()
+        .find_map(|row| row.metrics.as_ref()?.overstay_ms)
+        .filter(|ms| *ms > NOTABLE_MS)?;
+    Some(format!("a database user outlived its lease by {}", number_format::duration(ms)))
 }
 
 /// What a pass would hide: invariants that failed without deciding, and those that known findings excuse.

@@ -8,6 +8,7 @@ mod client_path;
 pub mod fault;
 mod haproxy;
 mod journalled_steps;
+mod ledger;
 mod log_errors;
 mod monitoring;
 pub mod observe;

@@ -23,6 +23,9 @@ pub fn describe(scenario: &Scenario) -> String {
     let path = &scenario.deployment.client_path;
     section(&mut text, "balancers", crate::emit::client_path::balancers(path));
     section(&mut text, "clients", crate::emit::client_path::clients(path));
+    let applications =
+        path.applications.iter().map(|it| format!("{}: {} via {}", it.id, it.program.command[0], it.route));
+    section(&mut text, "applications", Vec::from_iter(applications));
     section(&mut text, "timeline", timeline(scenario));
     section(&mut text, "random faults", scenario.random.as_ref().map(random).unwrap_or_default());
     section(&mut text, "alerts", alerts(scenario));
@@ -267,6 +270,9 @@ fn describe_step(step: &Step) -> String {
         When::Due => {}
         When::Led => text.push_str("; waits until the last fault is over and the cluster has a leader"),
         When::Whole => text.push_str("; waits until the last fault is over and every voter is healthy"),
+    }
+    if let Some(aim) = step.aim {
+        let _ = write!(text, "; aim: {}", aim.name());
     }
     if step.times > 1 {
         let _ = write!(text, "; {} times, every {}", step.times, step.every);

@@ -182,8 +182,11 @@ fn check(
         watches_alerts: raw.alerts.is_some() || rules.is_some(),
         changes_settings: actions.as_deref().is_none_or(changes_settings),
         runs_clients: !raw.clients.is_empty(),
+        runs_applications: !raw.applications.is_empty(),
     };
-    let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), load.as_deref());
+    let has_only_loads = !features.runs_applications && !features.runs_clients;
+    let lease_ttl =
+        database::lease_ttl(checker, raw.lease_ttl.as_ref(), load.as_deref().filter(|_| has_only_loads));
     check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
     let expect = expect::check(checker, &raw.expect, &features);
     let own_expectations =
@@ -247,6 +250,7 @@ fn check(
         checker.error(&raw.name, why.to_string(), "");
     }
     crate::validate::maintenance::complete(checker, raw, raw_steps(raw), &mut scenario);
+    crate::validate::application::fits(checker, raw, raw_steps(raw), &scenario);
     storage::fits(checker, raw, raw_steps(raw), &scenario);
     check_size(checker, raw, &scenario);
     Some(scenario)

@@ -35,6 +35,12 @@ pub fn run(args: RunOptions) -> Exit {
         return Exit::Usage;
     }
     match options.backend {
+        backend if backend != Backend::Process && options.application.app.is_some() => {
+            errln!(
+                "vaultquake: --app needs nodes as processes: remove --backend; --like starts a twin of your cluster"
+            );
+            Exit::Usage
+        }
         Backend::Attach | Backend::Kubernetes if !options.config.is_empty() => {
             errln!(
                 "vaultquake: --config starts new nodes, and an existing cluster keeps its configuration: \

@@ -3,7 +3,7 @@
 use super::engines::seconds;
 use super::{BootstrapError, Progress};
 use crate::services::Database;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::Instant;
 use vaultquake_client::Client;
 use vaultquake_model::{Blueprint, STATIC_ROLE, STATIC_ROTATION, Span};
@@ -22,17 +22,8 @@ pub async fn set_up_database(
     let began = Instant::now();
     let mount = format!("{prefix}{path}");
     tracing::info!("connecting the database engine at {mount}/");
-    let access = database.server_access();
     let names: Vec<&str> = engine.roles.iter().map(|role| role.name.as_str()).collect();
-    let connection = json!({
-        "plugin_name": "postgresql-database-plugin",
-        "allowed_roles": names,
-        "connection_url": access.connection_url,
-        "username": access.username,
-        "password": access.password,
-        "username_template": username_template(database.mark()),
-    });
-    operator.post(&format!("{mount}/config/{}", engine.connection), connection).await?;
+    operator.post(&format!("{mount}/config/{}", engine.connection), connection(database, &names)).await?;
     let ttl = lease_ttl.unwrap_or(engine.default_ttl);
     for role in &engine.roles {
         let made = json!({
@@ -49,6 +40,38 @@ pub async fn set_up_database(
     };
     let step = format!("{mount}/ with {} roles, leases of {ttl}{scaled}", names.len());
     progress.step(&step, began.elapsed());
+    Ok(())
+}
+
+fn connection(database: &Database, names: &[&str]) -> Value {
+    let access = database.server_access();
+    json!({
+        "plugin_name": "postgresql-database-plugin",
+        "allowed_roles": names,
+        "connection_url": access.connection_url,
+        "username": access.username,
+        "password": access.password,
+        "username_template": username_template(database.mark()),
+    })
+}
+
+/// Creates a role that the blueprint does not have, in an engine that is mounted.
+pub async fn add_database_role(
+    operator: &Client,
+    database: &Database,
+    mount: &str,
+    role: &str,
+    [ttl, max_ttl]: [Option<Span>; 2],
+) -> Result<(), BootstrapError> {
+    const CONNECTION: &str = "applications";
+    operator.post(&format!("{mount}/config/{CONNECTION}"), connection(database, &["*"])).await?;
+    let options = json!({
+        "db_name": CONNECTION,
+        "creation_statements": creation_statements(None),
+        "default_ttl": seconds(ttl.unwrap_or_default()),
+        "max_ttl": seconds(max_ttl.unwrap_or_default()),
+    });
+    operator.post(&format!("{mount}/roles/{role}"), options).await?;
     Ok(())
 }
 

@@ -27,7 +27,7 @@ mod store_cache;
 mod unseal;
 
 pub use audit::{enable_audit, enable_temporary_audit};
-pub use database::{set_up_database, set_up_static_role};
+pub use database::{add_database_role, set_up_database, set_up_static_role};
 pub use deployment::{
     Logins, apply, apply_with, choose_token_ids, login, make_operator, policy_name, tenant_id,
 };

@@ -1,5 +1,6 @@
 //! The options of each command. A field is a flag, and its comment is the help. [`command_line`] writes them back.
 
+mod application;
 mod attach;
 mod check;
 pub mod command_line;
@@ -11,6 +12,7 @@ mod run;
 mod shard;
 mod values;
 
+pub use application::ApplicationOptions;
 pub use attach::*;
 pub use check::*;
 pub use conform::*;

@@ -1,7 +1,8 @@
 //! The options of `run` and `shrink`.
 
 use super::{
-    Backend, CopyOptions, DEFAULT_SERVER, KubeOptions, LikeOptions, Shard, backend_parser, path_parser,
+    ApplicationOptions, Backend, CopyOptions, DEFAULT_SERVER, KubeOptions, LikeOptions, Shard,
+    backend_parser, path_parser,
 };
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Command, FromArgMatches};
@@ -35,6 +36,8 @@ pub struct RunOptions {
     /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
+    #[command(flatten)]
+    pub application: ApplicationOptions,
     #[command(flatten)]
     pub kube: KubeOptions,
     // A heading holds for all later options, unless it is reset.

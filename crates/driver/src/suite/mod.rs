@@ -169,6 +169,10 @@ fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
             options.from.is_some(),
             "a suite upgrades from the version of --server or of its file: remove --from",
         ),
+        (
+            options.application.app.is_some(),
+            "the scenarios of a suite name their `applications`: remove --app",
+        ),
         (options.tag.is_some(), "the suite file selects the scenarios: remove --tag"),
         (
             options.length.is_some_and(|length| length.0.is_zero() || length > SUITE_TIME_MAX),

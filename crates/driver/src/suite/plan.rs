@@ -288,13 +288,14 @@ pub(super) mod tests {
         }
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
         // Not every machine can get HashiCorp Vault, or has a Kubernetes.
-        // `many-leases` and `agent-locked-out` show failures.
+        // `many-leases` and `agent-locked-out` show failures. `applications` is for `--app`, and judges no server.
         let elsewhere = [
             "migration",
             "storage",
             "kubernetes",
             "takeover/many-leases.yaml",
             "clients/agent-locked-out.yaml",
+            "clients/applications.yaml",
         ]
         .map(|folder| root.join(folder));
         let mut all: BTreeSet<PathBuf> = find_scenarios(&[root]).unwrap().into_iter().collect();

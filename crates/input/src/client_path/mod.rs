@@ -12,6 +12,7 @@ mod nginx;
 mod nginx_directives;
 mod nginx_route;
 mod rewritten;
+mod secrets_file;
 
 pub use agent::{
     AgentAddresses, AgentConfig, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
@@ -24,6 +25,7 @@ pub use rewritten::{
     BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, FIXED_CHECK_MARK,
     STAND_IN_MARK, is_in,
 };
+pub use secrets_file::{ApplicationSecrets, parse_secrets};
 
 use vaultquake_model::{BalancerKind, ConfigFile};
 

@@ -14,6 +14,7 @@
 //!   until 2 s after the signal.
 
 mod actions;
+mod applications;
 mod assertions;
 mod audit_complete;
 mod audit_or_nothing;
@@ -57,11 +58,13 @@ mod transit_decrypts;
 mod unserved_requests;
 
 pub use known_findings::{KnownFindings, judged};
+pub(crate) use lease_expiry::overstays_ms;
 pub(crate) use of_secrets::check_together;
 pub use running_clients::{ClientFailure, ClientFindings, client_findings};
 
 use crate::facts::Facts;
 use crate::history::First;
+use applications::{backs_off, keeps_credentials, logs_in_again, no_pile_up, recovers, starts};
 use damage::{
     contained as damage_contained, not_served as damage_not_served, noticed as damage_noticed,
     repaired as damage_repaired,
@@ -137,6 +140,12 @@ checkers! {
     DamageContained => damage_contained,
     DamageRepaired => damage_repaired,
     StaticPassword => static_password,
+    AppKeepsCredentials => keeps_credentials,
+    AppLogsInAgain => logs_in_again,
+    AppRecovers => recovers,
+    AppBacksOff => backs_off,
+    AppNoPileUp => no_pile_up,
+    AppStarts => starts,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.
@@ -180,6 +189,10 @@ pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow
     } else if id == InvariantId::NoLostWrites {
         metrics.unchecked =
             Some(facts.acknowledged_writes().saturating_sub(row.checked)).filter(|count| *count > 0);
+    } else if id == InvariantId::LeaseExpiry {
+        metrics.overstay_ms = overstays_ms(facts).iter().map(|[least, _]| *least).reduce(f64::max);
+    } else if id == InvariantId::AppKeepsCredentials {
+        metrics.credentials = keeps_credentials::lanes(facts);
     } else if id == InvariantId::NoLeak {
         no_leak::complete(facts, row);
     }

@@ -11,6 +11,21 @@ use vaultquake_model::{Bound, Certificate, Comparison, Event, Operation, Verdict
 /// The server counts in whole seconds.
 const WHOLE_SECOND_MS: f64 = 1_000.0;
 
+pub fn overstay(facts: &Facts, bound: Bound) -> Judged {
+    let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
+    let all = crate::invariants::overstays_ms(facts);
+    let [least, most] = [0, 1].map(|side| all.iter().map(|times| times[side] * unit).fold(0.0, f64::max));
+    let measurement = match Measurement::exact(&bound, least) {
+        _ if all.is_empty() => Measurement::unknown("no database user was seen"),
+        _ if most.is_finite() => Measurement::polled(&bound, most, most - least),
+        so_far if so_far.verdict == Verdict::Pass => {
+            so_far.doubted("a user still existed when the run ended".to_owned())
+        }
+        so_far => so_far,
+    };
+    Measurement { samples: all.len() as u64, ..measurement }.into()
+}
+
 /// How long each certificate was valid after it was issued, which happened between the request and its response.
 pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };

@@ -163,6 +163,7 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::AuditSecrecy => audit::secrecy(facts, bound),
         ObjectiveId::AuditFields => audit::fields(facts, bound),
         ObjectiveId::Alerts => alerts::judge(facts, bound),
+        ObjectiveId::LeaseOverstay => credential_lifetimes::overstay(facts, bound),
         ObjectiveId::ClientStaleness => clients::staleness(facts, bound),
         ObjectiveId::ClientLostTokens => clients::lost_tokens(facts, bound),
         ObjectiveId::ClientStartup => pod_startup::judge(facts, bound),

@@ -50,8 +50,8 @@ use catch_panic::guarded;
 use rayon::prelude::*;
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
-    ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, Phase, PhaseRow,
-    Rehearsal, RunResult, ServiceLevel, Verdict, is_exercised, is_invalidated_by_restore,
+    Application, ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, Phase,
+    PhaseRow, Rehearsal, RunResult, ServiceLevel, Verdict, is_exercised, is_invalidated_by_restore,
 };
 
 const RESULT_VERSION: u32 = 1;
@@ -237,8 +237,9 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
             Ok(found) => {
                 let (mut row, unknown) = judged(id.name(), gating, found, &knowledge);
                 add_metrics(id, facts, &mut row);
-                row.gating |=
-                    matches!(id, InvariantId::ServerSound | InvariantId::ReplicasEqual) && unknown > 0;
+                let always_decides = matches!(id, InvariantId::ServerSound | InvariantId::ReplicasEqual)
+                    || Application::LAWS.contains(&id);
+                row.gating |= always_decides && unknown > 0;
                 if id == InvariantId::NoLostWrites {
                     lost = unknown;
                 }

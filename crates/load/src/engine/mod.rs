@@ -121,14 +121,14 @@ impl Lane {
         draw: u64,
         due_at: Instant,
     ) -> Option<OperationResult> {
-        let limit = self.limits.get(node);
+        let (limit, deadline) = (self.limits.get(node), self.work.deadline());
         if let Some(limit) = limit
-            && let Err(cut_off) = limit.enter(due_at + DEADLINE).await
+            && let Err(cut_off) = limit.enter(due_at + deadline).await
         {
             let unsent = OperationResult::new(Outcome::Failed, Some(ErrorKind::ConnectTimeout));
             return Some(OperationResult { subject: Some(cut_off.name().into()), ..unsent });
         }
-        let done = self.work.run(client, draw, DEADLINE.saturating_sub(due_at.elapsed())).await;
+        let done = self.work.run(client, draw, deadline.saturating_sub(due_at.elapsed())).await;
         if let Some(limit) = limit {
             limit.leave(done.as_ref().and_then(|done| done.error));
         }

@@ -14,6 +14,10 @@ pub trait WorkloadDriver: Send + Sync {
     /// be sent because no key was free. That is no operation.
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult>;
 
+    fn deadline(&self) -> Duration {
+        DEADLINE
+    }
+
     /// Whether an operation ends with the response to its first request. Only then may that response be read late.
     fn is_one_request(&self) -> bool {
         false

@@ -5,7 +5,7 @@
 //! data to write is on its standard input. Its output may contain secrets, so a limited part of it is saved
 //! in the private folder.
 
-use super::driver_trait::WorkloadDriver;
+use super::driver_trait::{DEADLINE, WorkloadDriver};
 use crate::classify_response::{OperationResult, concluded};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
@@ -169,6 +169,10 @@ impl ProgramWork {
 
 #[async_trait]
 impl WorkloadDriver for ProgramWork {
+    fn deadline(&self) -> Duration {
+        DEADLINE.max(self.program.timeout.0)
+    }
+
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let number = (draw % u64::from(SECRETS)) as u32;
         let subject = Some(name_of(number).into());

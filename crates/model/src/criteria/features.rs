@@ -20,6 +20,7 @@ pub struct ScenarioFeatures<'a> {
     pub changes_settings: bool,
     /// Whether `clients` lists clients that run for the whole scenario.
     pub runs_clients: bool,
+    pub runs_applications: bool,
 }
 
 impl<'a> ScenarioFeatures<'a> {
@@ -34,6 +35,7 @@ impl<'a> ScenarioFeatures<'a> {
             watches_alerts: scenario.alerts.is_some(),
             changes_settings: scenario.actions.iter().any(changes_settings),
             runs_clients: !scenario.deployment.client_path.clients.is_empty(),
+            runs_applications: !scenario.deployment.client_path.applications.is_empty(),
         }
     }
 

@@ -246,4 +246,58 @@ criteria! {
         depends_on_host_speed: true,
         invalidated_by_restore: true,
     }
+    AppKeepsCredentials {
+        id: "app-keeps-credentials",
+        title: "Applications keep their tokens and leases",
+        meaning: "an application renews its tokens and leases, or replaces them in time",
+        requires: &[APPLICATIONS],
+        applies: Applies::IfExpected,
+    }
+    AppLogsInAgain {
+        id: "app-logs-in-again",
+        title: "Applications log in again",
+        meaning: "an application whose token has ended logs in again",
+        requires: &[APPLICATIONS],
+        applies: Applies::IfExpected,
+    }
+    AppRecovers {
+        id: "app-recovers",
+        title: "Applications recover with the cluster",
+        meaning: "after a fault an application still runs, is served, and passes its health check",
+        requires: &[APPLICATIONS],
+        applies: Applies::IfExpected,
+    }
+    AppBacksOff {
+        id: "app-backs-off",
+        title: "Applications back off",
+        meaning: "an application waits before it repeats a failed request",
+        requires: &[APPLICATIONS],
+        applies: Applies::IfExpected,
+    }
+    AppNoPileUp {
+        id: "app-no-pile-up",
+        title: "Applications do not pile up credentials",
+        meaning: "an application reuses its tokens and leases, or revokes them",
+        requires: &[APPLICATIONS],
+        applies: Applies::IfExpected,
+    }
+    AppStarts {
+        id: "app-starts",
+        title: "Applications start during a fault",
+        meaning: "an application that is started during a fault works afterwards, if need be after a restart",
+        requires: &[APPLICATIONS, APPLICATION_START],
+        applies: Applies::IfExpected,
+    }
+}
+
+impl crate::Application {
+    /// A violation of one of them always fails the run.
+    pub const LAWS: [InvariantId; 6] = [
+        InvariantId::AppKeepsCredentials,
+        InvariantId::AppLogsInAgain,
+        InvariantId::AppRecovers,
+        InvariantId::AppBacksOff,
+        InvariantId::AppNoPileUp,
+        InvariantId::AppStarts,
+    ];
 }

@@ -326,6 +326,15 @@ criteria! {
         depends_on_host_speed: true,
         limit_from_scenario: true,
     }
+    LeaseOverstay {
+        id: "lease.overstay",
+        title: "Longest time that a database user outlived its lease",
+        meaning: "longest time from the end of a lease until its database user was gone, whatever delayed it",
+        units: &Unit::TIMES,
+        requires: &[DATABASE_LOAD, SHORT_LEASE_TTL],
+        invalidated_by_restore: true,
+        depends_on_host_speed: true,
+    }
 }
 
 fn starts_pods(scenario: &Scenario, _: BackendKind) -> bool {

@@ -95,6 +95,18 @@ pub const RUNNING_CLIENTS: Precondition = Precondition {
     help: "add one, such as `clients: [{ id: app, program: agent, route: leader }]`",
 };
 
+pub const APPLICATIONS: Precondition = Precondition {
+    is_missing: |it| !it.runs_applications && !it.runs_clients,
+    why: "no application runs",
+    help: "add one, such as `applications: [{ id: shop, command: [./shop] }]`",
+};
+
+pub const APPLICATION_START: Precondition = Precondition {
+    is_missing: |it| it.no_step(|step| step.aim == Some(crate::Aim::Start)),
+    why: "no application starts during a fault",
+    help: "add a step such as `{ at: 0s, seal: all, heal_after: 5s, aim: start }`",
+};
+
 pub const ENCRYPT_LOAD: Precondition = Precondition {
     is_missing: |it| it.no_workload(Workload::TransitEncrypt),
     why: "no load encrypts data",

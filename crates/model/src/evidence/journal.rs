@@ -591,4 +591,9 @@ pub enum Event {
     MonitoringFailed(Box<crate::FileFailure>),
     /// What the plan of an upgrade needs beside its faults.
     Procedure(Box<crate::ProcedureEvent>),
+    /// Something was seen of an application, or of a client whose requests are recorded.
+    Application {
+        application: String,
+        seen: Box<crate::ApplicationEvent>,
+    },
 }

@@ -1,5 +1,6 @@
 //! What a run records: its settings, its journal, its requests, and what it saw on the nodes.
 
+pub(crate) mod application;
 pub(crate) mod certificate;
 pub(crate) mod client_delivery;
 pub(crate) mod crash_log;

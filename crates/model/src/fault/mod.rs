@@ -3,6 +3,7 @@
 //! Each kind has one descriptor, which scenario files, the JSON Schema, reports and judges read.
 
 mod allowed_targets;
+mod applications;
 mod balancer;
 mod corruption;
 pub(crate) mod credential_kind;
@@ -104,6 +105,8 @@ kinds! {
     ForceRestore => seal_change::FORCE_RESTORE,
     HangDisk => power::HANG_DISK,
     DrainBalancer => balancer::DRAIN_BALANCER,
+    LimitRate => applications::LIMIT_RATE,
+    RevokeLogins => applications::REVOKE_LOGINS,
 }
 
 impl FaultKind {

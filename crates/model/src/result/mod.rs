@@ -153,6 +153,12 @@ pub struct InvariantMetrics {
     /// For `incidents-alerted`: each incident, and each time that an alert fired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alerts: Option<Box<crate::AlertCoverage>>,
+    /// For `lease-expiry`: the longest time that a database user was seen after the end of its lease.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overstay_ms: Option<f64>,
+    /// For `app-keeps-credentials`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub credentials: Vec<crate::CredentialLane>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -208,6 +208,36 @@ violation_codes! {
         /// While one template failed, an Agent had the certificate of another issued again and again.
         ClientRepeats = "client-repeats",
     }
+    InvariantId::AppKeepsCredentials.name() => {
+        /// An application let a lease end without a replacement.
+        AppLeaseLost = "app-lease-lost",
+        /// An application let a token that it needs end without a replacement.
+        AppTokenLost = "app-token-lost",
+    }
+    InvariantId::AppLogsInAgain.name() => {
+        /// An application did not replace a token that the server rejects.
+        AppLockedOut = "app-locked-out",
+    }
+    InvariantId::AppRecovers.name() => {
+        /// An application ended.
+        AppExited = "app-exited",
+        /// An application failed its health check although the cluster served.
+        AppUnhealthy = "app-unhealthy",
+        /// A regular request of an application did not succeed again after a fault.
+        AppNotServed = "app-not-served",
+    }
+    InvariantId::AppBacksOff.name() => {
+        /// An application repeated failed requests without a pause.
+        AppRetryStorm = "app-retry-storm",
+    }
+    InvariantId::AppNoPileUp.name() => {
+        /// An application kept getting tokens or leases while its earlier ones were valid.
+        AppPileUp = "app-pile-up",
+    }
+    InvariantId::AppStarts.name() => {
+        /// An application that was started during a fault did not work afterwards.
+        AppNotStarted = "app-not-started",
+    }
     InvariantId::StormOver.name() => {
         /// Logins of a storm were never served.
         StormLoginsUnserved = "storm-logins-unserved",
@@ -388,6 +418,8 @@ mod tests {
         replicas-differ replica-malformed replica-keeps-damage damage-unnoticed damaged-snapshot-accepted
         wrong-data-served damaged-secret-unreadable damage-in-backup damage-replicated repair-failed
         damaged-after-repair
+        app-lease-lost app-token-lost app-locked-out app-exited app-unhealthy app-not-served app-retry-storm
+        app-pile-up app-not-started
         static-password-rejected static-password-not-rotated
         healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 

@@ -11,6 +11,11 @@ pub struct ClientPath {
     pub balancers: Vec<Balancer>,
     /// In the order in which they start.
     pub clients: Vec<RunningClient>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub applications: Vec<Application>,
+    /// How long the database credentials of recorded applications can be renewed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lease_max_ttl: Option<Span>,
     /// Whether clients run their files on hosts of their own, even if the nodes do not.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_hosts: bool,
@@ -25,7 +30,7 @@ impl ClientPath {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.balancers.is_empty() && self.clients.is_empty()
+        self.balancers.is_empty() && self.clients.is_empty() && self.applications.is_empty()
     }
 
     /// The ids that `service:ID` can name.
@@ -42,12 +47,20 @@ impl ClientPath {
     /// The programs that run on this machine.
     pub fn programs(&self) -> impl Iterator<Item = &Program> {
         let of_clients = self.clients.iter().filter(|it| !it.in_pod).map(|it| &it.program);
-        self.balancers.iter().map(|it| &it.program).chain(of_clients)
+        self.balancers
+            .iter()
+            .map(|it| &it.program)
+            .chain(of_clients)
+            .chain(self.applications.iter().map(|it| &it.program))
     }
 
     pub fn programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
         let of_clients = self.clients.iter_mut().filter(|it| !it.in_pod).map(|it| &mut it.program);
-        self.balancers.iter_mut().map(|it| &mut it.program).chain(of_clients)
+        self.balancers
+            .iter_mut()
+            .map(|it| &mut it.program)
+            .chain(of_clients)
+            .chain(self.applications.iter_mut().map(|it| &mut it.program))
     }
 }
 
@@ -136,6 +149,29 @@ pub struct RunningClient {
     pub in_pod: bool,
     #[serde(default, skip_serializing_if = "ClientSetup::is_empty")]
     pub setup: ClientSetup,
+}
+
+/// A program of the user that runs unchanged, while its requests are recorded.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Application {
+    pub id: String,
+    /// Its arguments are removed before it is stored.
+    pub program: Program,
+    pub route: Route,
+    pub approle: ClientRole,
+    /// Its health check: a URL, or a line for the shell.
+    #[serde(default, skip_serializing_if = "crate::is_unstored")]
+    pub probe: Option<String>,
+    /// The paths that it may use, each with its fields.
+    pub secrets: Option<ConfigFile>,
+    /// Whether a supervisor starts it again.
+    pub restart: bool,
+    /// Only time in which its route serves counts.
+    pub recovers_within: Span,
+}
+
+impl Application {
+    pub const RECOVERS_WITHIN: Span = Span::from_secs(20);
 }
 
 /// What a client's file meets in production, as far as the user's other files show it.

@@ -38,6 +38,9 @@ pub struct RequestSpec {
     pub returns: Option<String>,
     /// What the operator writes once, before the load.
     pub setup: Vec<SetupWrite>,
+    /// The requests that follow a login, with its token.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub then: Vec<RequestSpec>,
     /// The body or the data of the setup was removed, because it may hold a password.
     pub is_redacted: bool,
 }
@@ -138,10 +141,15 @@ impl Placeholder {
 }
 
 impl RequestSpec {
+    /// This request and those that follow it, but for the revocation of the chain's own token, which disturbs nobody.
+    pub fn with_effects(&self) -> impl Iterator<Item = &Self> {
+        [self].into_iter().chain(self.then.iter().filter(|next| next.path != "auth/token/revoke-self"))
+    }
+
     /// Removes what may hold a password, for files that are shared.
     pub fn redact(&mut self) {
         let data = self.setup.iter_mut().map(|setup| &mut setup.data);
-        for value in data.chain([&mut self.body]) {
+        for value in data.chain([&mut self.body]).chain(self.then.iter_mut().map(|next| &mut next.body)) {
             self.is_redacted |= value.take().as_object().is_some_and(|fields| !fields.is_empty());
         }
     }

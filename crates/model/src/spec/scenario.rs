@@ -114,6 +114,22 @@ impl Scenario {
     pub fn uses_a_database(&self) -> bool {
         self.load.iter().any(|load| load.workload.is_of_the_database())
             || self.timeline.iter().any(|step| step.target == Target::Database)
+            || self.lease_ttl.is_some()
+                && self.blueprint.database().is_some()
+                && self.recorded_ids().next().is_some()
+    }
+
+    /// The recorder costs time, so an Agent or a Proxy gets one only if a law is expected of it.
+    pub fn records(&self, client: &crate::RunningClient) -> bool {
+        let is_judged = || self.expect.iter().any(|id| id.starts_with("app-"));
+        !client.in_pod && (client.kind == crate::ClientKind::Command || is_judged())
+    }
+
+    /// The ids of the applications and clients whose requests are recorded.
+    pub fn recorded_ids(&self) -> impl Iterator<Item = &str> {
+        let path = &self.deployment.client_path;
+        let clients = path.clients.iter().filter(|client| self.records(client)).map(|client| &*client.id);
+        path.applications.iter().map(|application| &*application.id).chain(clients)
     }
 
     /// Whether a KMS keeps the key of the cluster's seal.
@@ -182,6 +198,7 @@ impl Scenario {
     pub fn runs_programs(&self) -> bool {
         self.load.iter().any(|load| load.program.is_some())
             || self.actions.iter().any(|action| action.program().is_some())
+            || !self.deployment.client_path.applications.is_empty()
             || self
                 .deployment
                 .client_path

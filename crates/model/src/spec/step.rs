@@ -1,5 +1,6 @@
 //! One step of a timeline, and what it waits for.
 
+use crate::names::names;
 use crate::{
     BalancerHandling, Between, Corruption, Cut, Disk, FaultKind, HandOver, Impairment, LinkFault, NodeId,
     ResourceFault, Shape, Span, StoreFile, Target, TargetSeal, UpgradeSide,
@@ -66,6 +67,8 @@ pub struct Step {
     /// For `upgrade`, `downgrade` and `restart`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub balancer: Option<BalancerHandling>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub aim: Option<Aim>,
 }
 
 impl Step {
@@ -108,6 +111,7 @@ impl Step {
             heal_on_failover: false,
             version: None,
             balancer: None,
+            aim: None,
             corruption: (fault == FaultKind::Corrupt).then(Corruption::default),
         }
     }
@@ -159,6 +163,19 @@ fn shape(fault: FaultKind, target: &Target) -> Option<Shape> {
         FaultKind::Bridge => Shape::Bridge,
         _ => return None,
     })
+}
+
+/// The moment in an application's life that a fault covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Aim {
+    LeaseRenewal,
+    TokenRenewal,
+    Start,
+}
+
+impl Aim {
+    names!(LeaseRenewal = "lease-renewal", TokenRenewal = "token-renewal", Start = "start");
 }
 
 /// What a step waits for after its time has come.

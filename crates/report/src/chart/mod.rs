@@ -5,6 +5,7 @@ mod axis;
 mod buckets;
 mod budget_shares;
 mod calendar;
+mod credentials;
 mod error_budget;
 mod failover_phases;
 mod growth;

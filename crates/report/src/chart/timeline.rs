@@ -5,7 +5,7 @@ use super::axis::{Area, grid};
 use super::palette::ColourRole;
 use super::scale::{Linear, joined, time_ticks_s};
 use super::svg::{Anchor, Label, Style, Svg, bold_width, fitting, text_width};
-use super::{Size, legend, load_panels, node_roles};
+use super::{Size, credentials, legend, load_panels, node_roles};
 use crate::{labels, notable, number_format};
 use vaultquake_model::{ChartData, FaultRow, RunResult};
 
@@ -35,12 +35,19 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
     let rows = placed.iter().flatten().map(|(row, _)| row + 1).max().unwrap_or(is_crowded(result).into());
     let head = PHASES + rows as f64 * FAULT_LABEL + 8.0;
     let lanes_height = node_roles::height(picture) + 12.0;
-    let plots_bottom = head + lanes_height + picture.series.len() as f64 * load_panels::HEIGHT;
+    let held = credentials::lanes(result);
+    let plots_bottom = head
+        + lanes_height
+        + held.len() as f64 * credentials::LANE
+        + picture.series.len() as f64 * load_panels::HEIGHT;
 
     // The legend needs patterns before the height of the drawing is known, so it is first drawn on a scratch canvas.
     let id = size.id("timeline");
     let entries = |svg: &mut Svg| {
         let mut entries = node_roles::legend(svg, picture);
+        if !held.is_empty() {
+            entries.extend(credentials::legend(svg));
+        }
         entries.extend(load_panels::legend(svg, picture));
         entries
     };
@@ -72,6 +79,10 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
     let area = Area { left, right, top: head, bottom: head + lanes_height };
     node_roles::draw(&mut svg, area, &x, picture);
     let mut top = area.bottom;
+    for lane in &held {
+        credentials::draw(&mut svg, top, &x, lane);
+        top += credentials::LANE;
+    }
     for load in &picture.series {
         let area = Area { left, right, top, bottom: top + load_panels::HEIGHT };
         load_panels::draw(&mut svg, area, &x, size, load, result, picture);

@@ -22,18 +22,17 @@ use vaultquake_model::{ClientKind, FileDifference, Placement, Role, Route, Runni
 
 const CONFIG: &str = "client.hcl";
 
-/// Also returns its listener, if it has one. `services` are those that already run.
+/// Also returns its listener, if it has one.
 pub(super) async fn start(
     client: &RunningClient,
     setting: &Setting<'_>,
     trust: &Trust,
-    services: &[Node],
+    upstream: &str,
 ) -> Result<(Watch, Option<Node>)> {
     tracing::info!("starting the client {}", client.id);
-    let upstream = &upstream(&client.route, setting, services)?.endpoint.url;
     let name = secret_name(client);
     let secret_path = setting.keys.path_beside("data", 0, &name);
-    let approle_mount = &format!("{}{}", setting.prefix, setting.scenario.blueprint.approle.mount);
+    let approle_mount = &setting.approle_mount();
     let ports = ports::reserve(1)?;
     let listen = &ports[0].addr().to_string();
     let connection = &Vec::from_iter(upstream.starts_with("https").then(|| ("ca_cert", json!(CA_FILE))));
@@ -58,9 +57,14 @@ pub(super) async fn start(
     let is_own = client.kind == ClientKind::Command;
     let nodes = nodes_with_token(setting)?;
     let leader = &nodes[setting.view.followed()];
-    let own =
-        create_login(client, setting, leader, role_options(client, setting), is_own || config.needs_token)
-            .await;
+    let own = create_login(
+        &client.id,
+        setting,
+        leader,
+        role_options(&client.id, &client.approle, setting),
+        is_own || config.needs_token,
+    )
+    .await;
     let own = own.context("its login cannot be created")?;
     let mut files = vec![(ROLE_ID_FILE, own.role_id.as_str()), (SECRET_ID_FILE, &own.secret_id)];
     files.extend(config.needs_token.then_some((LOGIN_TOKEN_FILE, own.token.as_str())));
@@ -123,7 +127,7 @@ fn own_program(command: &mut Command, client: &RunningClient, mount: &str, path:
 }
 
 /// Of a command that inherits no variables.
-fn copy(command: &Command) -> Command {
+pub(super) fn copy(command: &Command) -> Command {
     let mut copy = Command::new(command.get_program());
     copy.args(command.get_args()).current_dir(command.get_current_dir().unwrap_or(".".as_ref()));
     copy.env_clear().envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));

@@ -1,4 +1,4 @@
-//! Starts the load balancers and the clients of a scenario, and records what the clients deliver. Judges nothing.
+//! Starts the load balancers, clients and applications of a scenario, and records what they do. Judges nothing.
 //!
 //! * **Everything is ready before the load.** A balancer has checked every node and passes a request on. A client has
 //!   delivered its secret. If not, the setup has failed, which says nothing about the server.
@@ -9,6 +9,7 @@
 //!   recorded as such, never as the client's or the server's failure.
 //! * **Their files are in `private/clients/ID/`:** configuration, log, secret id, token and rendered secret.
 
+mod application;
 mod balancer;
 mod client;
 mod hosted_client;
@@ -17,6 +18,8 @@ mod pod_client;
 mod pod_hook;
 mod pod_starts;
 mod process;
+mod recorded;
+mod recorder;
 mod role;
 mod setting;
 mod watch;
@@ -24,11 +27,14 @@ mod watch;
 pub(crate) use balancer::name_balanced_hosts;
 pub use pod_client::{place_clients_in_pods, pod_command};
 pub use pod_starts::PodStarter;
+pub use recorded::Recorded;
 pub use setting::Setting;
 
+use application::RunningApplication;
 use futures_util::future::join_all;
 use pod_client::PodSetup;
 use pod_hook::PodHook;
+use recorder::Recorder;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -48,6 +54,8 @@ pub struct RunningPath {
     /// The CA of the nodes and the balancers; `None` if nothing was started.
     pub ca_file: Option<PathBuf>,
     pub pods: PodStarter,
+    pub recorded: Recorded,
+    recorders: Vec<Recorder>,
     pod_hook: Option<Arc<PodHook>>,
     balancers: Vec<balancer::Running>,
     clients: Vec<Arc<Watch>>,
@@ -78,14 +86,36 @@ impl RunningPath {
             path.services.push(service);
             setting.step(&format!("balancer {name}"), began);
         }
+        hosted_client::limit_leases(setting).await?;
         for wanted in &wanted.clients {
             let (began, name) = (Instant::now(), format!("{} ({})", wanted.id, wanted.kind.name()));
             let failed = |why: &Error| format!("the client {name} did not start: {why}");
             path.start_client(wanted, setting, &trust).await.explain(failed)?;
             setting.step(&format!("client {name} delivers its secret"), began);
         }
+        path.recorded.clients.extend(path.recorders.iter().map(|recorder| recorder.ledger.clone()));
+        path.recorded.load_paths.extend(
+            (0..setting.access.tenants.len() as u32).map(|key| setting.keys.path_beside("data", key, "vq-")),
+        );
+        for wanted in &wanted.applications {
+            let began = Instant::now();
+            let failed = |why: &Error| format!("the application {} did not start: {why}", wanted.id);
+            let (application, recorder) =
+                RunningApplication::prepare(wanted, setting, &trust, &path.services).await.explain(failed)?;
+            application.start(false);
+            application.wait_until_it_works().await.explain(failed)?;
+            path.recorded.applications.push(application);
+            path.recorders.push(recorder);
+            setting.step(&format!("application {} is served", wanted.id), began);
+        }
         path.ca_file = Some(trust.ca_file);
         Ok(path)
+    }
+
+    /// Cuts the recorded clients off, so that their leases end.
+    pub fn end_recording(&mut self) {
+        self.recorded.stop();
+        self.recorders.clear();
     }
 
     /// That of the first balancer.
@@ -99,17 +129,25 @@ impl RunningPath {
         setting: &Setting<'_>,
         trust: &setting::Trust,
     ) -> Result<()> {
+        let route = client::upstream(&client.route, setting, &self.services)?;
         if !hosted_client::is_hosted(client, setting) {
-            let (watch, service) = client::start(client, setting, trust, &self.services).await?;
+            let mut url = route.endpoint.url.clone();
+            if setting.scenario.records(client) {
+                let recorder = Recorder::start(&client.id, route, setting, trust, None).await?;
+                recorder.ledger.note_start(false);
+                url.clone_from(&recorder.url);
+                self.recorders.push(recorder);
+            }
+            let (watch, service) = client::start(client, setting, trust, &url).await?;
             self.services.extend(service);
             return self.watch(watch).await;
         }
-        let route = client::upstream(&client.route, setting, &self.services)?;
         let mut balancers = setting.scenario.deployment.client_path.balancers.iter();
         let has_balancer =
             balancers.any(|own| own.id == route.id.as_str() && users_file(&own.kind).is_some());
         let start = hosted_client::Start { client, setting, trust, route, has_balancer };
-        let (hosted, watch, service) = start.run(&mut self.watching).await?;
+        let (mut hosted, watch, service) = start.run(&mut self.watching).await?;
+        self.recorders.extend(hosted.recorder.take());
         self.hosted_clients.push(hosted);
         self.clients.push(watch);
         self.services.extend(service);
@@ -167,7 +205,7 @@ impl RunningPath {
             }
         };
         tokio::select! {
-            () = delivered => {}
+            _ = futures_util::future::join(delivered, self.recorded.settle()) => {}
             () = stopped => {}
         }
         self.watching.shutdown().await;

@@ -126,7 +126,7 @@ impl PodSetup {
         connection.extend((scheme == "https").then(|| ("tls_server_name", json!(name))));
 
         let nodes = nodes_with_token(setting)?;
-        let mut role = role_options(client, setting);
+        let mut role = role_options(&client.id, &client.approle, setting);
         role["bound_service_account_names"] = json!([self.account.name]);
         role["bound_service_account_namespaces"] = json!([self.account.namespace]);
         let path = format!("auth/{}/role/{}", self.mount, client.id);

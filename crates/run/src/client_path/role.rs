@@ -6,7 +6,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::TenantAccess;
 use vaultquake_cluster::bootstrap::{BootstrapError, login, policy_name};
 use vaultquake_model::error::Result;
-use vaultquake_model::{Route, RunningClient};
+use vaultquake_model::{ClientRole, Route, RunningClient};
 
 pub(super) fn secret_name(client: &RunningClient) -> String {
     format!("watched-{}", client.id)
@@ -20,10 +20,10 @@ pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>> {
 
 /// The role has the policies of the first tenant. If load goes through the client, it has those of all tenants, because
 /// the client may replace their tokens with its own.
-pub(super) fn role_options(client: &RunningClient, setting: &Setting) -> Value {
+pub(super) fn role_options(id: &str, own: &ClientRole, setting: &Setting) -> Value {
     let (scenario, prefix) = (setting.scenario, setting.prefix);
     let approle = &scenario.blueprint.approle;
-    let has_load = scenario.load.iter().any(|load| load.route == Route::Service(client.id.clone()));
+    let has_load = scenario.load.iter().any(|load| load.route == Route::Service(id.to_owned()));
     let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });
     let of_tenant = |tenant: &TenantAccess| -> Vec<String> {
         approle
@@ -33,7 +33,7 @@ pub(super) fn role_options(client: &RunningClient, setting: &Setting) -> Value {
             .collect()
     };
     let mut body = json!({ "token_policies": tenants.flat_map(of_tenant).collect::<Vec<_>>() });
-    let mut options = client.approle.clone();
+    let mut options = own.clone();
     options
         .token_ttl
         .get_or_insert(approle.token_ttl.min(options.token_max_ttl.unwrap_or(approle.token_ttl)));
@@ -45,14 +45,14 @@ pub(super) fn role_options(client: &RunningClient, setting: &Setting) -> Value {
 
 /// The token comes from another secret id, which leaves all uses to the client.
 pub(super) async fn create_login(
-    client: &RunningClient,
+    id: &str,
     setting: &Setting<'_>,
     operator: &Client,
     options: Value,
     with_token: bool,
 ) -> Result<TenantAccess, BootstrapError> {
-    let mount = &format!("{}{}", setting.prefix, setting.scenario.blueprint.approle.mount);
-    let role = format!("auth/{mount}/role/{}client-{}", setting.prefix, client.id);
+    let mount = &setting.approle_mount();
+    let role = format!("auth/{mount}/role/{}client-{id}", setting.prefix);
     operator.post(&role, options).await?;
     let role_id = text(&operator.get(&format!("{role}/role-id")).await?.body["data"]["role_id"]);
     let mut access =

@@ -7,10 +7,12 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
+use tokio_rustls::TlsAcceptor;
 use vaultquake_client::certificates::RunCa;
-use vaultquake_client::{Endpoint, TlsMaterial};
+use vaultquake_client::{Client, Endpoint, TlsMaterial};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::bootstrap::{CreatedResource, Progress};
+use vaultquake_cluster::services::Database;
 use vaultquake_input::client_path::{CA_FILE, CERTIFICATE_FILE};
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::{Context, Result};
@@ -32,6 +34,7 @@ pub struct Setting<'a> {
     pub view: &'a Arc<ClusterView>,
     pub access: &'a Credentials,
     pub keys: &'a Arc<Keyspace>,
+    pub database: Option<&'a Database>,
     /// The beginning of every name that the run creates.
     pub prefix: &'a str,
     /// The run's private folder, as an absolute path.
@@ -49,6 +52,10 @@ pub(super) struct Trust {
 }
 
 impl Trust {
+    pub fn acceptor(&self) -> Result<TlsAcceptor> {
+        crate::site::tls_acceptor(&self.identity, &self.identity)
+    }
+
     pub fn service(&self, id: &str, url: &str) -> Result<Node> {
         let tls = TlsMaterial::from_files(&self.ca_file, None)?;
         Ok(Node { id: NodeId::new(id), endpoint: Endpoint::new(url, Some(&tls))? })
@@ -56,6 +63,19 @@ impl Trust {
 }
 
 impl Setting<'_> {
+    pub(super) fn operator(&self) -> Result<Client> {
+        Ok(Client::new(&self.nodes[self.view.followed()].endpoint)?.with_token(&self.access.root_token))
+    }
+
+    pub(super) fn approle_mount(&self) -> String {
+        format!("{}{}", self.prefix, self.scenario.blueprint.approle.mount)
+    }
+
+    pub(super) async fn create_token(&self, options: serde_json::Value) -> Result<String> {
+        let created = self.operator()?.post("auth/token/create-orphan", options).await?;
+        Ok(created.body["auth"]["client_token"].as_str().ok_or("the response has no token")?.to_owned())
+    }
+
     pub(super) fn trust(&self) -> io::Result<Trust> {
         let folder = self.private.join("clients");
         fs::create_dir_all(&folder)?;

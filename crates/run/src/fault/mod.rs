@@ -34,6 +34,7 @@
 //! * **There is no way back from OpenBao to Vault.** Once OpenBao has led, Vault opens the store and finds
 //!   none of its mounts. From then on no heal and no step starts Vault on it (`downgrade_guard`).
 
+mod applications;
 mod audit_collector;
 mod auto_unseal_restart;
 mod balancer;
@@ -75,6 +76,7 @@ mod symptoms;
 pub mod testing;
 mod upgrade;
 
+pub(crate) use applications::ApplicationTargets;
 pub(crate) use corrupt::DamageChecks;
 pub(crate) use force_restore::OtherCluster;
 pub use resolve_target::{TargetError, resolve};
@@ -257,7 +259,7 @@ pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> {
 }
 
 pub fn of_step(step: &Step) -> Box<dyn Fault> {
-    for_run(step, 0, DamageChecks::default(), None, None)
+    for_run(step, 0, DamageChecks::default(), None, None, ApplicationTargets::default())
 }
 
 /// The only list of all faults. `seed` is for the random choices of this one injection.
@@ -267,6 +269,7 @@ pub(crate) fn for_run(
     checks: DamageChecks,
     other: Option<Arc<OtherCluster>>,
     haproxy: Option<crate::haproxy::RuntimeApi>,
+    targets: ApplicationTargets,
 ) -> Box<dyn Fault> {
     if let Some(handling) = step.balancer.filter(|_| step.controls_balancer()) {
         let inner = of_step(&Step { balancer: None, ..step.clone() });
@@ -274,6 +277,8 @@ pub(crate) fn for_run(
     }
     match step.fault {
         FaultKind::DrainBalancer => Box::new(BehindBalancer::new(haproxy, BalancerHandling::Drain, None)),
+        FaultKind::LimitRate => Box::new(applications::LimitRate::new(targets.load_paths)),
+        FaultKind::RevokeLogins => Box::new(applications::RevokeLogins(targets.ledgers)),
         _ if step.disturbs_storage() => Box::new(storage::DisturbStorage(step.clone())),
         FaultKind::Kill if step.target == Target::Database => Box::new(database::DatabaseOutage::Killed),
         FaultKind::Stop if step.target == Target::Database => Box::new(database::DatabaseOutage::Stopped),

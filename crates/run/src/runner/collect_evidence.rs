@@ -83,7 +83,9 @@ impl Collecting<'_> {
 
     async fn drain(&self) {
         let drain = Instant::now();
-        while self.engine.in_flight() > 0 && drain.elapsed() < DRAIN_WITHIN {
+        let timeouts = self.scenario.load.iter().filter_map(|load| Some(load.program.as_ref()?.timeout.0));
+        let within = DRAIN_WITHIN + timeouts.max().unwrap_or_default();
+        while self.engine.in_flight() > 0 && drain.elapsed() < within {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         let unanswered = self.engine.in_flight();

@@ -44,6 +44,7 @@ impl IdleCluster {
         membership::configure_autopilot(scenario, &operator).await?;
         let (plan, mount) = (KeyspacePlan { shared: 0, cas: 0 }, Mounts::of(&scenario.blueprint, "").kv);
         let setting = Setting {
+            database: None,
             scenario,
             nodes: cluster.nodes(),
             services: &[],

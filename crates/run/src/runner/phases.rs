@@ -262,6 +262,8 @@ fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(),
     };
     let what = if path.has_pods() {
         "a client that uses a service of Kubernetes is a pod, which needs `--backend kubernetes`"
+    } else if !path.applications.is_empty() {
+        "applications need `--backend process`; `--like` gives them a twin of your cluster"
     } else if has_flags {
         "`balancers`, and `clients` that are no pods, need `--backend process`"
     } else {
@@ -281,6 +283,7 @@ fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, t
             *data = serde_json::json!({});
         }
     }
+    scenario.deployment.client_path.applications.iter_mut().for_each(|it| it.program.command.truncate(1));
     let lines = scenario.deployment.load.iter_mut();
     lines.filter_map(|line| line.request.as_mut()).for_each(vaultquake_model::RequestSpec::redact);
     RunInfo {

@@ -40,8 +40,9 @@ pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunErr
             "its nodes cannot reach the API that reviews tokens, which listens on this machine's loopback";
         Some(format!("`kubernetes.login` needs the backend `process`: {why}"))
     } else {
-        let mut requests = scenario.requests().filter(|_| testbed.is_attached());
-        requests.find_map(|(_, request)| request_refusal(request, &names(scenario, testbed)))
+        let mut requests =
+            scenario.requests().filter(|_| testbed.is_attached()).flat_map(|(_, first)| first.with_effects());
+        requests.find_map(|request| request_refusal(request, &names(scenario, testbed)))
     };
     refusal.map_or(Ok(()), |what| Err(RunError::Unsupported { backend, what }))
 }
@@ -107,12 +108,17 @@ fn filled(spec: &RequestSpec, names: &Names) -> RequestSpec {
     let setup = spec.setup.iter();
     let setup = setup.map(|it| SetupWrite { write: names.fill(&it.write), data: names.fill_in(&it.data) });
     let (path, body) = (names.fill(&spec.path), names.fill_in(&spec.body));
-    RequestSpec { path, body, setup: setup.collect(), ..spec.clone() }
+    let then = spec.then.iter().map(|next| filled(next, names)).collect();
+    RequestSpec { path, body, then, setup: setup.collect(), ..spec.clone() }
 }
 
 /// Servers quote what they refuse.
 fn secrets(spec: &RequestSpec) -> impl Iterator<Item = &Value> {
-    spec.setup.iter().map(|setup| &setup.data).chain([&spec.body])
+    spec.setup
+        .iter()
+        .map(|setup| &setup.data)
+        .chain([&spec.body])
+        .chain(spec.then.iter().map(|next| &next.body))
 }
 
 async fn write(operator: &Client, setup: &SetupWrite) -> Result<()> {

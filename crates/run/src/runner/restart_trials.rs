@@ -58,7 +58,8 @@ async fn restart_leader(
     let api = path.haproxy().ok_or("the run has no HAProxy")?;
     let restart = Step::plain(Span::default(), FaultKind::Restart, Target::Leader, None);
     let restart = Step { balancer: Some(handling), ..restart };
-    let fault = for_run(&restart, 0, DamageChecks::default(), None, Some(api.clone()));
+    let fault =
+        for_run(&restart, 0, DamageChecks::default(), None, Some(api.clone()), path.recorded.targets());
     let (is_over, name) = (AtomicBool::new(false), handling.name());
     progress.note(&format!("trying a restart of the leader with `balancer: {name}`"));
     let restarting = async {

@@ -102,6 +102,7 @@ impl Run<'_> {
             alerts.end(journal).await;
         }
         load.stop();
+        path.end_recording();
         // No write has to be acknowledged from here on.
         guard.abort();
         self.phase(Phase::Collect, None);
@@ -114,7 +115,10 @@ impl Run<'_> {
             engine: &engine,
             mounts: &plan.mounts,
             operator_token: &faults.access.root_token,
-            leases: plan.database.as_ref(),
+            leases: plan
+                .database
+                .as_ref()
+                .filter(|_| scenario.load.iter().any(|load| load.workload.is_of_the_database())),
             needs_person: faults.needs_person(),
             configured,
             journal,
@@ -249,7 +253,7 @@ impl Run<'_> {
         }
 
         let path = tokio::select! {
-            path = self.start_client_path(view, access, &engine.keys) => path?,
+            path = self.start_client_path(view, access, &engine.keys, database.as_deref()) => path?,
             () = stop.asked() => return Ok(None),
         };
         let mut plan = LoadPlan {
@@ -290,6 +294,7 @@ impl Run<'_> {
         view: &Arc<ClusterView>,
         access: &Credentials,
         keys: &Arc<Keyspace>,
+        database: Option<&Database>,
     ) -> Result<RunningPath, RunError> {
         let Self { request, folder, journal, testbed, progress, .. } = *self;
         let private = std::path::absolute(folder.private()).map_err(setup_failed)?;
@@ -308,6 +313,7 @@ impl Run<'_> {
             view,
             access,
             keys,
+            database,
             prefix: &testbed.prefix,
             private: &private,
             journal,
@@ -397,15 +403,16 @@ impl Run<'_> {
             if long_run.is_none() {
                 faults.view.expect_faults();
             }
-            let may_end_early =
-                long_run.is_none() && scenario.timeline.iter().any(|step| step.heal_on_failover);
-            self.phase(Phase::Fault, faults_for(scenario).filter(|_| !may_end_early));
+            let has_no_fixed_end = long_run.is_none()
+                && scenario.timeline.iter().any(|step| step.heal_on_failover || step.aim.is_some());
+            self.phase(Phase::Fault, faults_for(scenario).filter(|_| !has_no_fixed_end));
             let timeline = Arc::new(Timeline {
                 faults: faults.clone(),
                 engine: engine.clone(),
                 stop: stop.clone(),
                 progress: progress.clone(),
                 pods: path.pods.clone(),
+                recorded: path.recorded.clone(),
                 haproxy: path.haproxy(),
                 ends_at_failure: scenario.deployment.rehearsal.is_some(),
                 damage_checks: DamageChecks::expected_by(scenario),

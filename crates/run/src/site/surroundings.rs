@@ -106,15 +106,18 @@ impl Site {
 
     pub fn tls_acceptor(&self, names: &[String]) -> Result<TlsAcceptor> {
         let identity = self.ca.identity(names)?;
-        let certificate = CertificateDer::from_pem_slice(identity.certificate.as_bytes())?;
-        let config =
-            rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
-                .with_safe_default_protocol_versions()?
-                .with_no_client_auth()
-                .with_single_cert(
-                    vec![certificate],
-                    PrivateKeyDer::from_pem_slice(identity.key.as_bytes())?,
-                )?;
-        Ok(Arc::new(config).into())
+        tls_acceptor(identity.certificate.as_bytes(), identity.key.as_bytes())
     }
+}
+
+/// Both are PEM.
+pub fn tls_acceptor(certificate: &[u8], key: &[u8]) -> Result<TlsAcceptor> {
+    let config = rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(
+            vec![CertificateDer::from_pem_slice(certificate)?],
+            PrivateKeyDer::from_pem_slice(key)?,
+        )?;
+    Ok(Arc::new(config).into())
 }

@@ -16,10 +16,12 @@ const DIRECT_WRITES_MIN: f64 = 10.0;
 /// A scenario that starts a balancer or a client has chosen its routes, and a ramp must have the cluster to itself.
 pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario) {
     let is_ramp = |load: &Load| load.rate.ramp_length().is_some();
-    if !scenario.deployment.client_path.is_empty() || scenario.load.iter().any(is_ramp) {
+    let path = &mut scenario.deployment.client_path;
+    if !path.balancers.is_empty() || !path.clients.is_empty() || scenario.load.iter().any(is_ramp) {
         return;
     }
-    scenario.deployment.client_path.balancers.push(balancer_of(Route::BALANCER.to_owned(), balancer.clone()));
+    path.applications.iter_mut().for_each(|application| application.route = Route::balancer());
+    path.balancers.push(balancer_of(Route::BALANCER.to_owned(), balancer.clone()));
     scenario.deployment.twin.get_or_insert_default().has_balancer = true;
     if scenario.load.iter().any(|load| load.route.is_service()) {
         return;

@@ -42,12 +42,16 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     if !scenario.deployment.rules.files.is_empty() {
         return Err("its blueprint names files of rules".into());
     }
+    if !scenario.deployment.client_path.applications.is_empty() {
+        return Err("run folders do not keep the commands of its applications".into());
+    }
     let mut file = cluster(scenario, blueprint_beside);
     let loads = (0..scenario.load.len()).map(|index| load(scenario, index));
     file.set("load", Node::List(loads.collect::<Result<_>>()?));
     let Scenario { keys, lease_ttl, warm_up, steady, timeline, actions, expect, .. } = scenario;
     file.merge(map! { "keys" => keys, "lease_ttl" => lease_ttl, "warm_up" => warm_up, "steady" => steady });
     file.merge(map! { "unseal_takes" => scenario.deployment.unseal_takes });
+    file.merge(map! { "lease_max_ttl" => scenario.deployment.client_path.lease_max_ttl });
     let actions =
         (0..).zip(actions).map(|(index, own)| action(own, scenario.deployment.action_timeout(index)));
     file.set("timeline", Node::List(timeline.iter().map(step).chain(actions).collect()));
@@ -162,6 +166,9 @@ pub(crate) fn load(scenario: &Scenario, index: usize) -> Result<Node> {
     });
     let setup = request.setup.iter().map(|setup| map! { "write" => setup.write, "data" => setup.data });
     line.set("setup", Node::List(setup.collect()));
+    let then =
+        request.then.iter().map(|it| map! { "method" => it.method, "path" => it.path, "body" => it.body });
+    line.set("then", Node::List(then.collect()));
     Ok(line)
 }
 

@@ -105,6 +105,35 @@ pub(crate) struct RawClient {
     pub restart: bool,
 }
 
+/// Your application. It runs unchanged, and is judged by its recorded requests.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ id: shop, command: [java, -jar, shop.jar] }`")]
+#[schemars(rename = "application")]
+pub(crate) struct RawApplication {
+    /// Its name in reports.
+    #[schemars(with = "NameText")]
+    pub id: Text,
+    /// The program and its arguments. It runs in the folder of this file, with your environment and the cluster's VAULT_ADDR,
+    /// VAULT_CACERT, VAULT_TOKEN, VAULT_ROLE_ID and VAULT_SECRET_ID.
+    #[schemars(length(min = 1))]
+    pub command: Spanned<Vec<Text>>,
+    /// Its address: `leader`, `standby`, a node id, or `service:ID`. Defaults to the first balancer, or else `leader`.
+    #[schemars(with = "Option<RouteText>")]
+    pub route: Option<Text>,
+    /// Its health check: a URL that must return 2xx, or a line for the shell. `{port}` is the free port in its PORT.
+    pub probe: Option<Text>,
+    /// A YAML file, relative to this one, with the paths that it uses beside the blueprint's, each with its fields.
+    pub secrets: Option<Text>,
+    /// Options of its AppRole role.
+    pub approle: Option<RawClientRole>,
+    /// Whether a supervisor starts it again, so that an exit is no failure. Defaults to false.
+    #[serde(default)]
+    pub restart: bool,
+    /// How long it may take to work again once the cluster serves. Defaults to 20s.
+    #[schemars(with = "Option<DurationText>")]
+    pub recovers_within: Option<Text>,
+}
+
 /// Options of a client's AppRole role. Times are whole seconds.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(

@@ -90,6 +90,9 @@ pub(super) struct RawScenario {
     /// decides the verdict too.
     #[serde(default)]
     pub clients: Vec<client_path::RawClient>,
+    /// Your applications. The invariants `app-…` judge them.
+    #[serde(default)]
+    pub applications: Vec<client_path::RawApplication>,
     /// What clients do during all phases.
     #[schemars(length(min = 1))]
     pub load: Spanned<Vec<Spanned<RawLoad>>>,
@@ -101,6 +104,9 @@ pub(super) struct RawScenario {
     /// documented time; reports show both.
     #[schemars(with = "Option<DurationText>")]
     pub lease_ttl: Option<Text>,
+    /// With `lease_ttl` and applications: how long database credentials can be renewed. Defaults to the documented time.
+    #[schemars(with = "Option<DurationText>")]
+    pub lease_max_ttl: Option<Text>,
     /// How long the load runs before anything is judged. Defaults to 3s.
     #[schemars(with = "Option<DurationText>")]
     pub warm_up: Option<Text>,
@@ -245,8 +251,8 @@ pub(super) struct RawLoad {
     #[serde(default)]
     #[schemars(length(min = 1))]
     pub command: Option<Spanned<Vec<Text>>>,
-    /// For `program`: time after which it is stopped, together with everything that it started. At most 10s, which is also
-    /// the default.
+    /// For `program`: time after which it is stopped, together with everything that it started. At most 1m. Defaults to
+    /// 10s.
     #[schemars(with = "Option<DurationText>")]
     pub timeout: Option<Text>,
     /// For `program`: exit codes that mean that the request had no effect. Every other code except 0 counts as `unknown`,
@@ -283,6 +289,8 @@ pub(super) struct RawLoad {
     pub returns: Option<Text>,
     /// For `request`: what the operator writes once before the load, such as a mount and a role.
     pub setup: Option<Spanned<Vec<RawSetup>>>,
+    /// For a `request` that logs in: the requests that follow with the new token. The chain counts as one operation.
+    pub then: Option<Spanned<Vec<RawNextRequest>>>,
     /// The size of `{value}` and `{base64}`, or for KV reads and writes that of the load's secrets, such as `4KiB`.
     pub size: Option<Text>,
     /// For `approle.login` and the other built-in logins: the TTL of their tokens, at most 768h. Defaults to the blueprint's
@@ -290,6 +298,25 @@ pub(super) struct RawLoad {
     /// request uses a new token with this TTL, which nobody renews.
     #[schemars(with = "Option<DurationText>")]
     pub token_ttl: Option<Text>,
+}
+
+/// A request with the token of the login before it. The chain ends at the first one that does not return 2xx.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ method: POST, path: auth/token/revoke-self }`"
+)]
+#[schemars(rename = "next-request")]
+pub(super) struct RawNextRequest {
+    /// Defaults to POST with a body, and to GET without one.
+    #[schemars(extend("enum" = ["GET", "LIST", "POST", "PUT", "PATCH", "DELETE"]))]
+    pub method: Option<Text>,
+    /// What follows `/v1/`. Its placeholders mean the same tenant and key as those of the login.
+    pub path: Text,
+    /// The body, or the query of GET, LIST and DELETE. Run folders do not keep it.
+    #[serde(default)]
+    #[schemars(with = "Option<BTreeMap<String, serde_json::Value>>")]
+    pub body: Option<Spanned<serde_json::Value>>,
 }
 
 /// One write of the operator before the load. `{mount}` and `{prefix}` are replaced.

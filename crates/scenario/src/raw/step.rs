@@ -177,6 +177,10 @@ pub(crate) struct RawOptions {
     /// out, `drain` takes it out first, and `cheapest` tries what your file allows before the load. Defaults to `ignore`.
     #[schemars(extend("enum" = ["ignore", "wait", "drain", "cheapest"]))]
     pub balancer: Option<Text>,
+    /// With applications: the fault waits until one of them renews or replaces a lease or a token, and hits that request. With
+    /// `start`, they are ended before the fault and started during it. Later steps wait until the cluster is whole.
+    #[schemars(extend("enum" = ["lease-renewal", "token-renewal", "start"]))]
+    pub aim: Option<Text>,
 }
 
 impl<'de> Deserialize<'de> for RawStep {

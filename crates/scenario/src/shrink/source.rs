@@ -86,7 +86,9 @@ pub(super) fn has_secrets(scenario: &Scenario) -> bool {
         request.redact();
         request.is_redacted
     });
-    has_body || scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Write { .. }))
+    has_body
+        || !scenario.deployment.client_path.applications.is_empty()
+        || scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Write { .. }))
 }
 
 /// The file at `path` with the name, the seed and the faults of `schedule`.

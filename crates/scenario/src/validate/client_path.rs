@@ -1,20 +1,20 @@
-//! Checks `balancers` and `clients`, with the configuration files that they name.
+//! Checks `balancers`, `clients` and `applications`, with the configuration files that they name.
 
 use super::program;
 use crate::error_collector::{ErrorCollector, node_ids};
 use crate::raw::RawScenario;
-use crate::raw::client_path::{RawBalancer, RawClient, RawClientRole, RawHealthCheck};
+use crate::raw::client_path::{RawApplication, RawBalancer, RawClient, RawClientRole, RawHealthCheck};
 use crate::source_file::Source;
 use crate::spanned::Spanned;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
 use vaultquake_input::client_path::{
     AgentAddresses, BalancerAddresses, BalancerConfig, ConfigError, Directive, Sections, agent_config,
-    balancer_config,
+    balancer_config, parse_secrets,
 };
 use vaultquake_model::{
-    Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole, ClientSetup, ConfigFile,
-    HealthCheck, Program, Requirement, Route, RunningClient, Scenario, Span,
+    Application, Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole, ClientSetup,
+    ConfigFile, HealthCheck, Program, Requirement, Route, RunningClient, Scenario, Span,
 };
 
 /// Each is a process with tens of MB.
@@ -30,7 +30,13 @@ pub(crate) fn check(
     within: Option<Span>,
     may_have_hosts: bool,
 ) -> Option<ClientPath> {
-    let ids = || raw.balancers.iter().map(|it| &it.id).chain(raw.clients.iter().map(|it| &it.id));
+    let ids = || {
+        raw.balancers
+            .iter()
+            .map(|it| &it.id)
+            .chain(raw.clients.iter().map(|it| &it.id))
+            .chain(raw.applications.iter().map(|it| &it.id))
+    };
     checker.no_duplicates(ids(), "id");
     if let Some(id) = ids().nth(PROGRAMS_MAX) {
         checker.error(
@@ -68,8 +74,18 @@ pub(crate) fn check(
             );
         }
     }
+    let applications =
+        raw.applications.iter().map(|own| application(checker, own, raw, &services, blueprint));
+    let applications = Vec::from_iter(applications).into_iter().collect::<Option<_>>()?;
+    let lease_max_ttl = checker.whole_seconds(raw.lease_max_ttl.as_ref(), SECOND)?;
     let balancers = balancers.into_iter().collect::<Option<_>>()?;
-    Some(ClientPath { balancers, clients: clients.into_iter().collect::<Option<_>>()?, has_hosts: false })
+    Some(ClientPath {
+        balancers,
+        clients: clients.into_iter().collect::<Option<_>>()?,
+        applications,
+        lease_max_ttl,
+        has_hosts: false,
+    })
 }
 
 /// How the configurations that run differ from the user's files, one sentence for each file.
@@ -237,6 +253,47 @@ fn client(
     Some(client)
 }
 
+fn application(
+    checker: &mut ErrorCollector,
+    raw: &RawApplication,
+    scenario: &RawScenario,
+    services: &[&str],
+    blueprint: Option<&Blueprint>,
+) -> Option<Application> {
+    let id = checker.kebab_case(&raw.id, "id");
+    let command = program::command(checker, &raw.command, &["{server}"]);
+    let approle = role(checker, raw.approle.as_ref().unwrap_or(&RawClientRole::default()));
+    let within = checker.whole_seconds(raw.recovers_within.as_ref(), Span::from_secs(1));
+    let probe = raw.probe.as_ref().and_then(|text| checker.not_blank(text, "probe"));
+    let secrets = raw.secrets.as_ref().and_then(|path| read(checker, path));
+    if let Some(file) = &secrets
+        && let Err(error) = parse_secrets(&file.text)
+    {
+        report(checker, file, error);
+    }
+    let (route, in_pod) = match (&raw.route, scenario.balancers.first()) {
+        (Some(text), _) => route(checker, text, services, blueprint)?,
+        (None, Some(balancer)) => (Route::Service(balancer.id.value.clone()), false),
+        (None, None) => (Route::Leader, false),
+    };
+    refuse(
+        checker,
+        raw.route.as_ref().filter(|_| in_pod),
+        "an application cannot run in a pod",
+        "name a node or a balancer",
+    );
+    Some(Application {
+        id: id?,
+        program: Program { folder: checker.folder.to_string_lossy().into_owned(), ..running(command?) },
+        route,
+        approle: approle?,
+        probe,
+        secrets,
+        restart: raw.restart,
+        recovers_within: within?.unwrap_or(Application::RECOVERS_WITHIN),
+    })
+}
+
 fn setup(checker: &mut ErrorCollector, raw: &RawClient, in_pod: bool) -> Option<ClientSetup> {
     let templates = raw.templates.iter().map(|(source, path)| Some((source.clone(), read(checker, path)?)));
     let setup = ClientSetup {
@@ -355,7 +412,7 @@ fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole>
     })
 }
 
-fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: &str, help: &str) {
+pub(super) fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: &str, help: &str) {
     if let Some(given) = given {
         checker.error(given, message, help);
     }

@@ -44,9 +44,14 @@ pub(crate) fn check(
     }
     let mut ids: Vec<String> = named.iter().map(|text| text.value.clone()).collect();
     // A run in which a client exits or gives up must not pass.
-    let recover = InvariantId::ClientsRecover.name().to_owned();
-    if features.runs_clients && !ids.contains(&recover) {
-        ids.push(recover);
+    let implied = [
+        (features.runs_clients, InvariantId::ClientsRecover),
+        (features.runs_applications, InvariantId::AppRecovers),
+    ];
+    for (applies, invariant) in implied {
+        if applies && !ids.iter().any(|id| id == invariant.name()) {
+            ids.push(invariant.name().to_owned());
+        }
     }
     Some(ids)
 }

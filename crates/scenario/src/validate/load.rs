@@ -84,7 +84,7 @@ fn check_requests(
             checker.error(line, message, format!("give it another `name` than line {}", earlier.line()));
         }
         let setup = request.setup.iter().map(|setup| (&setup.write, true));
-        let mut paths = [(&request.path, !request.method.reads())].into_iter().chain(setup);
+        let mut paths = request.with_effects().map(|it| (&it.path, !it.method.reads())).chain(setup);
         let conflict =
             paths.find_map(|(path, changes)| request_conflicts::conflict(path, changes, blueprint?, loads));
         if let Some((message, help)) = conflict {

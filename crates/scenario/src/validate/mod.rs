@@ -3,6 +3,7 @@
 pub(crate) mod abort;
 pub(crate) mod action;
 pub(crate) mod alert;
+pub(crate) mod application;
 pub(crate) mod assertion;
 pub(crate) mod audit;
 pub(crate) mod blueprint;

@@ -9,8 +9,10 @@ use serde_saphyr::Location;
 use std::os::unix::fs::PermissionsExt;
 use vaultquake_model::{Program, Rate, RatePlan, Requirement, Span, Workload};
 
-/// The time limit of every operation of the load.
-const TIMEOUT_MAX: Span = Span::from_secs(10);
+/// The time limit of every other operation of the load.
+const TIMEOUT_DEFAULT: Span = Span::from_secs(10);
+/// Enough to retry through a failover.
+const TIMEOUT_MAX: Span = Span::from_secs(60);
 const TIMEOUT_MIN: Span = Span::from_ms(100);
 /// A process costs the machine hundreds of times as much as a request.
 const RATE_MAX: f64 = 20.0;
@@ -144,11 +146,10 @@ pub(crate) fn only_known_places(checker: &mut ErrorCollector, text: &Text, fille
 }
 
 fn timeout(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Span> {
-    let Some(text) = text else { return Some(TIMEOUT_MAX) };
+    let Some(text) = text else { return Some(TIMEOUT_DEFAULT) };
     let timeout = checker.quantity::<Span>(text)?;
     if !(TIMEOUT_MIN..=TIMEOUT_MAX).contains(&timeout) {
-        let mut help =
-            format!("from {TIMEOUT_MIN} to {TIMEOUT_MAX} is allowed, as for every request of the load");
+        let mut help = format!("from {TIMEOUT_MIN} to {TIMEOUT_MAX} is allowed");
         if timeout > TIMEOUT_MAX {
             help += "; a program that keeps running belongs in `clients`, such as \
                      `clients: [{ id: app, program: agent, config: agent.hcl, route: leader }]`";

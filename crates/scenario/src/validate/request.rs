@@ -3,7 +3,7 @@
 use super::action::{api_path, data};
 use super::token_ttl;
 use crate::error_collector::ErrorCollector;
-use crate::raw::{RawLoad, RawSetup};
+use crate::raw::{RawLoad, RawNextRequest, RawSetup};
 use crate::spanned::Spanned;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
@@ -66,6 +66,7 @@ fn no_request_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Worklo
         ("as", place(raw.bearer.as_ref())),
         ("status", place(raw.status.as_ref())),
         ("returns", place(raw.returns.as_ref())),
+        ("then", place(raw.then.as_ref())),
         ("setup", place(raw.setup.as_ref())),
     ];
     let Some((key, at)) = keys.into_iter().find_map(|(key, at)| Some((key, at?))) else { return Some(()) };
@@ -105,13 +106,7 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
         return None;
     };
     let path = api_path(checker, text).filter(|path| placeholders_fit(checker, text, path, Place::InClear));
-    let method = match &raw.method {
-        None => Some(if raw.body.is_some() { Method::Post } else { Method::Get }),
-        Some(text) => {
-            let text = Spanned::new(text.value.to_uppercase(), text.referenced);
-            checker.one_of(&text, "method", Method::ALL.map(|method| (method.name(), method)))
-        }
-    };
+    let method = method(checker, raw.method.as_ref(), raw.body.is_some());
     let setup = raw.setup.iter().flat_map(|setup| &setup.value);
     let setup: Vec<_> = setup.map(|write| setup_write(checker, write)).collect();
     let statuses = raw.status.iter().flat_map(|statuses| &statuses.value);
@@ -123,6 +118,11 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
     let body = raw.body.as_ref().map_or(Some(Value::Null), |raw| body(checker, raw, method));
     let bearer = match &raw.bearer {
         None => Some(if workload.is_login() { Bearer::Anonymous } else { Bearer::Tenant }),
+        Some(text) if text.value.contains("login") => {
+            let help = "move this request into the line of the login: `then: [{ path: … }]`";
+            checker.error(text, "a line cannot use the token of another", help);
+            None
+        }
         Some(text) => checker.one_of(text, "sender", Bearer::ALL.map(|bearer| (bearer.name(), bearer))),
     };
     let returns = match &raw.returns {
@@ -139,8 +139,32 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
         statuses,
         returns,
         setup,
+        then: chain(checker, raw, *workload)?,
         is_redacted: false,
     })
+}
+
+fn method(checker: &mut ErrorCollector, text: Option<&Text>, has_body: bool) -> Option<Method> {
+    let Some(text) = text else { return Some(if has_body { Method::Post } else { Method::Get }) };
+    let text = Spanned::new(text.value.to_uppercase(), text.referenced);
+    checker.one_of(&text, "method", Method::ALL.map(|method| (method.name(), method)))
+}
+
+fn chain(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Option<Vec<RequestSpec>> {
+    let Some(then) = &raw.then else { return Some(Vec::new()) };
+    if !workload.is_login() || raw.status.is_some() {
+        let help = "begin with a path such as `auth/approle/login`, without `status`";
+        checker.error(then, "`then` needs a login that succeeds", help);
+        return None;
+    }
+    let next = |raw: &RawNextRequest| {
+        let path = api_path(checker, &raw.path)
+            .filter(|path| placeholders_fit(checker, &raw.path, path, Place::InClear))?;
+        let method = method(checker, raw.method.as_ref(), raw.body.is_some())?;
+        let body = raw.body.as_ref().map_or(Some(Value::Null), |raw| body(checker, raw, method))?;
+        Some(RequestSpec { method, path, body, ..RequestSpec::default() })
+    };
+    then.value.iter().map(next).collect()
 }
 
 fn setup_write(checker: &mut ErrorCollector, raw: &RawSetup) -> Option<SetupWrite> {

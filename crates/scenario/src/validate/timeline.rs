@@ -6,7 +6,7 @@ use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::spanned::Spanned;
 use crate::yaml::shorten;
 use std::time::Duration;
-use vaultquake_model::{FaultKind, HandOver, NodeId, NodeIds, Span, Step, Target, TargetSeal, When};
+use vaultquake_model::{Aim, FaultKind, HandOver, NodeId, NodeIds, Span, Step, Target, TargetSeal, When};
 
 const EXPIRE_TTL_MAX: Span = Span::from_secs(5 * 60);
 const REPEATS_MAX: u16 = 100;
@@ -33,7 +33,9 @@ pub(crate) fn check(
     let mut placed: Vec<(&Spanned<RawStep>, Step)> = raw.iter().zip(steps).collect();
     placed.sort_by_key(|(_, step)| step.at);
     // Nobody knows how long these take, so what follows them waits.
-    let is_operation = |step: &Step| matches!(step.fault, FaultKind::MigrateSeal | FaultKind::ForceRestore);
+    let is_operation = |step: &Step| {
+        step.aim.is_some() || matches!(step.fault, FaultKind::MigrateSeal | FaultKind::ForceRestore)
+    };
     for (_, step) in placed.iter_mut().skip_while(|(_, step)| !is_operation(step)).skip(1) {
         if step.when.is_due() {
             step.when = When::Whole;
@@ -92,6 +94,12 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     };
     maintenance::add_options(checker, raw, &mut step)?;
     (step.times, step.every) = repetition(checker, raw, &step)?;
+    if let Some(text) = &raw.aim {
+        step.aim = Some(checker.one_of(text, "moment", Aim::ALL.map(|aim| (aim.name(), aim)))?);
+        if step.times > 1 {
+            checker.error(text, "a step with `aim` cannot be repeated", "write it several times");
+        }
+    }
     Some(step)
 }
 

@@ -141,6 +141,17 @@ impl Database {
         SocketAddr::from((Ipv4Addr::LOCALHOST, self.operator.get_ports()[0]))
     }
 
+    /// The variables by which PostgreSQL's clients find a database that we started.
+    #[doc(hidden)]
+    pub fn variables(&self) -> [(&'static str, String); 3] {
+        let address = self.address();
+        [
+            ("PGHOST", address.ip().to_string()),
+            ("PGPORT", address.port().to_string()),
+            ("PGDATABASE", NAME.into()),
+        ]
+    }
+
     /// The URL with the server's credentials, for a proxy at `address` or for the database itself.
     pub(super) fn url_at(&self, address: SocketAddr) -> String {
         let ServerAccess { username, password, .. } = &self.server;

@@ -28,7 +28,8 @@ use lease_bounds::{EndReason, Lease, leases};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    Entry, Event, FaultKind, Operation, Outcome, Span, Verdict, Violation, ViolationCode as Code, Workload,
+    ApplicationEvent, Entry, Event, FaultKind, Operation, Outcome, Span, Verdict, Violation,
+    ViolationCode as Code, Workload,
 };
 
 /// The server partly counts in whole seconds, and times are measured at both ends.
@@ -149,6 +150,21 @@ pub fn check(facts: &Facts) -> Checked {
         orphan_note,
     ]));
     Checked { checked: ended as u64, coverage, note, violations }
+}
+
+/// For each lease, the least and the most that its user can have outlived it. The latter is infinite if the user remained.
+pub(crate) fn overstays_ms(facts: &Facts) -> Vec<[f64; 2]> {
+    let watch = Watch::from_facts(facts);
+    let operations: Vec<_> = facts.read_operations(Workload::is_of_the_database).collect();
+    let overstay = |lease: &Lease| {
+        let track = watch.tracks.get(lease.user)?;
+        let seen_ms = [
+            watch.last_alive_ms(track).unwrap_or_default(),
+            track.gone.as_ref().map_or(f64::INFINITY, |gone| gone.t_ms),
+        ];
+        Some(seen_ms.map(|t_ms| (t_ms - lease.must_end_ms(0.0)).max(0.0)))
+    };
+    leases(&Vec::from_iter(operations.iter().map(Cow::as_ref))).iter().filter_map(overstay).collect()
 }
 
 fn removed_early(facts: &Facts, lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation> {
@@ -332,7 +348,20 @@ fn check_orphans(
     grace: &Grace,
     by_clock: &mut ByClock,
 ) -> (Vec<Violation>, String) {
-    let known: BTreeSet<&str> = leases.iter().map(|lease| lease.user).collect();
+    let mut known: BTreeSet<&str> = leases.iter().map(|lease| lease.user).collect();
+    let mut unclear_ms = Vec::new();
+    for (_, event) in facts.events() {
+        let Event::Application { seen, .. } = event else { continue };
+        match &**seen {
+            ApplicationEvent::Issued(issued) => known.extend(issued.database_user.as_deref()),
+            ApplicationEvent::Requests { request, count, sent_ms }
+                if request.path.contains("/creds/") && matches!(request.status, None | Some(500..)) =>
+            {
+                unclear_ms.extend((0..*count).map(|_| *sent_ms))
+            }
+            _ => {}
+        }
+    }
     let mut orphans: Vec<(&str, &Track)> = watch
         .tracks
         .iter()
@@ -344,6 +373,7 @@ fn check_orphans(
         .iter()
         .filter(|op| op.op == Workload::DatabaseCreds && op.outcome == Outcome::Unknown)
         .map(|op| op.sent_ms())
+        .chain(unclear_ms)
         .collect();
     causes.sort_by(f64::total_cmp);
     let longest_ms = leases.iter().map(|lease| lease.ttl_ms).fold(0.0, f64::max);

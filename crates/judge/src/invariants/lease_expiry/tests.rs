@@ -106,6 +106,25 @@ fn passes_when_every_role_goes_in_time() {
 }
 
 #[test]
+fn an_objective_limits_how_long_a_user_outlives_its_lease() {
+    for (gone, limit, expected) in [
+        (Some(9e3), "< 3 s", Verdict::Pass),
+        (Some(11e3), "< 3 s", Verdict::Fail),
+        (None, "< 60 s", Verdict::Inconclusive),
+    ] {
+        let mut fates = fates();
+        fates[0].gone = gone;
+        let run = run(&fates, vec![], quiet().promise("lease.overstay", limit));
+        let (facts, row) = (Facts::of(&run), &crate::invariants::unjudged("", false, String::new()));
+        let (promises, lost) =
+            (crate::objectives::promises(&facts), crate::objectives::LostWrites { row, lost: 0 });
+        let mut rows = promises.iter().map(|promise| crate::objectives::judge(&facts, promise, &lost));
+        let row = rows.find(|row| row.id == "lease.overstay").unwrap();
+        assert_eq!(row.verdict, expected, "{row:?}");
+    }
+}
+
+#[test]
 fn a_role_that_stays_or_goes_too_soon_fails() {
     let with = |gone| {
         let mut fates = fates();

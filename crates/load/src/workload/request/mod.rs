@@ -18,7 +18,7 @@ use serde_json::Value;
 use shown_certificate::ShownCertificate;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use template::{Draw, Template};
 use vaultquake_client::{ClientCertificate, Failure, LoadClient, RawResponse};
 use vaultquake_model::error::Result;
@@ -36,6 +36,7 @@ pub struct RequestWork {
     returns: Option<String>,
     certificate: Option<ShownCertificate>,
     sent: AtomicU64,
+    then: Vec<RequestWork>,
 }
 
 /// A response that the request does not expect. Each of the server's errors follows a colon.
@@ -55,6 +56,7 @@ impl RequestWork {
         certificate: Option<ClientCertificate>,
     ) -> Self {
         Self {
+            then: spec.then.iter().map(|next| Self::new(keys.clone(), next, size, None)).collect(),
             keys,
             // Some proxies refuse the method LIST.
             method: if spec.method == Method::List { Method::Get } else { spec.method }.name(),
@@ -73,12 +75,13 @@ impl RequestWork {
     pub async fn try_once(&self, client: &LoadClient, deadline: Duration) -> Result<()> {
         // Connections belong to the runtime that opened them, so the load must not inherit these.
         let shown = self.certificate.as_ref().map(|certificate| certificate.apart_from(client));
-        let sent = self.send(shown.as_ref().unwrap_or(client), 0, deadline).await;
+        let (step, sent) = self.send_chain(shown.as_ref().unwrap_or(client), 0, deadline).await;
         let body =
             sent.as_ref().ok().and_then(|response| serde_json::from_slice::<Value>(&response.body).ok());
-        let done = self.conclude(sent);
+        let done = self.step(step).conclude(sent);
         let errors = body.iter().filter_map(|body| body["errors"].as_array()).flatten();
-        let errors: String = errors.filter_map(Value::as_str).map(|error| format!(": {error}")).collect();
+        let mut errors: String = errors.filter_map(Value::as_str).map(|error| format!(": {error}")).collect();
+        errors.extend((step > 0).then(|| format!(" (request {step} of `then`)")));
         match (done.error, done.status) {
             (None, _) => Ok(()),
             (Some(ErrorKind::Malformed), _) => Err("the response lacks the field of `returns`".into()),
@@ -87,7 +90,39 @@ impl RequestWork {
         }
     }
 
-    async fn send(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Result<RawResponse, Failure> {
+    /// Step 0 is this request.
+    fn step(&self, step: usize) -> &Self {
+        step.checked_sub(1).map_or(self, |index| &self.then[index])
+    }
+
+    /// Returns the step that failed with its response, or else the first.
+    async fn send_chain(
+        &self,
+        client: &LoadClient,
+        draw: u64,
+        deadline: Duration,
+    ) -> (usize, Result<RawResponse, Failure>) {
+        let began = Instant::now();
+        let first = self.send(client, draw, None, deadline).await;
+        let Some(login) = first.as_ref().ok().filter(|_| !self.then.is_empty()) else { return (0, first) };
+        let login: Value = serde_json::from_slice(&login.body).unwrap_or_default();
+        let Some(token) = login["auth"]["client_token"].as_str() else { return (0, first) };
+        for (step, next) in (1..).zip(&self.then) {
+            let sent = next.send(client, draw, Some(token), deadline.saturating_sub(began.elapsed())).await;
+            if !sent.as_ref().is_ok_and(|response| (200..300).contains(&response.status)) {
+                return (step, sent);
+            }
+        }
+        (0, first)
+    }
+
+    async fn send(
+        &self,
+        client: &LoadClient,
+        draw: u64,
+        of_login: Option<&str>,
+        deadline: Duration,
+    ) -> Result<RawResponse, Failure> {
         let (keys, value_bytes) = (&*self.keys, self.value_bytes);
         let key = (draw % u64::from(keys.shared().end)) as u32;
         let draw = Draw { keys, key, counter: self.sent.fetch_add(1, Ordering::Relaxed), value_bytes };
@@ -96,7 +131,9 @@ impl RequestWork {
             Bearer::Operator => Some(keys.operator_token()),
             Bearer::Anonymous => None,
         };
-        client.call(self.method, &self.target.fill(&draw), token, &self.body.fill(&draw), deadline).await
+        client
+            .call(self.method, &self.target.fill(&draw), of_login.or(token), &self.body.fill(&draw), deadline)
+            .await
     }
 
     fn conclude(&self, sent: Result<RawResponse, Failure>) -> OperationResult {
@@ -132,12 +169,13 @@ impl RequestWork {
 #[async_trait]
 impl WorkloadDriver for RequestWork {
     fn is_one_request(&self) -> bool {
-        true
+        self.then.is_empty()
     }
 
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let shown = self.certificate.as_ref().map(|certificate| certificate.instead_of(client));
-        Some(self.conclude(self.send(shown.as_deref().unwrap_or(client), draw, deadline).await))
+        let (step, sent) = self.send_chain(shown.as_deref().unwrap_or(client), draw, deadline).await;
+        Some(self.step(step).conclude(sent))
     }
 }
 

@@ -12,7 +12,10 @@ mod login;
 mod rendering;
 mod secrets;
 
+pub(super) use secrets::{limit_leases, provide_secrets};
+
 use super::process::{Process, Starter};
+use super::recorder::Recorder;
 use super::role::{create_login, nodes_with_token, role_options, secret_name};
 use super::setting::{Setting, Trust};
 use super::watch::{DELIVERS_WITHIN, Delivery, LOOK_EVERY, Subject, Watch};
@@ -40,6 +43,7 @@ use vaultquake_model::{
 
 const CONFIG: &str = "/.sandbox/client.hcl";
 const ADDED: &str = "/.sandbox/added.hcl";
+const RECORDER_CA: &str = "/.sandbox/recorder.pem";
 const TOKEN: &str = "/.sandbox/token";
 const SECRET: &str = "/.sandbox/secret";
 const ADDED_LISTENER: &str = "address = \"127.0.0.1:18100\"\ntls_disable = true\n";
@@ -67,6 +71,7 @@ pub(super) struct HostedClient {
     site: Arc<Site>,
     relays: Vec<Relay>,
     ports: Vec<ReservedPort>,
+    pub recorder: Option<Recorder>,
 }
 
 /// What a start needs from the run.
@@ -104,12 +109,18 @@ impl Start<'_> {
     ) -> Result<(HostedClient, Arc<Watch>, Option<Node>)> {
         let Self { client, setting, trust, route, has_balancer } = self;
         let mut hosted = self.add_host(config)?;
-        let HostedClient { file, host, site, relays, ports } = &mut hosted;
+        let HostedClient { file, host, site, relays, ports, recorder } = &mut hosted;
         let nodes = nodes_with_token(setting)?;
         let operator = &nodes[setting.view.followed()].clone();
 
         let mut links = Links { site, host, relays: Vec::new() };
-        let passes_tls = links.lead_to(&route.endpoint, file, setting, has_balancer)?;
+        if setting.scenario.records(client) {
+            *recorder = Some(Recorder::start(&client.id, route, setting, trust, Some(host)).await?);
+            host.files.write(RECORDER_CA, std::fs::read_to_string(&trust.ca_file)?)?;
+            file.differences
+                .push(FileDifference::minor("VAULT_ADDR led it to the recorder.", "its address and its CA"));
+        }
+        let passes_tls = recorder.is_none() && links.lead_to(&route.endpoint, file, setting, has_balancer)?;
         let has_mount = login::adapt(file, &client.setup.mounts, passes_tls)?;
         let (listener, added) = self.open_listener(file, &mut links, &ports[0])?;
         *relays = links.relays;
@@ -120,9 +131,9 @@ impl Start<'_> {
         furnish::furnish(site, host, &identity, file)?;
         site.install(host, CONFIG.as_ref(), &file.edited)?;
 
-        let targets = secrets::create(file, &client.setup, operator).await?;
+        let targets = secrets::create(file, client, setting, operator).await?;
         let role = self.create_policies(operator, file).await?;
-        let token = &create_login(client, setting, operator, role.clone(), true).await?.token;
+        let token = &create_login(&client.id, setting, operator, role.clone(), true).await?.token;
         if file.hcl.get("auto_auth").is_none() {
             host.files.write(TOKEN, token)?;
         }
@@ -132,7 +143,7 @@ impl Start<'_> {
 
         let first = json!({ "data": { "api_key": client.id } });
         operator.post(&self.secret_path(), first).await?;
-        let starter = self.starter(file, host)?;
+        let starter = self.starter(file, host, recorder.as_ref())?;
         if let Some(refused) = secret_to_refuse(file, &targets).filter(|_| client.setup.policies.is_empty()) {
             self.allow(operator, targets.iter().filter(|target| target.path != refused.path)).await?;
             login.provide(file, has_mount).await?;
@@ -177,7 +188,7 @@ impl Start<'_> {
             None => Site::start(&self.folder()?, None, self.setting.account.clone())?.into(),
         };
         let host = site.add_client_host(&self.name())?;
-        Ok(HostedClient { file, host, site, relays: Vec::new(), ports: ports::reserve(1)? })
+        Ok(HostedClient { file, host, site, relays: Vec::new(), ports: ports::reserve(1)?, recorder: None })
     }
 
     /// Also returns the stanza to add, if the scenario needs a listener that the file lacks.
@@ -266,7 +277,7 @@ impl Start<'_> {
             let done = "It was allowed what its templates ask for, because no file shows its policies.";
             file.differences.push(FileDifference::minor(done, "your policies"));
         }
-        let mut role = role_options(self.client, self.setting);
+        let mut role = role_options(&self.client.id, &self.client.approle, self.setting);
         names.extend(role["token_policies"].as_array().into_iter().flatten().cloned());
         role["token_policies"] = names.into();
         Ok(role)
@@ -282,17 +293,26 @@ impl Start<'_> {
             .map(drop)?)
     }
 
-    fn starter(&self, file: &ClientFile, host: &Arc<Host>) -> Result<Starter> {
+    fn starter(&self, file: &ClientFile, host: &Arc<Host>, recorder: Option<&Recorder>) -> Result<Starter> {
         let program = self.client.program.found.clone().ok_or("its program was not looked for")?;
         let (host, folder, kind) = (host.clone(), self.folder()?, self.client.kind);
         let address =
             text(&file.hcl, &["vault", "address"]).is_none().then(|| self.route.endpoint.url.clone());
+        let recorder = recorder.map(|recorder| (recorder.url.clone(), recorder.ledger.clone()));
         let access = self.setting.access.clone();
         Ok(Box::new(move || {
             let mut command = host.command(&program, &folder.join("log"))?;
             // Of two files, the later one's blocks count.
             command.args([kind.name(), "-config", ADDED, "-config", CONFIG]);
             command.envs(address.iter().map(|address| ("VAULT_ADDR", address)));
+            if let Some((url, ledger)) = &recorder {
+                command.envs([
+                    ("VAULT_ADDR", &**url),
+                    ("VAULT_CACERT", RECORDER_CA),
+                    ("VAULT_TLS_SERVER_NAME", "127.0.0.1"),
+                ]);
+                ledger.note_start(false);
+            }
             Process::start(command, &folder, Some(Redactor::new(&access)), Vec::new())
         }))
     }

@@ -1,14 +1,17 @@
-//! Creates the mounts, secrets and PKI roles that a client's templates use.
+//! Creates the mounts, secrets and roles that a client's templates or an application use.
 
 use super::file::ClientFile;
+use crate::client_path::Setting;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::bootstrap::add_database_role;
 use vaultquake_configcheck::agent::SecretRequest;
+use vaultquake_input::client_path::parse_secrets;
 use vaultquake_model::error::Result;
-use vaultquake_model::{ClientSetup, FileDifference, bail};
+use vaultquake_model::{ClientSetup, ConfigFile, FileDifference, RunningClient, bail};
 
 /// It is also a number, JSON and Base64.
 const VALUE: &str = "1234";
@@ -72,7 +75,7 @@ impl Target {
         } else if there["type"] != wanted["type"]
             || there["options"]["version"] != wanted["options"]["version"]
         {
-            bail!("a template needs {} at {}/, where the run has another engine", self.engine, self.mount);
+            bail!("it needs {} at {}/, where the run has another engine", self.engine, self.mount);
         }
         Ok(there.is_null())
     }
@@ -91,6 +94,20 @@ impl Target {
         };
         options["key_type"] = "ec".into();
         Ok(operator.post(&format!("{folder}{role}"), options).await.map(drop)?)
+    }
+
+    /// Returns whether the path gives real credentials now. PostgreSQL stands in for whatever the engine manages.
+    async fn create_role(&self, operator: &Client, setting: &Setting<'_>) -> Result<bool> {
+        let role = self.path[self.mount.len()..]
+            .strip_prefix("/creds/")
+            .filter(|_| matches!(&*self.engine, "dynamic" | "database"));
+        let Some((database, role)) = setting.database.zip(role) else { return Ok(false) };
+        if operator.get("sys/mounts").await?.body["data"][format!("{}/", self.mount)].is_null() {
+            operator.post(&format!("sys/mounts/{}", self.mount), json!({ "type": "database" })).await?;
+        }
+        let ttls = [setting.scenario.lease_ttl, setting.scenario.deployment.client_path.lease_max_ttl];
+        add_database_role(operator, database, &self.mount, role, ttls).await?;
+        Ok(true)
     }
 
     /// It keeps the fields that other clients use.
@@ -117,7 +134,61 @@ pub fn allow(path: &str) -> String {
     format!("path {} {{ capabilities = [\"create\", \"read\", \"update\", \"list\"] }}\n", json!(path))
 }
 
-pub async fn create(file: &mut ClientFile, setup: &ClientSetup, operator: &Client) -> Result<Vec<Target>> {
+/// Applies `lease_max_ttl` to the roles of the blueprint.
+pub async fn limit_leases(setting: &Setting<'_>) -> Result<()> {
+    let scenario = setting.scenario;
+    let Some((max_ttl, (mount, engine))) =
+        scenario.deployment.client_path.lease_max_ttl.zip(scenario.blueprint.database())
+    else {
+        return Ok(());
+    };
+    for role in &engine.roles {
+        let path = format!("{}{mount}/roles/{}", setting.prefix, role.name);
+        setting.operator()?.post(&path, json!({ "max_ttl": max_ttl.0.as_secs() })).await?;
+    }
+    Ok(())
+}
+
+/// Creates what an application's file lists, and returns the rules of its policy.
+pub async fn provide_secrets(
+    file: Option<&ConfigFile>,
+    setting: &Setting<'_>,
+    operator: &Client,
+) -> Result<String> {
+    let mut rules = String::from_iter(
+        ["sys/leases/renew*", "sys/leases/revoke", "sys/leases/revoke/*", "sys/renew/*"].map(allow),
+    );
+    let engine = if setting.keys.keeps_versions() { "kv-v2" } else { "kv-v1" };
+    let mounts = BTreeMap::from([(setting.keys.mount().to_owned(), engine.to_owned())]);
+    for (path, fields) in
+        file.map(|file| parse_secrets(&file.text)).transpose().map_err(|error| error.why)?.unwrap_or_default()
+    {
+        rules += &allow(&path);
+        let request =
+            SecretRequest { function: "secret".into(), path, arguments: Vec::new(), fields: Vec::new() };
+        let target = Target::new(&request, &mounts);
+        rules += &target.rules();
+        match (fields, &*target.engine) {
+            (None, _) => {}
+            (_, "pki") => target.create_pki(operator, &ClientSetup::default()).await?,
+            _ if target.create_role(operator, setting).await? => {}
+            (_, "dynamic") => bail!(
+                "{} needs `lease_ttl` and a blueprint with a database, as the scenario `applications` has",
+                target.path
+            ),
+            (Some(fields), _) => target.create_secret(operator, fields.into()).await?,
+        }
+    }
+    Ok(rules)
+}
+
+pub async fn create(
+    file: &mut ClientFile,
+    client: &RunningClient,
+    setting: &Setting<'_>,
+    operator: &Client,
+) -> Result<Vec<Target>> {
+    let setup = &client.setup;
     let targets = Vec::from_iter(file.requests().map(|request| Target::new(request, &setup.mounts)));
     let names =
         file.templates.iter().flat_map(|template| template.uses.words.iter().chain(&template.uses.strings));
@@ -126,9 +197,13 @@ pub async fn create(file: &mut ClientFile, setup: &ClientSetup, operator: &Clien
     for target @ Target { mount, engine, .. } in
         targets.iter().filter(|target| !target.path.starts_with("auth/token/"))
     {
+        // The users of a client without a recorder would be blamed on the server.
+        let has_leases = setting.scenario.records(client)
+            && target.request.fields.iter().all(|field| matches!(&**field, "username" | "password"))
+            && target.create_role(operator, setting).await?;
         if engine == "pki" {
             target.create_pki(operator, setup).await?;
-        } else {
+        } else if !has_leases {
             target.create_secret(operator, fields.clone()).await?;
         }
         file.differences.push(if shows_mounts && !setup.mounts.contains_key(mount) {
@@ -136,7 +211,7 @@ pub async fn create(file: &mut ClientFile, setup: &ClientSetup, operator: &Clien
                 format!("{mount}/ was mounted, although your files mount only others."),
                 "whether it exists",
             )
-        } else if engine == "pki" || engine.starts_with("kv") {
+        } else if has_leases || engine == "pki" || engine.starts_with("kv") {
             FileDifference::minor("The secrets that the templates read were created.", "whether they exist")
         } else {
             FileDifference::minor(format!("Static secrets stood in for those of {mount}/."), "their leases")

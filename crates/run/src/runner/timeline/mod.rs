@@ -3,7 +3,7 @@
 use super::housekeeping::LongRun;
 use super::membership::{DeadVoters, wait_until_whole};
 use super::{Progress, Stop, StopReason};
-use crate::client_path::PodStarter;
+use crate::client_path::{PodStarter, Recorded};
 use crate::fault::{
     Applied, DamageChecks, Fault, FaultContext, Injected, OtherCluster, TargetError, for_run, resolve,
 };
@@ -17,7 +17,9 @@ use vaultquake_cluster::backend::Presence;
 use vaultquake_cluster::machine::poll_for;
 use vaultquake_load::{FailoverProbe, LoadEngine};
 use vaultquake_model::error::Result;
-use vaultquake_model::{Event, FaultKind, LinkFault, NodeId, Role, Span, Step, Target, UpgradeSide, When};
+use vaultquake_model::{
+    Aim, Event, FaultKind, LinkFault, NodeId, Role, Span, Step, Target, UpgradeSide, When,
+};
 
 pub struct Timeline {
     pub faults: Arc<FaultContext>,
@@ -25,6 +27,7 @@ pub struct Timeline {
     pub stop: Stop,
     pub progress: Arc<dyn Progress>,
     pub pods: PodStarter,
+    pub recorded: Recorded,
     pub damage_checks: DamageChecks,
     pub other_cluster: Option<Arc<OtherCluster>>,
     pub haproxy: Option<crate::haproxy::RuntimeApi>,
@@ -262,7 +265,21 @@ impl Timeline {
 
     /// Injects the fault on `nodes` at once, waits and heals it. Returns whether nothing is left to heal.
     async fn one(self: &Arc<Self>, id: &str, step: &Step, nodes: Vec<NodeId>, seed: u64) -> bool {
-        let fault = for_run(step, seed, self.damage_checks, self.other_cluster.clone(), self.haproxy.clone());
+        let fault = for_run(
+            step,
+            seed,
+            self.damage_checks,
+            self.other_cluster.clone(),
+            self.haproxy.clone(),
+            self.recorded.targets(),
+        );
+        let held_request = match step.aim {
+            Some(aim) => tokio::select! {
+                held = self.recorded.wait_for(aim) => held,
+                () = self.stop.asked() => return true,
+            },
+            None => None,
+        };
         self.request(id, step, nodes.clone());
         let _starting_pods = (!step.fault.is_non_disruptive()).then(|| self.pods.during(id));
         let leader_before = self.faults.view.leader().map(|index| self.faults.view.id(index).clone());
@@ -272,6 +289,10 @@ impl Timeline {
         let probe = self.probe_failover(step, &nodes, leader_before.as_ref());
         let may_break_off = step.fault.is_of_credentials() || step.fault.is_of_members();
         let hit = self.inject(fault.as_ref(), id, &nodes, may_break_off).await;
+        drop(held_request);
+        if step.aim == Some(Aim::Start) {
+            self.recorded.start_during_fault();
+        }
         if hit.is_empty() && !nodes.is_empty() {
             return true;
         }

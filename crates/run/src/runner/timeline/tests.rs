@@ -15,6 +15,7 @@ fn timeline(faults: Arc<FaultContext>) -> Arc<Timeline> {
     let engine = LoadEngine::new(faults.view.clone(), keys, faults.journal.clone(), Vec::new(), history);
     let settle_within = Duration::from_millis(200);
     Arc::new(Timeline {
+        recorded: Default::default(),
         faults,
         engine,
         stop: Stop::default(),

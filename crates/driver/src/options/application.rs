@@ -1,0 +1,86 @@
+//! The options that give a run the user's application.
+
+use super::command_line::secret;
+use super::path_parser;
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+use vaultquake_input::client_path::parse_secrets;
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::{Application, ClientRole, ConfigFile, InvariantId, Program, Route, Scenario, bail};
+
+#[derive(Args, Clone, Serialize)]
+pub struct ApplicationOptions {
+    /// Your application, as a line for the shell. It runs unchanged in place of the scenario's, and is judged by its requests
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    #[serde(serialize_with = "secret")]
+    pub app: Option<String>,
+    /// For --app: its health check, as a URL that must return 2xx or as a line for the shell
+    #[arg(long, value_name = "CHECK", requires = "app", value_parser = NonEmptyStringValueParser::new())]
+    #[serde(serialize_with = "secret")]
+    pub probe: Option<String>,
+    /// For --app: a YAML file with the paths that it uses, such as `secret/data/shop: { api_key: test }`
+    #[arg(long, value_name = "FILE", requires = "app", value_parser = path_parser())]
+    pub app_secrets: Option<PathBuf>,
+}
+
+impl ApplicationOptions {
+    /// The application keeps the route, the role and the limits of the one that it replaces.
+    pub fn apply(&self, scenario: &mut Scenario) -> Result<()> {
+        let Some(line) = &self.app else { return Ok(()) };
+        let path = &mut scenario.deployment.client_path;
+        if path.applications.len() > 1 {
+            bail!("--app: {} has several applications; change their `command` in its file", scenario.name);
+        }
+        let mut id = name_of(line);
+        while path.services().chain(path.clients.iter().map(|client| &*client.id)).any(|taken| taken == id) {
+            id += "-2";
+        }
+        let (folder, timeout, failed) = Default::default();
+        let command = ["sh", "-c", line].map(str::to_owned).into();
+        let program = Program { command, folder, timeout, failed, requires: None, found: None, server: None };
+        let (probe, secrets) =
+            (self.probe.clone(), self.app_secrets.as_deref().map(read).transpose().context("--app-secrets")?);
+        // Many faults keep the leader away for longer than an election.
+        let node = if scenario.blueprint.nodes > 1 { Route::Standby } else { Route::Leader };
+        let application = match path.applications.pop() {
+            Some(replaced) => {
+                Application { id, program, probe, secrets: secrets.or(replaced.secrets), ..replaced }
+            }
+            None => Application {
+                id,
+                program,
+                probe,
+                secrets,
+                route: path.balancers.first().map_or(node, |balancer| Route::Service(balancer.id.clone())),
+                approle: ClientRole::default(),
+                restart: false,
+                recovers_within: Application::RECOVERS_WITHIN,
+            },
+        };
+        path.applications.push(application);
+        let recovers = InvariantId::AppRecovers.name();
+        if !scenario.expects(recovers) {
+            scenario.expect.push(recovers.into());
+        }
+        Ok(())
+    }
+}
+
+fn read(path: &Path) -> Result<ConfigFile> {
+    let text = vaultquake_input::read_text(path)?;
+    parse_secrets(&text)
+        .map_err(|error| format!("{}:{}: {}; {}", path.display(), error.line, error.why, error.help))?;
+    Ok(ConfigFile { path: path.to_owned(), text })
+}
+
+/// That of a file in the working folder, and rather a script than its interpreter. Any other word may be a secret.
+fn name_of(line: &str) -> String {
+    let files = line.split_whitespace().map(Path::new).filter(|path| path.is_relative() && path.is_file());
+    let stem = files
+        .min_by_key(|path| path.extension().is_none())
+        .and_then(|path| path.file_stem()?.to_str())
+        .unwrap_or("app");
+    stem.to_lowercase().replace(|letter: char| !letter.is_ascii_alphanumeric(), "-")
+}

@@ -1,0 +1,46 @@
+//! `app-backs-off`: failures do not make an application send many more requests than it does anyway.
+
+pub use super::has_data;
+
+use super::life::Life;
+use super::{Checked, Findings, judge};
+use crate::facts::Facts;
+use vaultquake_model::ViolationCode as Code;
+
+const WINDOW_S: f64 = 3.0;
+const FAILURES_PER_S_MAX: f64 = 10.0;
+/// Libraries try a request about three times.
+const ATTEMPTS_MAX: f64 = 4.0;
+
+pub fn check(facts: &Facts) -> Checked {
+    judge(facts, "none of its requests failed", law)
+}
+
+fn law(life: &Life, found: &mut Findings) {
+    let rate_from = |from_ms: f64| {
+        let failed =
+            life.requests_in(&(from_ms..from_ms + WINDOW_S * 1e3)).filter(|it| it.request.has_failed());
+        failed.map(|it| f64::from(it.count)).sum::<f64>() / WINDOW_S
+    };
+    let failed = life.requests.iter().filter(|it| it.request.has_failed());
+    found.tested = life
+        .outages
+        .iter()
+        .filter(|outage| life.requests_in(outage).any(|it| it.request.has_failed()))
+        .count() as u64;
+    let Some((peak, first)) = failed.map(|it| (rate_from(it.sent_ms), it)).max_by(|a, b| a.0.total_cmp(&b.0))
+    else {
+        return;
+    };
+    let calm = life.processes[0].ms.start..life.outages.first().map_or(life.end_ms(), |outage| outage.start);
+    let served: u32 = life.requests_in(&calm).filter(|it| !it.request.has_failed()).map(|it| it.count).sum();
+    let usual = f64::from(served) / ((calm.end - calm.start) / 1e3).max(1.0);
+    let what = format!(
+        "sent up to {peak:.1} failing requests a second{}, and {usual:.1} a second before",
+        life.fault_phrase("after", first.sent_ms)
+    );
+    match peak > FAILURES_PER_S_MAX.max(ATTEMPTS_MAX * usual) {
+        true => found.violate(Code::AppRetryStorm, what, [first.entry]),
+        false => found.note = Some(what),
+    }
+}

@@ -1,0 +1,217 @@
+//! `app-keeps-credentials`: from each path that gave it a token or a lease, an application always has a valid one.
+
+use super::life::{Credential, End, Life, Process};
+use super::{Checked, Findings, judge};
+use crate::facts::{Facts, seconds};
+use std::ops::Range;
+use vaultquake_model::{CredentialLane, HeldKind, ViolationCode as Code, counted};
+
+/// A replacement at the very end of a lease may be this late.
+const REPLACED_WITHIN_MS: f64 = 2_000.0;
+
+pub fn has_data(facts: &Facts) -> bool {
+    super::has_data(facts)
+        || Life::all(facts).any(|life| life.credentials.iter().any(|held| !held.renewals.is_empty()))
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    judge(facts, "no renewal met a fault; add `aim: lease-renewal` to one, and shorten the TTLs", law)
+}
+
+/// A time without a valid credential from one source.
+struct Lapse<'l> {
+    ms: Range<f64>,
+    lost: &'l Credential<'l>,
+    is_replaced: bool,
+}
+
+impl Lapse<'_> {
+    /// An application that tries to renew a lease whose token has ended was surprised, however soon it did.
+    fn is_handover(&self, life: &Life) -> bool {
+        let mut renewals =
+            life.requests_in(&self.ms).filter(|it| it.request.renews == Some(self.lost.issued.number));
+        let was_surprised = self.lost.ends_with_token && renewals.any(|it| it.request.is_rejected());
+        self.ms.end - self.ms.start <= REPLACED_WITHIN_MS && !was_surprised
+    }
+}
+
+fn lapses<'l>(all: &[&'l Credential], process: &Process) -> Vec<Lapse<'l>> {
+    let (mut lapses, mut lost) = (Vec::new(), all[0]);
+    for next in all[1..].iter().map(Some).chain([None]) {
+        let ms = lost.end_ms..next.map_or(process.ms.end, |next| next.entry.t_ms);
+        if !ms.is_empty() && lost.end != End::Released {
+            lapses.push(Lapse { ms, lost, is_replaced: next.is_some() });
+        }
+        lost = next.filter(|next| next.end_ms > lost.end_ms).unwrap_or(&lost);
+    }
+    lapses
+}
+
+fn law(life: &Life, found: &mut Findings) {
+    let mut longest_ms = 0.0_f64;
+    for process in &life.processes {
+        let mut sources = Vec::from_iter(life.sources(&process.ms));
+        sources.sort_by_key(|(_, all)| all[0].issued.kind == HeldKind::Token);
+        for (source, all) in sources {
+            for lapse in lapses(&all, process).iter().filter(|it| !it.is_handover(life)) {
+                let is_renewed = all.iter().any(|held| !held.renewals.is_empty());
+                if is_needed(life, lapse, is_renewed, found) {
+                    judge_lapse(life, lapse, found);
+                    longest_ms = longest_ms.max(lapse.ms.end - lapse.ms.start);
+                }
+            }
+            let upkeep = Vec::from_iter(
+                life.requests_in(&(all[0].entry.t_ms..process.ms.end))
+                    .filter(|it| life.maintains(it.request, source)),
+            );
+            let failed_last =
+                upkeep.last().filter(|it| !it.request.is_served() && it.entry.t_ms < process.ms.end);
+            let in_doubt = failed_last.and_then(|it| life.credential(it.request.renews));
+            if process.exit.as_ref().is_none_or(|exit| !exit.is_restarted)
+                && in_doubt.is_some_and(|held| held.end_ms > process.ms.end)
+            {
+                found.undecided =
+                    Some(format!("had not repeated a failed renewal of its {} when it ended", all[0].name()));
+            }
+            let is_test =
+                |sent_ms: f64| life.outages.is_empty() || life.outages.iter().any(|it| it.contains(&sent_ms));
+            found.tested += upkeep.iter().filter(|it| is_test(it.sent_ms)).count() as u64;
+        }
+    }
+    if longest_ms > 0.0 && found.violations.is_empty() {
+        found.note =
+            Some(format!("was without a lease or token for up to {} after a fault", seconds(longest_ms)));
+    }
+}
+
+/// An application may fetch a credential only when it has work for it.
+fn is_needed(life: &Life, lapse: &Lapse, is_renewed: bool, found: &mut Findings) -> bool {
+    let issued = lapse.lost.issued;
+    if issued.kind == HeldKind::Token {
+        let has_another = life
+            .credentials
+            .iter()
+            .any(|it| it.is_of_login() && it.entry.t_ms < lapse.ms.end && it.end_ms > lapse.ms.start);
+        let is_used = life.requests_in(&lapse.ms).any(|it| it.request.token == Some(issued.number));
+        return !lapse.is_replaced && !has_another && (is_renewed || is_used);
+    }
+    if is_renewed || life.spec.is_none() {
+        return is_renewed;
+    }
+    if lapse.is_replaced
+        && life.health.is_empty()
+        && lapse.lost.end != End::RevokedByFault
+        && disturbed_from_ms(life, lapse).is_none()
+    {
+        found.undecided = Some(format!(
+            "replaced its {} only after it had ended; --probe would show whether it missed it",
+            lapse.lost.name()
+        ));
+    }
+    !lapse.is_replaced
+        || life.unhealthy().iter().any(|(ms, _)| ms.start < lapse.ms.end && lapse.ms.start < ms.end)
+}
+
+/// The lost credential, or the token that took it along.
+fn culprit<'l>(life: &'l Life, lapse: &Lapse<'l>) -> &'l Credential<'l> {
+    life.credential(lapse.lost.issued.token).filter(|_| lapse.lost.ends_with_token).unwrap_or(lapse.lost)
+}
+
+/// When a fault that explains the lapse became known to the application.
+fn disturbed_from_ms(life: &Life, lapse: &Lapse) -> Option<f64> {
+    let lost = lapse.lost;
+    if lost.end == End::RevokedByFault {
+        let told = life.requests_in(&lapse.ms).find(|it| it.request.renews == Some(lost.issued.number));
+        return Some(told.map_or(lost.expires_ms, |it| it.sent_ms.min(lost.expires_ms)));
+    }
+    let outages =
+        life.outages_in(culprit(life, lapse).last_entry().t_ms..lapse.ms.start + REPLACED_WITHIN_MS);
+    outages.last().map(|outage| outage.start)
+}
+
+fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
+    let (lost, culprit) = (lapse.lost, culprit(life, lapse));
+    let is_token = lost.issued.kind == HeldKind::Token;
+    let has_no_login = culprit.issued.kind == HeldKind::Token && !culprit.is_of_login();
+    if has_no_login && life.outages_in(culprit.end_ms - REPLACED_WITHIN_MS..culprit.end_ms).next().is_some() {
+        found.undecided =
+            Some("could not renew its VAULT_TOKEN, because an outage outlasted it; raise `token_ttl`".into());
+        return;
+    }
+    let counted_from_ms = disturbed_from_ms(life, lapse).or(is_token.then_some(lapse.ms.start));
+    if counted_from_ms.is_some_and(|from_ms| life.chance_ms(from_ms..lapse.ms.end) <= life.within_ms()) {
+        if !lapse.is_replaced && life.spec.is_none_or(|spec| !spec.restart) {
+            found.undecided =
+                Some(format!("ended without its {}, before its time to recover was over", lost.name()));
+        }
+        return;
+    }
+    let since_renewal = life.requests_in(&(culprit.last_entry().t_ms..lapse.ms.start));
+    let failed = Vec::from_iter(
+        since_renewal
+            .filter(|it| life.maintains(it.request, &culprit.issued.source) && it.request.has_failed()),
+    );
+    let name = culprit.name();
+    let cause = match (lost.end, failed.first()) {
+        (End::RevokedByFault, _) if is_token => "did not replace its revoked token".into(),
+        (End::RevokedByFault, _) => {
+            format!("did not replace its {} after its token was revoked", lost.name())
+        }
+        (End::MaxTtl, _) if lost.ends_with_token => {
+            format!("lost its {} when its token reached the maximum TTL", lost.name())
+        }
+        (End::MaxTtl, _) => format!("did not replace its {name} at the maximum TTL"),
+        (_, Some(first)) => {
+            let count = counted(failed.iter().map(|it| u64::from(it.count)).sum(), "failed request");
+            format!("stopped renewing its {name} after {count}{}", life.fault_phrase("during", first.sent_ms))
+        }
+        _ if lost.ends_with_token => {
+            format!("lost its {} when the token that had requested it expired", lost.name())
+        }
+        _ if culprit.renewals.is_empty() => format!("neither renewed nor revoked its {name}"),
+        _ => {
+            let fault = disturbed_from_ms(life, lapse).map(|_| life.fault_phrase("during", lapse.ms.start));
+            format!("stopped renewing its {name}{}", fault.unwrap_or_default())
+        }
+    };
+    let harm = match lost.issued.database_user {
+        Some(_) => "Its database user expired".into(),
+        None => format!("The {} ended", lost.issued.kind.name()),
+    };
+    let length = seconds(lapse.ms.end - lapse.ms.start);
+    let sequel = if lapse.is_replaced {
+        format!("was replaced {length} later")
+    } else {
+        format!("had not been replaced {length} later")
+    };
+    let evidence = [culprit.last_entry()].into_iter().chain(failed.first().map(|it| it.entry));
+    let code = if is_token { Code::AppTokenLost } else { Code::AppLeaseLost };
+    found.violate(code, format!("{cause}. {harm} at {}, and {sequel}", seconds(lapse.ms.start)), evidence);
+}
+
+pub fn lanes(facts: &Facts) -> Vec<CredentialLane> {
+    let mut lanes = Vec::new();
+    for life in Life::all(facts) {
+        for (source, all) in life.sources(&(0.0..life.end_ms())) {
+            let lapses_ms =
+                life.processes.iter().flat_map(|process| match life.sources(&process.ms).get(source) {
+                    Some(own) => lapses(own, process).into_iter().map(|lapse| lapse.ms).collect(),
+                    None => Vec::from([process.ms.clone()]),
+                });
+            let failed = life
+                .requests
+                .iter()
+                .filter(|it| it.request.has_failed() && life.maintains(it.request, source));
+            lanes.push(CredentialLane {
+                application: life.id.to_owned(),
+                kind: all[0].issued.kind,
+                source: source.to_owned(),
+                held_ms: all.iter().map(|held| (held.entry.t_ms, held.end_ms)).collect(),
+                lapses_ms: lapses_ms.map(|ms| (ms.start, ms.end)).collect(),
+                renewed_ms: all.iter().flat_map(|held| &held.renewals).map(|entry| entry.t_ms).collect(),
+                failed_ms: failed.map(|it| it.sent_ms).collect(),
+            });
+        }
+    }
+    lanes
+}

@@ -1,0 +1,292 @@
+//! The processes, credentials and requests of one application, and the outages of its route.
+
+use crate::facts::Facts;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use vaultquake_model::{
+    Application, ApplicationEvent as Seen, Entry, Event, HeldKind, IssuedCredential, RecordedRequest, Target,
+};
+
+/// The route is probed twice a second, and the server counts TTLs in whole seconds.
+pub const RESOLUTION_MS: f64 = 1_000.0;
+
+pub struct Life<'f> {
+    pub id: &'f str,
+    pub facts: &'f Facts<'f>,
+    /// `None` for a client, which may do more than its scenario is about.
+    pub spec: Option<&'f Application>,
+    pub processes: Vec<Process<'f>>,
+    /// By their numbers.
+    pub credentials: Vec<Credential<'f>>,
+    /// In the order in which they were sent.
+    pub requests: Vec<Requests<'f>>,
+    /// Sorted, and apart from each other.
+    pub outages: Vec<Range<f64>>,
+    pub health: Vec<(&'f Entry, bool)>,
+    pub is_bypassed: bool,
+}
+
+pub struct Process<'f> {
+    pub ms: Range<f64>,
+    pub started: &'f Entry,
+    pub during_fault: bool,
+    pub exit: Option<Exit<'f>>,
+}
+
+pub struct Exit<'f> {
+    pub how: &'f str,
+    pub is_restarted: bool,
+    pub entry: &'f Entry,
+}
+
+pub struct Requests<'f> {
+    pub request: &'f RecordedRequest,
+    pub count: u32,
+    pub sent_ms: f64,
+    pub entry: &'f Entry,
+}
+
+impl<'f> Requests<'f> {
+    /// The first part of its path, if that is a secrets engine. The rest may depend on the application's own users.
+    pub fn mount(&self) -> Option<&'f str> {
+        self.request.path.split('/').next().filter(|first| !["sys", "auth"].contains(first))
+    }
+}
+
+pub struct Credential<'f> {
+    pub issued: &'f IssuedCredential,
+    pub entry: &'f Entry,
+    pub renewals: Vec<&'f Entry>,
+    /// As the application was last told.
+    pub expires_ms: f64,
+    pub end_ms: f64,
+    pub end: End,
+    /// Whether `end` is that of its token.
+    pub ends_with_token: bool,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum End {
+    Expired,
+    MaxTtl,
+    RevokedByFault,
+    /// The application revoked it.
+    Released,
+}
+
+impl<'f> Credential<'f> {
+    /// Its last renewal, or else its issue.
+    pub fn last_entry(&self) -> &'f Entry {
+        self.renewals.last().unwrap_or(&self.entry)
+    }
+
+    pub fn is_of_login(&self) -> bool {
+        self.issued.kind == HeldKind::Token && self.issued.source != IssuedCredential::GIVEN
+    }
+
+    pub fn name(&self) -> String {
+        match self.issued.kind {
+            HeldKind::Token => "token".into(),
+            HeldKind::Lease => format!("lease on {}", self.issued.source),
+        }
+    }
+}
+
+impl<'f> Life<'f> {
+    /// Those that were started.
+    pub fn all(facts: &'f Facts<'f>) -> impl Iterator<Item = Self> {
+        facts
+            .run
+            .info
+            .scenario
+            .recorded_ids()
+            .map(|id| Self::read(facts, id))
+            .filter(|life| !life.processes.is_empty())
+    }
+
+    fn read(facts: &'f Facts<'f>, id: &'f str) -> Self {
+        let spec = facts.run.info.scenario.deployment.client_path.applications.iter().find(|it| it.id == id);
+        let (processes, credentials, requests, outages, health) = Default::default();
+        let mut life =
+            Self { id, facts, spec, processes, credentials, requests, outages, health, is_bypassed: false };
+        for entry in &facts.run.journal {
+            match &entry.event {
+                Event::Application { application, seen } if application == id => life.add(entry, seen),
+                _ => {}
+            }
+        }
+        for lease in 0..life.credentials.len() {
+            let token =
+                life.credential(life.credentials[lease].issued.token).map(|token| (token.end_ms, token.end));
+            let lease = &mut life.credentials[lease];
+            if let Some((end_ms, end)) = token.filter(|(end_ms, _)| *end_ms < lease.end_ms) {
+                (lease.end_ms, lease.end, lease.ends_with_token) =
+                    (end_ms.max(lease.last_entry().t_ms), end, true);
+            }
+        }
+        life.requests.sort_by(|a, b| a.sent_ms.total_cmp(&b.sent_ms));
+        life.complete_outages();
+        life
+    }
+
+    fn add(&mut self, entry: &'f Entry, seen: &'f Seen) {
+        let (t_ms, last_ms) = (entry.t_ms, self.facts.end_ms);
+        let after = |ttl_s: u32| t_ms + f64::from(ttl_s) * 1e3;
+        match seen {
+            Seen::Started { during_fault } => {
+                self.end_process(t_ms, None);
+                self.processes.push(Process {
+                    ms: t_ms..last_ms,
+                    started: entry,
+                    during_fault: *during_fault,
+                    exit: None,
+                });
+            }
+            Seen::Stopped => self.end_process(t_ms, None),
+            Seen::Exited { how, is_restarted } => {
+                self.end_process(t_ms, Some(Exit { how, is_restarted: *is_restarted, entry }))
+            }
+            Seen::Requests { request, count, sent_ms } => {
+                self.requests.push(Requests { request, count: *count, sent_ms: *sent_ms, entry })
+            }
+            Seen::Issued(issued) => {
+                let (expires_ms, renewals) = (after(issued.ttl_s), Vec::new());
+                self.credentials.push(Credential {
+                    issued,
+                    entry,
+                    renewals,
+                    expires_ms,
+                    end_ms: expires_ms,
+                    end: End::Expired,
+                    ends_with_token: false,
+                });
+            }
+            Seen::Renewed { credential, ttl_s } => {
+                if let Some(held) = self
+                    .credentials
+                    .get_mut(*credential as usize)
+                    .filter(|held| held.end != End::RevokedByFault)
+                {
+                    // A shorter TTL may also be the increment that the application asks for.
+                    let previous_ttl_ms = held.expires_ms - held.last_entry().t_ms;
+                    let is_capped = !held.renewals.is_empty() && after(*ttl_s) < t_ms + previous_ttl_ms - 1.0;
+                    held.end = if is_capped { End::MaxTtl } else { held.end };
+                    (held.expires_ms, held.end_ms) = (after(*ttl_s), after(*ttl_s));
+                    held.renewals.push(entry);
+                }
+            }
+            Seen::Revoked { credential, by_fault } => {
+                if let Some(held) =
+                    self.credentials.get_mut(*credential as usize).filter(|held| held.end_ms > t_ms)
+                {
+                    (held.end_ms, held.end) =
+                        (t_ms, if *by_fault { End::RevokedByFault } else { End::Released });
+                }
+            }
+            Seen::Route { serves: false } => self.outages.push(t_ms - RESOLUTION_MS..last_ms),
+            Seen::Route { serves: true } => {
+                self.outages.last_mut().into_iter().for_each(|outage| outage.end = t_ms)
+            }
+            Seen::Health { passes } => self.health.push((entry, *passes)),
+            Seen::Bypassed => self.is_bypassed = true,
+        }
+    }
+
+    fn end_process(&mut self, t_ms: f64, exit: Option<Exit<'f>>) {
+        if let Some(process) = self.processes.last_mut().filter(|process| process.ms.end >= t_ms) {
+            (process.ms.end, process.exit) = (t_ms, exit);
+        }
+    }
+
+    /// The probe misses a database that is down, and a disruption that is shorter than its interval.
+    fn complete_outages(&mut self) {
+        let faults = self.facts.faults.iter().filter(|fault| fault.applied.is_some());
+        for fault in faults.filter(|fault| !fault.kind.is_non_disruptive()) {
+            let end_ms = if fault.target == Target::Database {
+                fault.over_ms()
+            } else {
+                Some(fault.requested_ms + RESOLUTION_MS)
+            };
+            self.outages.push(fault.requested_ms - RESOLUTION_MS..end_ms.unwrap_or(self.facts.end_ms));
+        }
+        self.outages.sort_by(|a, b| a.start.total_cmp(&b.start));
+        self.outages.dedup_by(|later, earlier| {
+            let overlaps = later.start <= earlier.end;
+            earlier.end = if overlaps { earlier.end.max(later.end) } else { earlier.end };
+            overlaps
+        });
+    }
+
+    pub fn within_ms(&self) -> f64 {
+        self.spec.map_or(Application::RECOVERS_WITHIN, |spec| spec.recovers_within).as_ms()
+    }
+
+    pub fn end_ms(&self) -> f64 {
+        self.processes.last().map_or(0.0, |process| process.ms.end)
+    }
+
+    pub fn credential(&self, number: Option<u32>) -> Option<&Credential<'f>> {
+        self.credentials.get(number? as usize)
+    }
+
+    /// What it got in this time, by the path that issued it.
+    pub fn sources(&self, ms: &Range<f64>) -> BTreeMap<&'f str, Vec<&Credential<'f>>> {
+        let mut sources = BTreeMap::<_, Vec<_>>::new();
+        for held in self.credentials.iter().filter(|held| ms.contains(&held.entry.t_ms)) {
+            sources.entry(&*held.issued.source).or_default().push(held);
+        }
+        sources
+    }
+
+    pub fn requests_in(&self, ms: &Range<f64>) -> std::slice::Iter<'_, Requests<'f>> {
+        let later = &self.requests[self.requests.partition_point(|it| it.sent_ms < ms.start)..];
+        later[..later.partition_point(|it| it.sent_ms < ms.end)].iter()
+    }
+
+    /// Whether the request renews or replaces a credential from this source.
+    pub fn maintains(&self, request: &RecordedRequest, source: &str) -> bool {
+        request.path == source
+            || self.credential(request.renews).is_some_and(|held| held.issued.source == source)
+    }
+
+    /// The token of the requests, if that had ended.
+    pub fn ended_token(&self, sent: &Requests) -> Option<&Credential<'f>> {
+        self.credential(sent.request.token).filter(|token| sent.sent_ms > token.end_ms - RESOLUTION_MS)
+    }
+
+    pub fn outages_in(&self, ms: Range<f64>) -> impl Iterator<Item = &Range<f64>> {
+        self.outages.iter().filter(move |outage| outage.start < ms.end && ms.start < outage.end)
+    }
+
+    /// The longest time that the application had a serving route. An outage in which it tried in vain starts that time again.
+    pub fn chance_ms(&self, ms: Range<f64>) -> f64 {
+        let (mut longest, mut current, mut from_ms) = (0.0_f64, 0.0, ms.start);
+        for outage in self.outages_in(ms.clone()) {
+            current += (outage.start - from_ms).max(0.0);
+            longest = longest.max(current);
+            if self.requests_in(outage).any(|it| !it.request.is_served()) {
+                current = 0.0;
+            }
+            from_ms = outage.end;
+        }
+        longest.max(current + (ms.end - from_ms).max(0.0))
+    }
+
+    /// The times in which its health check failed, after it had first passed.
+    pub fn unhealthy(&self) -> Vec<(Range<f64>, &'f Entry)> {
+        let mut changes = Vec::from_iter(self.health.iter().skip_while(|(_, passes)| !passes));
+        changes.dedup_by_key(|(_, passes)| *passes);
+        let pairs = changes.get(1..).unwrap_or_default().chunks(2);
+        pairs
+            .map(|pair| (pair[0].0.t_ms..pair.get(1).map_or(self.end_ms(), |(back, _)| back.t_ms), pair[0].0))
+            .collect()
+    }
+
+    /// Names the last fault that had begun, such as ` after f1 (kill leader)`.
+    pub fn fault_phrase(&self, word: &str, t_ms: f64) -> String {
+        let fault = self.facts.faults.iter().rfind(|fault| fault.requested_ms <= t_ms + RESOLUTION_MS);
+        fault
+            .map(|fault| format!(" {word} {} ({} {})", fault.id, fault.kind, fault.target))
+            .unwrap_or_default()
+    }
+}

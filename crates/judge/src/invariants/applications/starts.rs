@@ -1,0 +1,81 @@
+//! `app-starts`: an application that is started during a fault reads from all mounts of its first start.
+
+pub use super::has_data;
+
+use super::life::Life;
+use super::{Checked, Findings, judge};
+use crate::facts::{Facts, seconds};
+use std::collections::BTreeSet;
+use std::ops::Range;
+use vaultquake_model::ViolationCode as Code;
+
+/// What an application reads so soon after its first success belongs to its start.
+const START_MS: f64 = 3_000.0;
+
+pub fn check(facts: &Facts) -> Checked {
+    judge(facts, "it was not started during an outage; add `aim: start` to a fault", law)
+}
+
+/// How long its first start took.
+pub(super) fn startup_ms(life: &Life) -> f64 {
+    let first = &life.processes[0].ms;
+    works_from_ms(life, first).map_or(0.0, |t_ms| t_ms - first.start)
+}
+
+/// The error says what it has not done in this time.
+fn works_from_ms(life: &Life, ms: &Range<f64>) -> Result<f64, String> {
+    let served = |ms: &Range<f64>| life.requests_in(ms).filter(|it| it.request.is_served());
+    let mut t_ms = served(ms).next().ok_or("been served")?.sent_ms;
+    let first_ms = served(&life.processes[0].ms).next().map_or(0.0, |it| it.sent_ms);
+    let reads = served(&(first_ms..first_ms + START_MS)).filter(|it| it.request.method == "GET");
+    for mount in BTreeSet::from_iter(reads.filter_map(|it| it.mount())) {
+        t_ms = t_ms.max(
+            served(ms).find(|it| it.mount() == Some(mount)).ok_or(format!("read from {mount}/"))?.sent_ms,
+        );
+    }
+    if !life.health.is_empty() {
+        let passed = life.health.iter().find(|(entry, passes)| *passes && ms.contains(&entry.t_ms));
+        t_ms = t_ms.max(passed.ok_or("passed its health check")?.0.t_ms);
+    }
+    Ok(t_ms)
+}
+
+fn law(life: &Life, found: &mut Findings) {
+    for process in life.processes.iter().filter(|process| process.during_fault) {
+        let start_ms = process.ms.start;
+        let works = works_from_ms(life, &(start_ms..life.end_ms()));
+        let until_ms = *works.as_ref().unwrap_or(&life.end_ms());
+        let has_ended = life
+            .processes
+            .last()
+            .is_some_and(|last| last.exit.as_ref().is_some_and(|exit| !exit.is_restarted));
+        let is_late = life.chance_ms(start_ms..until_ms) > life.within_ms() + startup_ms(life)
+            || has_ended && works.is_err();
+        let did = works.as_ref().map_or_else(|what| format!("had not {what}"), |_| "worked".into());
+        let what = format!(
+            "was started{}, and {did} {} later",
+            life.fault_phrase("during", start_ms),
+            seconds(until_ms - start_ms)
+        );
+        // A slow start may send its first request only after the outage.
+        let has_met_outage = life.outages_in(start_ms..until_ms).any(|outage| {
+            process.exit.is_some()
+                || life.requests_in(&(start_ms..outage.end)).any(|it| !it.request.is_served())
+                || start_ms + 2.0 * startup_ms(life) < outage.end
+        });
+        match works {
+            _ if is_late => found.violate(Code::AppNotStarted, what, [process.started]),
+            Err(_) => found.undecided = Some(format!("{what}, when the run ended; raise `recovery.hold`")),
+            Ok(_) if !has_met_outage => {
+                found.undecided = Some("starts too slowly to meet the outage; raise `heal_after`".into())
+            }
+            Ok(_) => {
+                found.tested += 1;
+                found.note = process
+                    .exit
+                    .as_ref()
+                    .map(|_| "ends while the cluster is away, so it needs a supervisor".into());
+            }
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! Each law passes, fails and stays undecided on events that are written by hand.
+
+use super::*;
+use crate::invariants::testing::verdict;
+use Verdict::{Fail, Inconclusive, Pass};
+use std::ops::Range;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::testing::{RunBuilder, running_client};
+use vaultquake_model::{
+    Application, ApplicationEvent as Seen, Event, HeldKind, IssuedCredential, RecordedRequest, RunningClient,
+};
+
+const LOGIN: &str = "auth/approle/login";
+const CREDS: &str = "db/creds/shop";
+const LEASE: u32 = 1;
+
+/// The events of an application, by their seconds.
+#[derive(Clone)]
+struct Script(Vec<(u32, Seen)>);
+
+/// It has token 0 for the whole run, and a lease of 20 s.
+fn started() -> Script {
+    Script(vec![(0, Seen::Started { during_fault: false })]).issue(1, LOGIN, 1_000).issue(1, CREDS, 20)
+}
+
+impl Script {
+    fn at(mut self, t_s: u32, seen: Seen) -> Self {
+        self.0.push((t_s, seen));
+        self
+    }
+
+    fn outage(self, s: Range<u32>) -> Self {
+        self.at(s.start, Seen::Route { serves: false }).at(s.end, Seen::Route { serves: true })
+    }
+
+    fn send(self, s: impl IntoIterator<Item = u32>, path: &str, status: u16, count: u32) -> Self {
+        let renews = path.ends_with("renew").then_some(LEASE);
+        let request = RecordedRequest {
+            method: "GET".into(),
+            path: path.into(),
+            status: Some(status),
+            token: Some(0),
+            renews,
+        };
+        let sent =
+            |t_s| Seen::Requests { request: request.clone(), count, sent_ms: f64::from(t_s) * 1e3 - 1.0 };
+        s.into_iter().fold(self, |script, t_s| script.at(t_s, sent(t_s)))
+    }
+
+    fn issue(self, t_s: u32, source: &str, ttl_s: u32) -> Self {
+        let issued = self
+            .0
+            .iter()
+            .filter_map(|(_, seen)| if let Seen::Issued(issued) = seen { Some(issued) } else { None });
+        let token =
+            issued.clone().rfind(|it| it.kind == HeldKind::Token && source == CREDS).map(|it| it.number);
+        let (number, kind) =
+            (issued.count() as u32, if source == CREDS { HeldKind::Lease } else { HeldKind::Token });
+        let issued =
+            IssuedCredential { number, kind, source: source.into(), ttl_s, token, database_user: None };
+        self.send([t_s], source, 200, 1).at(t_s, Seen::Issued(issued))
+    }
+
+    fn renew(self, t_s: u32, ttl_s: u32) -> Self {
+        self.send([t_s], "sys/leases/renew", 200, 1).at(t_s, Seen::Renewed { credential: LEASE, ttl_s })
+    }
+
+    fn until(self, end_s: u32) -> SavedRun {
+        let event = |seen: Seen| Event::Application { application: "shop".into(), seen: seen.into() };
+        let events = self.at(end_s, Seen::Stopped).0.into_iter();
+        let mut run = events
+            .fold(RunBuilder::new(), |run, (t_s, seen)| run.event(f64::from(t_s) * 1e3, event(seen)))
+            .build();
+        let RunningClient { id, program, route, approle, .. } = running_client("shop");
+        let recovers_within = Application::RECOVERS_WITHIN;
+        let shop = Application {
+            id,
+            program,
+            route,
+            approle,
+            probe: None,
+            secrets: None,
+            restart: false,
+            recovers_within,
+        };
+        run.info.scenario.deployment.client_path.applications.push(shop);
+        run
+    }
+}
+
+#[track_caller]
+fn expect(check: fn(&Facts) -> Checked, cases: Vec<(SavedRun, Verdict, &str)>) {
+    for (number, (run, expected, words)) in (1..).zip(cases) {
+        let (verdict, found) = verdict(check, &run);
+        let text = found.violations.first().map_or(&found.note, |violation| &violation.summary);
+        assert!(verdict == expected && text.contains(words), "case {number}: {verdict}: {text}");
+    }
+}
+
+#[test]
+fn a_lease_must_outlast_a_failed_renewal_its_maximum_ttl_and_its_token() {
+    let refused = || started().renew(10, 20).outage(19..25).send([20], "sys/leases/renew", 503, 1);
+    let capped = || started().renew(10, 20).renew(20, 15);
+    let revoked =
+        |credential, by_fault| started().renew(10, 20).at(12, Seen::Revoked { credential, by_fault });
+    let old_token =
+        started().at(2, Seen::Renewed { credential: 0, ttl_s: 20 }).renew(15, 20).issue(16, LOGIN, 99);
+    let short_token = started()
+        .at(2, Seen::Renewed { credential: 0, ttl_s: 20 })
+        .at(9, Seen::Renewed { credential: 0, ttl_s: 15 });
+    expect(
+        keeps_credentials::check,
+        vec![
+            (
+                refused().until(60),
+                Fail,
+                "shop stopped renewing its lease on db/creds/shop after 1 failed request",
+            ),
+            (refused().renew(26, 20).until(40), Pass, ""),
+            (refused().issue(36, CREDS, 20).until(50), Pass, "for up to 6"),
+            (refused().until(28), Inconclusive, "had not repeated"),
+            (refused().until(40), Inconclusive, "before its time to recover"),
+            (capped().issue(40, CREDS, 20).until(50), Fail, "at the maximum TTL"),
+            (capped().issue(30, CREDS, 20).until(45), Pass, ""),
+            (
+                short_token.renew(15, 20).issue(20, LOGIN, 99).issue(30, CREDS, 20).until(40),
+                Fail,
+                "when its token reached",
+            ),
+            (revoked(0, true).issue(14, LOGIN, 99).until(60), Fail, "after its token was revoked"),
+            (
+                old_token.send([23], "sys/leases/renew", 400, 1).issue(23, CREDS, 20).until(30),
+                Fail,
+                "that had requested it expired",
+            ),
+            (revoked(LEASE, false).until(60), Pass, ""),
+            (started().until(30), Fail, "neither renewed nor revoked"),
+            (started().issue(30, CREDS, 20).until(40), Inconclusive, "--probe"),
+            (started().outage(3..5).renew(10, 20).until(25), Inconclusive, "no renewal met a fault"),
+            (refused().at(5, Seen::Bypassed).until(60), Inconclusive, "no recorder"),
+        ],
+    );
+}
+
+#[test]
+fn a_rejected_token_must_be_replaced() {
+    let rejected =
+        |s| started().at(9, Seen::Revoked { credential: 0, by_fault: true }).send(s, "kv/a", 403, 1);
+    expect(
+        logs_in_again::check,
+        vec![
+            (rejected(10..40).until(40), Fail, "did not log in again"),
+            (rejected(10..40).issue(11, LOGIN, 99).until(40), Fail, "kept sending its old token"),
+            (rejected(10..11).issue(11, LOGIN, 99).until(40), Pass, ""),
+            (rejected(10..11).outage(11..38).issue(39, LOGIN, 99).until(40), Pass, ""),
+            (rejected(10..20).issue(20, LOGIN, 99).until(40), Inconclusive, "a longer `token_ttl`"),
+            (started().until(40), Inconclusive, "not put to the test"),
+        ],
+    );
+}
+
+#[test]
+fn an_application_must_work_again_after_an_outage() {
+    let reader = || started().at(1, Seen::Health { passes: true }).send(1..10, "kv/a", 200, 1).outage(10..15);
+    let exit = |is_restarted| reader().at(11, Seen::Exited { how: "exit code 1".into(), is_restarted });
+    expect(
+        recovers::check,
+        vec![
+            (reader().send(16..50, "kv/a", 200, 1).until(50), Pass, ""),
+            (reader().until(50), Fail, "was not served by kv/"),
+            (reader().until(20), Inconclusive, "raise `recovery.hold`"),
+            (reader().at(11, Seen::Health { passes: false }).until(50), Fail, "failed its health check"),
+            (exit(false).until(50), Fail, "ended with exit code 1"),
+            (
+                exit(true)
+                    .at(16, Seen::Started { during_fault: false })
+                    .send(17..50, "kv/a", 200, 1)
+                    .until(50),
+                Pass,
+                "1 restart",
+            ),
+            (started().send([2], "kv/b", 403, 1).until(50), Inconclusive, "`kv/b: { FIELD: VALUE }`"),
+            (started().outage(10..15).until(50), Inconclusive, "not put to the test"),
+        ],
+    );
+}
+
+#[test]
+fn a_storm_is_measured_against_the_usual_rate() {
+    let rates = |usual, failing| {
+        started().send(1..10, "kv/a", 200, usual).outage(10..15).send(10..15, "kv/a", 503, failing).until(20)
+    };
+    expect(
+        backs_off::check,
+        vec![
+            (rates(1, 50), Fail, "50.0 failing requests a second"),
+            (rates(50, 50), Pass, ""),
+            (started().outage(10..15).until(20), Inconclusive, "none of its requests failed"),
+        ],
+    );
+}
+
+#[test]
+fn a_pool_is_no_pile() {
+    let fetched = |s: &[u32]| s.iter().fold(started(), |script, t_s| script.issue(*t_s, CREDS, 20)).until(50);
+    expect(
+        no_pile_up::check,
+        vec![
+            (fetched(&[5, 10, 15, 20, 25, 30, 35]), Fail, "got 8 leases"),
+            (fetched(&[[1; 5], [15; 5], [30; 5]].concat()), Pass, ""),
+            (started().until(10), Inconclusive, "not put to the test"),
+        ],
+    );
+}
+
+#[test]
+fn a_start_during_an_outage_must_catch_up() {
+    let again = || started().outage(9..20).at(10, Seen::Started { during_fault: true }).issue(21, LOGIN, 99);
+    expect(
+        starts::check,
+        vec![
+            (again().issue(21, CREDS, 99).until(50), Pass, ""),
+            (again().until(50), Fail, "had not read from db/"),
+            (again().until(30), Inconclusive, "when the run ended"),
+            (started().until(30), Inconclusive, "not put to the test"),
+        ],
+    );
+}

@@ -1,0 +1,104 @@
+//! Stands between an application and its address, and writes to the journal what the application does.
+//!
+//! * **It forgives nothing.** Each connection has one of its own to the server, which is opened first. Nothing is repeated,
+//!   and no time is limited. A port is closed while its node refuses connections.
+//! * **Each node has a port,** and a redirect is rewritten to it, so that the application has to follow it itself.
+//! * **A token of ours is renewed on the same route,** which shows when the application could have been served.
+
+mod relay;
+#[cfg(test)]
+mod tests;
+
+use super::setting::{Setting, Trust};
+use crate::ledger::{self, Ledger};
+use relay::{Port, Upstream};
+use serde_json::json;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::hosts::Host;
+use vaultquake_cluster::machine::ports::{self, ReservedPort};
+use vaultquake_model::error::Result;
+
+const PROBE_EVERY: Duration = Duration::from_millis(500);
+const PROBE_WITHIN: Duration = Duration::from_secs(2);
+
+/// Dropping it closes its ports and connections.
+pub(super) struct Recorder {
+    /// The address for the application.
+    pub url: String,
+    pub ledger: Arc<Ledger>,
+    tasks: JoinSet<()>,
+    _ports: Vec<ReservedPort>,
+}
+
+impl Recorder {
+    /// It listens on the loopback of `host`, or on that of this machine.
+    pub async fn start(
+        id: &str,
+        route: &Node,
+        setting: &Setting<'_>,
+        trust: &Trust,
+        host: Option<&Arc<Host>>,
+    ) -> Result<Self> {
+        let own = setting.nodes.iter().position(|node| node.endpoint.url == route.endpoint.url);
+        let targets = Vec::from_iter(setting.nodes.iter().chain(own.is_none().then_some(route)));
+        let ports = ports::reserve(targets.len())?;
+        let url_of = |index: usize| {
+            format!(
+                "{}://{}",
+                if targets[index].endpoint.tls.is_some() { "https" } else { "http" },
+                ports[index].addr()
+            )
+        };
+        let url = url_of(own.unwrap_or(setting.nodes.len()));
+        let mut redirects = Vec::from_iter(
+            (0..).zip(&targets).map(|(index, node)| (node.endpoint.url.clone(), url_of(index))),
+        );
+        let advertised = Vec::from_iter(
+            setting.hosted.iter().flat_map(|hosted| &hosted.nodes).map(|node| node.config.api_addr()),
+        );
+        for (index, address) in advertised.iter().enumerate() {
+            let is_shared = advertised.iter().filter(|other| *other == address).count() > 1;
+            redirects.extend(
+                address.clone().map(|address| (address, if is_shared { url.clone() } else { url_of(index) })),
+            );
+        }
+
+        let (ledger, mut tasks) = (Arc::new(Ledger::new(id, setting.journal)), JoinSet::new());
+        for (index, node) in targets.iter().enumerate() {
+            let upstream =
+                Upstream::new(&node.endpoint, Some(trust.acceptor()?), redirects.clone(), ledger.clone())?;
+            let port = Port {
+                address: ports[index].addr(),
+                host: host.cloned(),
+                follows_node: index < setting.nodes.len(),
+            };
+            tasks.spawn(port.serve(upstream)?);
+        }
+        let token = setting.create_token(json!({ "policies": ["default"], "period": "1h" })).await?;
+        let probe = Client::new(&route.endpoint)?.without_quota_wait().with_timeout(Some(PROBE_WITHIN));
+        tasks.spawn(probe_route(probe.with_token(&token), ledger.clone()));
+        Ok(Self { url, ledger, tasks, _ports: ports })
+    }
+
+    /// The task ends with the recorder.
+    pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        self.tasks.spawn(task);
+    }
+}
+
+async fn probe_route(client: Client, ledger: Arc<Ledger>) {
+    loop {
+        let sent_ms = ledger.journal.now_ms();
+        ledger.note_route(client.post(ledger::RENEW_SELF, json!({})).await.is_ok(), sent_ms);
+        // An application may take longer to start than its token lives.
+        if let Some(token) = ledger.unused_token() {
+            let _ = client.with_token(&token).post(ledger::RENEW_SELF, json!({})).await;
+        }
+        ledger.flush();
+        tokio::time::sleep(PROBE_EVERY).await;
+    }
+}

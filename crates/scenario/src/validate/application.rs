@@ -1,0 +1,35 @@
+//! Checks the steps and keys that need an application.
+
+use super::client_path::refuse;
+use crate::error_collector::ErrorCollector;
+use crate::raw::RawScenario;
+use crate::raw::step::RawStep;
+use crate::spanned::Spanned;
+use vaultquake_model::{Aim, FaultKind, Scenario};
+
+const ADD_ONE: &str = "add one, such as `applications: [{ id: shop, command: [./shop] }]`";
+
+/// Refuses what would have no effect without an application.
+pub(crate) fn fits(
+    checker: &mut ErrorCollector,
+    raw: &RawScenario,
+    steps: &[Spanned<RawStep>],
+    scenario: &Scenario,
+) {
+    let records = scenario.recorded_ids().next().is_some();
+    for line in steps {
+        let aim = line.value.options.aim.as_ref();
+        let hits_them = [FaultKind::LimitRate, FaultKind::RevokeLogins]
+            .iter()
+            .any(|kind| line.value.aim(*kind).is_some());
+        let starts_them = aim.is_some_and(|aim| aim.value == Aim::Start.name());
+        if (aim.is_some() || hits_them) && !records || starts_them && raw.applications.is_empty() {
+            checker.error(line, "this step needs an application", ADD_ONE);
+        }
+    }
+    let (text, max_ttl) = (raw.lease_max_ttl.as_ref(), scenario.deployment.client_path.lease_max_ttl);
+    refuse(checker, text.filter(|_| !records), "`lease_max_ttl` needs an application", ADD_ONE);
+    let is_too_short = scenario.lease_ttl.is_none() || max_ttl < scenario.lease_ttl;
+    let help = "write for example `lease_ttl: 20s` and `lease_max_ttl: 1m`";
+    refuse(checker, text.filter(|_| is_too_short), "`lease_max_ttl` needs a shorter `lease_ttl`", help);
+}
