@@ -26,7 +26,8 @@ fn planted_bugs() -> Result<(), Failed> {
     fs::write(place.join("locked-out.py"), SOUND.replace("(400, 403)", "()"))?;
     fs::write(place.join("exits.py"), SOUND.replace("(OSError, HTTPException)", "()"))?;
     let greedy = SOUND.replace("not session.renew()", "True").replace("session.ttl / 3", "1");
-    fs::write(place.join("greedy.py"), greedy.replace("random.uniform(0.5, 1.5)", "0"))?;
+    let storm = r#"os.system('curl -s --cacert "$VAULT_CACERT" "$VAULT_ADDR/v1/kv/a?[1-100]"; sleep 1')"#;
+    fs::write(place.join("greedy.py"), greedy.replace("time.sleep(random.uniform(0.5, 1.5))", storm))?;
     let agent = r#"
 auto_auth { method "approle" { config = { role_id_file_path = "/etc/role-id", secret_id_file_path = "/etc/secret-id" } } }
 template { destination = "/run/db" contents = "{{ with secret \"pg/creds/shop\" }}{{ .Data.password }}{{ end }}" }
@@ -44,10 +45,10 @@ applications:
   - { id: greedy, command: [python3, greedy.py] }
 load:
   - { workload: kv2.write, route: leader, rate: 10/s }
-  - { workload: database.creds, route: leader, rate: 1/s }
-steady: 3s
+  - { workload: database.creds, route: leader, rate: 4/s }
+steady: 6s
 timeline:
-  - { at: 0s, limit-rate: all, heal_after: 5s, aim: lease-renewal }
+  - { at: 0s, limit-rate: all, heal_after: 6s, aim: lease-renewal }
   - { at: 1s, revoke-logins: all, when: led, rest: 10s }
   - { at: 2s, kill: leader, heal_after: 4s, aim: start, when: led }
 recovery: { within: 60s, hold: 1s }
@@ -114,6 +115,10 @@ expect: [server-sound]
         command.current_dir(&place).args(["run", "scenario.yaml", "--out", "out", "--app", &app]).args(more);
         Ok(Running::start(&place, &mut command))
     };
+    let too_late = scenario.replace("revoke-self }", "revoke-self }, { path: auth/token/lookup-self }");
+    let ended = Running::scenario(&place("revoked"), &format!("{HEAD}{too_late}")).end(RUN_WITHIN);
+    ended.expect_stderr(&["status 403", "request 3 of `then`"]);
+
     let ended = start("missing-secret", &[])?.end(RUN_WITHIN);
     ended.expect_code(3);
     ended.expect_stderr(&["kv/data/shop", "--app-secrets"]);
@@ -129,10 +134,6 @@ expect: [server-sound]
     assert!(!events(&run.folder).iter().any(|event| matches!(event, Event::HarnessError { .. })));
     let search =
         |options: &[&str]| Command::new("grep").arg("-rqF").args(options).arg(run.folder.root()).status();
-    assert!(
-        search(&["--include=*.log", "auth/token/revoke-self"])?.success(),
-        "the audit log lacks the chain's end"
-    );
     for secret in
         fs::read_to_string(run.folder.root().join("../../ready"))?.split_whitespace().chain([SECRET])
     {
