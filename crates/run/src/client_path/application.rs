@@ -28,9 +28,15 @@ const STARTS_WITHIN: Duration = Duration::from_secs(120);
 const REJECTED_FOR_MAX: Duration = Duration::from_secs(15);
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 const CHECK_WITHIN: Duration = Duration::from_secs(5);
-/// The libraries of Python, Node.js and OpenSSL do not know VAULT_CACERT.
-const CA_VARIABLES: [&str; 5] =
-    ["VAULT_CACERT", "BAO_CACERT", "SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
+/// OpenSSL, curl, Python and Node.js do not know VAULT_CACERT.
+const CA_VARIABLES: [&str; 6] = [
+    "VAULT_CACERT",
+    "BAO_CACERT",
+    "SSL_CERT_FILE",
+    "CURL_CA_BUNDLE",
+    "REQUESTS_CA_BUNDLE",
+    "NODE_EXTRA_CA_CERTS",
+];
 
 pub(super) struct RunningApplication {
     pub spec: Application,

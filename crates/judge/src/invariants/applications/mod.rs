@@ -52,6 +52,9 @@ fn judge(facts: &Facts, untested: &str, law: fn(&Life, &mut Findings)) -> Checke
         let (mut found, id) = (Findings::default(), life.id);
         match life.is_bypassed {
             true => found.undecided = Some("was redirected to an address that has no recorder".into()),
+            false if !life.requests.iter().any(|it| it.request.is_served()) => {
+                found.undecided = Some("was never served".into())
+            }
             false => law(&life, &mut found),
         }
         let is_untested = found.tested == 0 && found.violations.is_empty();
