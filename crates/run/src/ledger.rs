@@ -130,12 +130,8 @@ impl Ledger {
     /// The valid tokens for which it has logged in.
     pub fn logins(&self) -> Vec<(u32, String)> {
         let (state, now_ms) = (self.state(), self.journal.now_ms());
-        let is_login = |held: &Held| {
-            held.issued.kind == HeldKind::Token
-                && held.issued.source != IssuedCredential::GIVEN
-                && !held.is_revoked
-                && held.expires_ms > now_ms
-        };
+        let is_login =
+            |held: &Held| held.issued.is_of_login() && !held.is_revoked && held.expires_ms > now_ms;
         let logins =
             state.numbers.iter().filter(|(_, number)| is_login(&state.credentials[**number as usize]));
         logins.map(|(token, number)| (*number, token.clone())).collect()

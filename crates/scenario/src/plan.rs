@@ -264,7 +264,8 @@ fn describe_step(step: &Step) -> String {
         let _ = write!(text, "; balancer: {}", handling.name());
     }
     if let Some(rest) = step.rest {
-        let _ = write!(text, "; {rest} pause before the next node");
+        let before = if step.when == When::Due { "the next node" } else { "it" };
+        let _ = write!(text, "; {rest} pause before {before}");
     }
     match step.when {
         When::Due => {}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/vault/api"
@@ -17,6 +18,10 @@ func main() {
 	}
 	for {
 		if err := hold(client); err != nil {
+			// HashiCorp's samples end here, and suggest retries for production.
+			if !slices.Contains(os.Args, "--mended") {
+				log.Fatal(err)
+			}
 			log.Print("will retry: ", err)
 			time.Sleep(2 * time.Second)
 		}

@@ -7,6 +7,7 @@ import time
 import hvac
 import requests
 from hvac.exceptions import Forbidden, InvalidRequest, VaultError
+from urllib3.util import Retry
 
 
 def login(client):
@@ -27,8 +28,12 @@ def renew(client, lease):
 
 
 def manual():
-    """The documented calls with their defaults. hvac leaves the loop to its caller."""
-    client = hvac.Client(token="")
+    """The documented calls, with the retries of hvac's manual. hvac leaves the loop to its caller."""
+    retries = Retry(total=3, backoff_factor=0.1, status_forcelist=[412, 500, 502, 503], raise_on_status=False)
+    session = requests.Session()
+    for scheme in ("http://", "https://"):
+        session.mount(scheme, requests.adapters.HTTPAdapter(max_retries=retries))
+    client = hvac.Client(token="", session=session)
     while True:
         token_ttl = login(client)
         lease = credentials(client)

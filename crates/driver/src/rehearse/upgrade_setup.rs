@@ -117,9 +117,8 @@ impl Upgrade<'_> {
         let today = today.max(hosts.len());
         if hosts.is_empty() || hosts.len() > next.hosts.len() || next.hosts.len() > today {
             bail!(
-                "it has the files of {} nodes, and --like those of {}; name both sets in the same form",
-                next.hosts.len(),
-                hosts.len()
+                "it has the files of {} nodes, and --like those of {today}; name both sets in the same form",
+                next.hosts.len()
             );
         }
         for (host, in_order) in hosts.iter_mut().zip(&next.hosts) {

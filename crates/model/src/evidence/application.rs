@@ -70,7 +70,7 @@ impl RecordedRequest {
         matches!(self.status, Some(400 | 403))
     }
 
-    fn is_about_node(&self) -> bool {
+    pub fn is_about_node(&self) -> bool {
         ["sys/health", "sys/seal-status", "sys/leader", "sys/init"].contains(&&*self.path)
     }
 
@@ -118,6 +118,10 @@ pub struct IssuedCredential {
 impl IssuedCredential {
     /// The source of a token for which the application did not log in.
     pub const GIVEN: &str = "VAULT_TOKEN";
+
+    pub fn is_of_login(&self) -> bool {
+        self.kind == HeldKind::Token && self.source != Self::GIVEN
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

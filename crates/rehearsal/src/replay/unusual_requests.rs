@@ -37,20 +37,29 @@ fn is_policy(path: &str) -> bool {
     path.contains("sys/policies/acl/") || path.contains("sys/policy/")
 }
 
+fn full_path(logged: &auditlog::Request) -> String {
+    format!("{}{}", logged.namespace, logged.path)
+}
+
+fn used_endpoints(traffic: &Traffic, survey: &Survey) -> Option<BTreeSet<String>> {
+    let endpoints = traffic.requests.iter().map(|logged| endpoint(&full_path(logged), survey).to_owned());
+    (traffic.damaged_files.is_empty() && traffic.damaged_lines == 0).then(|| endpoints.collect())
+}
+
 impl Usage {
     pub async fn new(traffic: &Traffic, server: &Server, survey: &Survey) -> Self {
         use auditlog::Operation::{Create, Patch, Update};
-        let path = |logged: &auditlog::Request| format!("{}{}", logged.namespace, logged.path);
+
         let writes =
             traffic.requests.iter().filter(|logged| matches!(logged.operation, Create | Update | Patch));
-        let secrets = BTreeSet::from_iter(writes.map(path).filter(|path| secret_of(path, survey).is_some()));
+        let secrets =
+            BTreeSet::from_iter(writes.map(full_path).filter(|path| secret_of(path, survey).is_some()));
         let is_large = async |path: String| {
             server.read(&path).await.is_none_or(|secret| secret.to_string().len() > LARGE_SECRET_BYTES)
         };
-        let endpoints = traffic.requests.iter().map(|logged| endpoint(&path(logged), survey).to_owned());
+
         Self {
-            endpoints: (traffic.damaged_files.is_empty() && traffic.damaged_lines == 0)
-                .then(|| endpoints.collect()),
+            endpoints: used_endpoints(traffic, survey),
             writes_large_secrets: for_each(secrets, &is_large).await.contains(&true),
         }
     }
@@ -150,5 +159,13 @@ mod tests {
         assert_eq!(unused(Usage::default()), [false; 4]);
         assert_eq!(unused(logged(false)), [false, true, false, true]);
         assert_eq!(unused(logged(true)), [false, true, false, false]);
+    }
+
+    #[test]
+    fn a_damaged_log_proves_no_endpoint_unused() {
+        let used = |damaged_lines| {
+            used_endpoints(&Traffic { damaged_lines, ..Traffic::default() }, &Survey::default())
+        };
+        assert_eq!([used(0), used(1)], [Some(BTreeSet::new()), None]);
     }
 }

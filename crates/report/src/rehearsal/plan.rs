@@ -10,7 +10,8 @@ use crate::document::{Block, Format, Table, each, group, list, with_code};
 use crate::number_format::coarse_duration;
 use crate::twin::twin_lines;
 use vaultquake_model::{
-    BalancerHandling, Effect, PlanStep, RehearsalReport, RollbackMethod, UpgradePlan, Verdict, counted,
+    BalancerHandling, Difference, Effect, PlanStep, RehearsalReport, RollbackMethod, UpgradePlan, Verdict,
+    counted,
 };
 
 /// The findings that the head of the page names.
@@ -54,8 +55,8 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
             total(steps),
         ));
     }
-    if let Some(changed) = Some(changed(whole)).filter(|it| report.verdict == Verdict::Pass && !it.is_empty())
-    {
+    let unknown = changed(whole, |row| row.times_in_log == 0 && row.accepted.is_none());
+    if let Some(changed) = Some(unknown).filter(|it| report.verdict == Verdict::Pass && !it.is_empty()) {
         lines.push(format!(
             "These unusual requests fail or change afterwards: {}. No client is known to send them. Look for the like in your \
              scripts, at any path.",
@@ -69,14 +70,9 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
 }
 
 /// The unusual requests that fail afterwards, or get another response.
-fn changed(whole: &RehearsalReport) -> String {
+fn changed(whole: &RehearsalReport, is_shown: fn(&Difference) -> bool) -> String {
     let rows = whole.clients.iter().flat_map(|clients| &clients.differences);
-    let changed = rows.filter(|row| {
-        row.access == Effect::Same
-            && row.before.status < 400
-            && row.times_in_log == 0
-            && row.accepted.is_none()
-    });
+    let changed = rows.filter(|row| row.access == Effect::Same && row.before.status < 400 && is_shown(row));
     Vec::from_iter(changed.map(|row| &*row.request)).join("; ")
 }
 
@@ -166,7 +162,7 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
     group![
         access,
         Normal.text(
-            with_code(&changed(whole), format)
+            with_code(&changed(whole, |_| true), format)
                 .between("These unusual requests fail or change afterwards: ", ".")
         ),
         Table::new(&[("Requests", Prose), ("Longest outage", Number), ("In all", Number)], rows),

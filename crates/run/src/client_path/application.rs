@@ -162,8 +162,8 @@ impl RunningApplication {
         loop {
             let (missing, why_ended) = (self.ledger.missing(), self.life.lock().unwrap().why_ended.clone());
             rejected = rejected.or(missing.as_ref().map(|_| Instant::now()));
-            let is_late =
-                began.elapsed() > STARTS_WITHIN || rejected.is_some_and(|at| at.elapsed() > REJECTED_FOR_MAX);
+            let is_late = began.elapsed() > STARTS_WITHIN
+                || !self.ledger.is_served() && rejected.is_some_and(|at| at.elapsed() > REJECTED_FOR_MAX);
             let what = match why_ended {
                 Some(why) => why,
                 None if self.works() => return Ok(()),

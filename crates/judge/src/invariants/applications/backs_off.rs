@@ -2,7 +2,7 @@
 
 pub use super::has_data;
 
-use super::life::Life;
+use super::life::{Life, Requests};
 use super::{Checked, Findings, judge};
 use crate::facts::Facts;
 use vaultquake_model::ViolationCode as Code;
@@ -16,18 +16,21 @@ pub fn check(facts: &Facts) -> Checked {
     judge(facts, "none of its requests failed", law)
 }
 
+/// Polling the state of a node loads it too, whatever it responds.
+fn is_futile(life: &Life, sent: &Requests) -> bool {
+    sent.request.has_failed()
+        || sent.request.is_about_node() && life.outages_in(sent.sent_ms..sent.sent_ms).next().is_some()
+}
+
 fn law(life: &Life, found: &mut Findings) {
     let rate_from = |from_ms: f64| {
-        let failed =
-            life.requests_in(&(from_ms..from_ms + WINDOW_S * 1e3)).filter(|it| it.request.has_failed());
+        let failed = life.requests_in(&(from_ms..from_ms + WINDOW_S * 1e3)).filter(|it| is_futile(life, it));
         failed.map(|it| f64::from(it.count)).sum::<f64>() / WINDOW_S
     };
-    let failed = life.requests.iter().filter(|it| it.request.has_failed());
-    found.tested = life
-        .outages
-        .iter()
-        .filter(|outage| life.requests_in(outage).any(|it| it.request.has_failed()))
-        .count() as u64;
+    let failed = life.requests.iter().filter(|it| is_futile(life, it));
+    found.tested =
+        life.outages.iter().filter(|outage| life.requests_in(outage).any(|it| is_futile(life, it))).count()
+            as u64;
     let Some((peak, first)) = failed.map(|it| (rate_from(it.sent_ms), it)).max_by(|a, b| a.0.total_cmp(&b.0))
     else {
         return;

@@ -1,10 +1,10 @@
 //! `app-keeps-credentials`: from each path that gave it a token or a lease, an application always has a valid one.
 
-use super::life::{Credential, End, Life, Process};
+use super::life::{BEGINNING_MS, Credential, End, Life, Process};
 use super::{Checked, Findings, judge};
 use crate::facts::{Facts, seconds};
 use std::ops::Range;
-use vaultquake_model::{CredentialLane, HeldKind, ViolationCode as Code, counted};
+use vaultquake_model::{Aim, CredentialLane, HeldKind, ViolationCode as Code, counted};
 
 /// A replacement at the very end of a lease may be this late.
 const REPLACED_WITHIN_MS: f64 = 2_000.0;
@@ -26,38 +26,69 @@ struct Lapse<'l> {
 }
 
 impl Lapse<'_> {
-    /// An application that tries to renew a lease whose token has ended was surprised, however soon it did.
     fn is_handover(&self, life: &Life) -> bool {
+        self.ms.end - self.ms.start <= REPLACED_WITHIN_MS && !self.is_surprise(life)
+    }
+
+    /// An application that tries to renew a lease whose token has ended did not expect that, however soon it did.
+    fn is_surprise(&self, life: &Life) -> bool {
         let mut renewals =
             life.requests_in(&self.ms).filter(|it| it.request.renews == Some(self.lost.issued.number));
-        let was_surprised = self.lost.ends_with_token && renewals.any(|it| it.request.is_rejected());
-        self.ms.end - self.ms.start <= REPLACED_WITHIN_MS && !was_surprised
+        self.lost.ends_with_token && renewals.any(|it| it.request.is_rejected())
     }
 }
 
-fn lapses<'l>(all: &[&'l Credential], process: &Process) -> Vec<Lapse<'l>> {
-    let (mut lapses, mut lost) = (Vec::new(), all[0]);
-    for next in all[1..].iter().map(Some).chain([None]) {
-        let ms = lost.end_ms..next.map_or(process.ms.end, |next| next.entry.t_ms);
-        if !ms.is_empty() && lost.end != End::Released {
-            lapses.push(Lapse { ms, lost, is_replaced: next.is_some() });
+/// An application that begins with several leases and renews them needs as many. A new one replaces the one that ends first.
+fn lapses<'l>(life: &Life, all: &[&'l Credential], process: &Process) -> Vec<Lapse<'l>> {
+    let is_of_pool = |held: &&&Credential| {
+        held.issued.kind == HeldKind::Lease
+            && !held.renewals.is_empty()
+            && held.entry.t_ms < all[0].entry.t_ms + BEGINNING_MS
+    };
+    let (first, later) = all.split_at(all.iter().take_while(is_of_pool).count().max(1));
+    let (mut lapses, mut pool) = (Vec::new(), first.to_vec());
+    for next in later {
+        let lost = pool.iter_mut().min_by(|a, b| a.end_ms.total_cmp(&b.end_ms)).expect("it has one");
+        lapses.push(Lapse { ms: lost.end_ms..next.entry.t_ms, lost, is_replaced: true });
+        if next.end_ms > lost.end_ms {
+            *lost = next;
         }
-        lost = next.filter(|next| next.end_ms > lost.end_ms).unwrap_or(&lost);
     }
+    lapses.extend(pool.into_iter().map(|lost| Lapse {
+        ms: lost.end_ms..process.ms.end,
+        lost,
+        is_replaced: false,
+    }));
+    lapses.retain(|it| !it.ms.is_empty() && (it.lost.end != End::Released || it.is_surprise(life)));
     lapses
 }
 
+/// The ids of the faults that were aimed at a renewal, and met none of this application.
+fn missed_aims<'f>(life: &Life<'f>) -> Vec<&'f str> {
+    let sources = life.sources(&(0.0..life.end_ms()));
+    let has_met = |t_ms: f64| {
+        let mut requests = life.outages_in(t_ms..t_ms).flat_map(|outage| life.requests_in(outage));
+        requests.any(|it| sources.keys().any(|source| life.maintains(it.request, source)))
+    };
+    let steps = life.facts.faults.iter().zip(&life.facts.run.info.scenario.timeline);
+    let aimed = steps
+        .filter(|(fault, step)| fault.kind == step.fault && step.aim.is_some_and(|aim| aim != Aim::Start));
+    aimed.filter(|(fault, _)| !has_met(fault.requested_ms)).map(|(fault, _)| &*fault.id).collect()
+}
+
 fn law(life: &Life, found: &mut Findings) {
-    let mut longest_ms = 0.0_f64;
+    let (mut longest_ms, mut unnoticed_ms) = (0.0_f64, 0.0_f64);
     for process in &life.processes {
         let mut sources = Vec::from_iter(life.sources(&process.ms));
         sources.sort_by_key(|(_, all)| all[0].issued.kind == HeldKind::Token);
         for (source, all) in sources {
-            for lapse in lapses(&all, process).iter().filter(|it| !it.is_handover(life)) {
+            for lapse in lapses(life, &all, process).iter().filter(|it| !it.is_handover(life)) {
                 let is_renewed = all.iter().any(|held| !held.renewals.is_empty());
                 if is_needed(life, lapse, is_renewed, found) {
                     judge_lapse(life, lapse, found);
                     longest_ms = longest_ms.max(lapse.ms.end - lapse.ms.start);
+                } else if lapse.lost.issued.kind == HeldKind::Lease && !life.health.is_empty() {
+                    unnoticed_ms = unnoticed_ms.max(lapse.ms.end - lapse.ms.start);
                 }
             }
             let upkeep = Vec::from_iter(
@@ -78,9 +109,16 @@ fn law(life: &Life, found: &mut Findings) {
             found.tested += upkeep.iter().filter(|it| is_test(it.sent_ms)).count() as u64;
         }
     }
-    if longest_ms > 0.0 && found.violations.is_empty() {
-        found.note =
-            Some(format!("was without a lease or token for up to {} after a fault", seconds(longest_ms)));
+    let missed = missed_aims(life).join(", ");
+    let notes = [
+        (longest_ms > 0.0)
+            .then(|| format!("was without a lease or token for up to {} after a fault", seconds(longest_ms))),
+        (unnoticed_ms > 0.0)
+            .then(|| format!("passed its health check without a lease for up to {}", seconds(unnoticed_ms))),
+        (!missed.is_empty()).then(|| format!("sent no renewal during {missed}")),
+    ];
+    if found.violations.is_empty() {
+        found.note = notes.into_iter().flatten().reduce(|first, second| format!("{first}, and {second}"));
     }
 }
 
@@ -157,6 +195,9 @@ fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
         (End::RevokedByFault, _) => {
             format!("did not replace its {} after its token was revoked", lost.name())
         }
+        (End::Released, _) => {
+            format!("revoked the token of its {}, and went on using the lease", lost.name())
+        }
         (End::MaxTtl, _) if lost.ends_with_token => {
             format!("lost its {} when its token reached the maximum TTL", lost.name())
         }
@@ -195,7 +236,7 @@ pub fn lanes(facts: &Facts) -> Vec<CredentialLane> {
         for (source, all) in life.sources(&(0.0..life.end_ms())) {
             let lapses_ms =
                 life.processes.iter().flat_map(|process| match life.sources(&process.ms).get(source) {
-                    Some(own) => lapses(own, process).into_iter().map(|lapse| lapse.ms).collect(),
+                    Some(own) => lapses(life, own, process).into_iter().map(|lapse| lapse.ms).collect(),
                     None => Vec::from([process.ms.clone()]),
                 });
             let failed = life

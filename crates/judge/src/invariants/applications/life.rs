@@ -9,6 +9,8 @@ use vaultquake_model::{
 
 /// The route is probed twice a second, and the server counts TTLs in whole seconds.
 pub const RESOLUTION_MS: f64 = 1_000.0;
+/// What an application gets in this time is what it needs at once.
+pub const BEGINNING_MS: f64 = 2_000.0;
 
 pub struct Life<'f> {
     pub id: &'f str,
@@ -81,7 +83,7 @@ impl<'f> Credential<'f> {
     }
 
     pub fn is_of_login(&self) -> bool {
-        self.issued.kind == HeldKind::Token && self.issued.source != IssuedCredential::GIVEN
+        self.issued.is_of_login()
     }
 
     pub fn name(&self) -> String {

@@ -4,13 +4,11 @@
 
 pub use super::has_data;
 
-use super::life::Life;
+use super::life::{BEGINNING_MS, Life};
 use super::{Checked, Findings, judge};
 use crate::facts::Facts;
 use vaultquake_model::ViolationCode as Code;
 
-/// What an application gets in this time is what it needs at once.
-const BEGINNING_MS: f64 = 2_000.0;
 /// A pile that is too high for so many issues in a row is no leftover of one retry.
 const EXCESSES_MIN: usize = 4;
 

@@ -100,6 +100,7 @@ fn expect(check: fn(&Facts) -> Checked, cases: Vec<(SavedRun, Verdict, &str)>) {
 #[test]
 fn a_lease_must_outlast_a_failed_renewal_its_maximum_ttl_and_its_token() {
     let refused = || started().renew(10, 20).outage(19..25).send([20], "sys/leases/renew", 503, 1);
+    let pool = || refused().issue(1, CREDS, 20).at(10, Seen::Renewed { credential: 2, ttl_s: 99 });
     let capped = || started().renew(10, 20).renew(20, 15);
     let revoked =
         |credential, by_fault| started().renew(10, 20).at(12, Seen::Revoked { credential, by_fault });
@@ -134,6 +135,18 @@ fn a_lease_must_outlast_a_failed_renewal_its_maximum_ttl_and_its_token() {
                 "that had requested it expired",
             ),
             (revoked(LEASE, false).until(60), Pass, ""),
+            (
+                revoked(0, false).issue(12, LOGIN, 99).send([20], "sys/leases/renew", 400, 1).until(60),
+                Fail,
+                "went on using the lease",
+            ),
+            (pool().until(60), Fail, "stopped renewing its lease"),
+            (pool().issue(27, CREDS, 99).until(60), Pass, ""),
+            (
+                started().at(1, Seen::Health { passes: true }).issue(30, CREDS, 20).until(40),
+                Pass,
+                "health check without a lease",
+            ),
             (started().until(30), Fail, "neither renewed nor revoked"),
             (started().issue(30, CREDS, 20).until(40), Inconclusive, "--probe"),
             (started().outage(3..5).renew(10, 20).until(25), Inconclusive, "no renewal met a fault"),
@@ -195,6 +208,7 @@ fn a_storm_is_measured_against_the_usual_rate() {
         vec![
             (rates(1, 50), Fail, "50.0 failing requests a second"),
             (rates(50, 50), Pass, ""),
+            (started().outage(10..15).send(10..15, "sys/health", 503, 50).until(20), Fail, "50.0 failing"),
             (started().outage(10..15).until(20), Inconclusive, "none of its requests failed"),
         ],
     );
