@@ -7,14 +7,15 @@ use std::path::Path;
 use vaultquake_model::record::find_run_folders;
 use vaultquake_model::{RunResult, Verdict};
 
-/// A light load, not the fastest elections and no objective about time, because other tests use the machine too.
+/// A light load, not the fastest elections and no objective about time, because other tests use the machine too. More reads
+/// could pile up during a stall, and block an OpenBao node for ever (docs/findings.md).
 pub const SCENARIO: &str = "\
 name: quick-leader-kill
 summary: The leader is killed, another node takes over, and no acknowledged write is lost.
 blueprint: alphapulse
 server: { performance_multiplier: 2 }
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
+  - { workload: kv2.read, route: any, rate: 6/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 warm_up: 1s
 steady: 3s
