@@ -10,7 +10,7 @@ use crate::options::{Backend, KubeOptions, RunOptions, command_line};
 use crate::parallel_jobs::Job;
 use crate::progress_output::{Console, TaskConsole};
 use crate::rehearse::CheckedSnapshot;
-use crate::runtime::run_blocking;
+use crate::runner_container::run_beside_nodes;
 use crate::server_under_test::ServerUnderTest;
 use crate::shell::shell_quote;
 use crate::write_reports::{JudgedRun, RunDetails, judge_with_details, leak};
@@ -120,7 +120,7 @@ pub fn execute_run(
             lines.finish();
             snapshot.run_scenario(request, &folder, stop)
         }
-        None => run_blocking(request, &folder, started_at, zero, lines.clone(), stop),
+        None => run_beside_nodes(request, &folder, started_at, zero, lines.clone(), stop),
     };
     let setup_error = match ended {
         Ok(()) => None,

@@ -9,7 +9,7 @@ use crate::interrupts::Interrupts;
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::{Backend, RunOptions, ServerChoice, ShrinkOptions};
 use crate::progress_output::Console;
-use crate::runtime::run_blocking;
+use crate::runner_container::run_beside_nodes;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::write_reports::judge_and_report;
 use std::collections::BTreeSet;
@@ -237,7 +237,7 @@ impl Search<'_> {
         let mut request = request(self.options, self.planned, scenario, self.seed, self.target);
         request.command = format!("vaultquake run {}", shrink::SCHEDULE);
         // The phases of dozens of runs would only clutter the terminal.
-        run_blocking(request, &folder, started_at, zero, Arc::new(Quiet), stop)?;
+        run_beside_nodes(request, &folder, started_at, zero, Arc::new(Quiet), stop)?;
         let judged = judge_and_report(&folder)?;
         let outcome = match &judged.harness_failed {
             Some(why) => return Err(why.clone().into()),

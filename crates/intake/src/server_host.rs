@@ -36,6 +36,7 @@ pub struct ServerProcess {
     pub differences: Vec<FileDifference>,
     /// Whether a guess may keep it from working.
     pub is_guessed: bool,
+    pub has_image: bool,
     /// Whether its unit names no further source of variables.
     pub(crate) has_all_variables: bool,
     /// Whether no file shows that it may lock its memory.
@@ -45,6 +46,10 @@ pub struct ServerProcess {
 impl ServerProcess {
     pub(crate) fn at(place: &Place) -> Self {
         Self { place: Some(place.clone()), ..Self::default() }
+    }
+
+    pub(crate) fn in_container(place: &Place) -> Self {
+        Self { has_image: true, ..Self::at(place) }
     }
 
     pub fn note(&mut self, difference: FileDifference) {

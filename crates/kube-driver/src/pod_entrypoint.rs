@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
-use vaultquake_cluster::machine::own_program;
+use vaultquake_cluster::machine::{folder_archive, own_program};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::remote_runner::on_standard_streams;
@@ -33,7 +33,7 @@ const HEALED_WITHIN: Duration = Duration::from_secs(600);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub fn pack(folder: &Path) -> Exit {
-    match runner::pack(folder, std::io::stdout().lock()) {
+    match folder_archive::pack(folder, std::io::stdout().lock()) {
         Ok(()) => Exit::Pass,
         Err(error) => {
             errln!("vaultquake: {error}");

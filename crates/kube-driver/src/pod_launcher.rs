@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::signal::unix::{SignalKind, signal};
+use vaultquake_cluster::machine::folder_archive::unpack;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{self, errln};
 use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios, stretch_all};
@@ -21,7 +22,7 @@ use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::DISPOSABLE;
 use vaultquake_kubernetes::live_resources;
 use vaultquake_kubernetes::rbac_role::{ApiAction, RUNNER};
-use vaultquake_kubernetes::runner::{HOME, Placement, Runner, manifest, unpack};
+use vaultquake_kubernetes::runner::{HOME, Placement, Runner, manifest};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
@@ -97,7 +98,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
             Ok(exit) => {
                 let packed = runner.fetch().await.map_err(setup_failed)?;
                 let earlier = results_in(&args.out);
-                unpack(&packed, &args.out).map_err(setup_failed)?;
+                unpack(&packed[..], &args.out).map_err(setup_failed)?;
                 let new = results_in(&args.out).into_iter().filter(|file| !earlier.contains(file));
                 new.filter_map(|file| serde_json::from_slice(&std::fs::read(file).ok()?).ok())
                     .for_each(|result: serde_json::Value| frontend::print_json(&result));

@@ -142,6 +142,9 @@ pub enum Command {
         /// Run folder whose copy is removed if the command outside is killed
         #[arg(long, value_name = "DIR")]
         sweep: Option<PathBuf>,
+        /// Run as the process of a runner container
+        #[arg(long)]
+        container: bool,
     },
     /// Starts a server with the configuration on its standard input; started by `check`
     #[command(hide = true)]

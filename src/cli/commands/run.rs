@@ -35,9 +35,9 @@ pub fn run(args: RunOptions) -> Exit {
         return Exit::Usage;
     }
     match options.backend {
-        backend if backend != Backend::Process && options.application.app.is_some() => {
+        Backend::Attach | Backend::Kubernetes if options.application.app.is_some() => {
             errln!(
-                "vaultquake: --app needs nodes as processes: remove --backend; --like starts a twin of your cluster"
+                "vaultquake: --app needs new nodes: remove --backend; --like starts a twin of your cluster"
             );
             Exit::Usage
         }

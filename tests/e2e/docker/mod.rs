@@ -11,6 +11,7 @@ mod links;
 mod nodes;
 mod own_engine;
 mod refused;
+mod remote;
 mod strain;
 
 use crate::group::Group;
@@ -53,7 +54,8 @@ pub fn run_all(group: &mut Group) {
     ];
     let x86_64: [Test; 1] =
         [("image::starts_a_program_marked_to_lock_memory", image::starts_a_program_marked_to_lock_memory)];
-    let own_engine: [Test; 2] = [
+    let own_engine: [Test; 3] = [
+        ("remote::needs_only_the_api", remote::needs_only_the_api),
         ("own_engine::restarted_in_the_middle", own_engine::restarted_in_the_middle),
         ("own_engine::with_a_full_disk", own_engine::with_a_full_disk),
     ];

@@ -132,6 +132,11 @@ impl Plan {
         let weight = u32::from(deployment.facts.node_count()) + listeners + of_storage + WEIGHT_OF_THE_REST;
         let clients = route.clients.iter().map(|(client, _)| client.id.clone()).collect();
         let mut assumptions = route.assumptions;
+        if hosts.iter().any(|given| given.has_image()) {
+            assumptions.push(
+                "Your image starts its server. The drills run neither the image nor its entrypoint.".into(),
+            );
+        }
         assumptions.extend(rules.filter(|rules| !rules.left_out.is_empty()).map(|rules| {
             let names = listed(&rules.left_out, "and");
             format!("By their severity or their subject, these alerts page nobody for an outage: {names}.")

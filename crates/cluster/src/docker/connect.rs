@@ -1,15 +1,45 @@
 //! The connection to the container engine, and the checks whether nodes can run on it.
 
 use super::DockerError;
+use super::address::Address;
+use super::image_tarball::architecture;
+use super::locality::{has_option, why_apart};
 use bollard::Docker;
+use bollard::models::{SystemInfo, SystemInfoCgroupVersionEnum, SystemVersion};
 use std::time::Duration;
 
-/// A connection to the engine of this machine. It is cheap to clone, and works only in the async runtime in which it
+/// A connection to the engine. It is cheap to clone, and works only in the async runtime in which it
 /// was created.
 #[derive(Clone)]
 pub struct Engine {
     pub(super) api: Docker,
+    pub(super) address: Address,
+    pub(crate) features: Features,
     info: EngineInfo,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Features {
+    pub can_pause: bool,
+    pub can_limit_cpu: bool,
+    pub can_limit_memory: bool,
+    pub maps_users: bool,
+    pub is_podman: bool,
+}
+
+impl Features {
+    fn of(info: &SystemInfo, is_podman: bool) -> Self {
+        // Only version 2 of control groups can be delegated to a user.
+        let has_cgroups =
+            !has_option(info, "rootless") || info.cgroup_version == Some(SystemInfoCgroupVersionEnum::_2);
+        Self {
+            can_pause: has_cgroups,
+            can_limit_cpu: has_cgroups && info.cpu_cfs_quota == Some(true),
+            can_limit_memory: has_cgroups && info.memory_limit == Some(true),
+            maps_users: has_option(info, "userns"),
+            is_podman,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,35 +49,55 @@ pub struct EngineInfo {
     pub api_version: String,
     /// The operating system, as the engine reports it.
     pub os: String,
-    /// The reason why nodes on this engine cannot be measured; `None` if they can.
+    /// The reason why this process cannot use the nodes itself, so that `run` needs a runner container.
     pub unsuitable: Option<String>,
 }
 
-/// The engine is on this machine. If it takes longer, something is wrong with it.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+/// Podman takes seconds to describe itself.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
 impl Engine {
-    /// Connects to the unix socket in DOCKER_HOST, or to the default one, and queries the engine's properties.
+    /// Connects to the engine that the `docker` command would use, and queries its properties.
     pub async fn connect() -> Result<Self, DockerError> {
+        let unreachable = |why: vaultquake_model::error::Error| DockerError::Unreachable { why: why.into() };
+        let address = Address::from_environment().map_err(unreachable)?;
         let asked = async {
-            let api = Docker::connect_with_defaults()?.negotiate_version().await?;
-            let (version, info) = (api.version().await?, api.info().await?);
+            let api = address.client()?.negotiate_version().await?;
+            let version = api.version().await?;
+            let info = if is_podman(&version) { address.info_of_podman().await? } else { api.info().await? };
             Ok::<_, bollard::errors::Error>((api, version, info))
         };
         let asked = tokio::time::timeout(ANSWERS_WITHIN, asked).await.map_err(|_| {
-            let why = format!("it did not answer within {} s", ANSWERS_WITHIN.as_secs());
+            let why = format!("{} did not answer within {} s", address.text(), ANSWERS_WITHIN.as_secs());
             DockerError::Unreachable { why }
         })?;
-        let (api, version, info) = asked.map_err(|error| DockerError::no_connection(&error))?;
-        let os = info.operating_system.unwrap_or_default();
-        let options = info.security_options.unwrap_or_default();
+        let (api, version, info) =
+            asked.map_err(|error| DockerError::no_connection(&address.text(), &error))?;
+        let platform = format!(
+            "{}/{}",
+            version.os.as_deref().unwrap_or_default(),
+            version.arch.as_deref().unwrap_or_default()
+        );
+        if platform != format!("linux/{}", architecture()) {
+            let why = format!(
+                "it runs containers for {platform}, and this program is for linux/{}",
+                architecture()
+            );
+            return Err(DockerError::Unsuitable { why });
+        }
+        let features = Features::of(&info, is_podman(&version));
         let info = EngineInfo {
             version: version.version.unwrap_or_default(),
             api_version: version.api_version.unwrap_or_default(),
-            unsuitable: unsuitable(&os, info.os_type.as_deref(), &options),
-            os,
+            unsuitable: why_apart(&address, &info).await.map_err(unreachable)?.map(str::to_owned),
+            os: info.operating_system.unwrap_or_default(),
         };
-        Ok(Self { api, info })
+        Ok(Self { api, address, features, info })
+    }
+
+    #[doc(hidden)]
+    pub async fn responds(&self) -> bool {
+        matches!(tokio::time::timeout(ANSWERS_WITHIN, self.api.ping()).await, Ok(Ok(_)))
     }
 
     pub fn info(&self) -> &EngineInfo {
@@ -55,7 +105,7 @@ impl Engine {
     }
 
     /// # Errors
-    /// Nodes cannot be run on this engine.
+    /// This process cannot use nodes on this engine itself.
     pub fn check(&self) -> Result<(), DockerError> {
         match &self.info.unsuitable {
             None => Ok(()),
@@ -64,35 +114,6 @@ impl Engine {
     }
 }
 
-/// Nodes must be reachable at their bridge addresses without a proxy, and must share a folder with us.
-fn unsuitable(os: &str, os_type: Option<&str>, options: &[String]) -> Option<String> {
-    let has = |name: &str| options.iter().any(|option| option.split(',').any(|part| part == name));
-    if os.contains("Docker Desktop") || os_type.is_some_and(|kind| kind != "linux") {
-        return Some(format!(
-            "it runs in a virtual machine ({os}), whose bridge cannot be reached from here"
-        ));
-    }
-    if has("name=rootless") {
-        return Some("it is rootless, and its bridge cannot be reached from here".to_owned());
-    }
-    if has("name=userns") {
-        return Some("it maps users (userns-remap), and nodes could not write their folders".to_owned());
-    }
-    None
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_engine_without_a_reachable_bridge_is_unsuitable() {
-        let options = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
-        let plain = options(&["name=apparmor", "name=seccomp,profile=default"]);
-        assert_eq!(unsuitable("Debian GNU/Linux 12", Some("linux"), &plain), None);
-        assert!(unsuitable("Debian", Some("linux"), &options(&["name=rootless"])).is_some());
-        assert!(unsuitable("Debian", Some("linux"), &options(&["name=userns"])).is_some());
-        assert!(unsuitable("Docker Desktop", Some("linux"), &plain).is_some());
-        assert!(unsuitable("Windows", Some("windows"), &plain).is_some());
-    }
+fn is_podman(version: &SystemVersion) -> bool {
+    version.components.iter().flatten().any(|part| part.name.starts_with("Podman"))
 }

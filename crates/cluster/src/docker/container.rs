@@ -1,6 +1,7 @@
 //! Containers: creates, starts, signals and inspects them, and reads their output.
 
 use super::limits::endpoint;
+use super::runner_context::RunnerContext;
 use super::{DockerError, Engine, Owner};
 use bollard::container::LogOutput;
 use bollard::models::{
@@ -23,11 +24,10 @@ pub struct Bind {
 
 impl Bind {
     pub(super) fn mount(&self) -> Mount {
-        let path = Some(self.path.display().to_string());
         Mount {
             typ: Some(MountType::BIND),
-            source: path.clone(),
-            target: path,
+            source: Some(RunnerContext::path_on_engine(&self.path).display().to_string()),
+            target: Some(self.path.display().to_string()),
             read_only: Some(self.read_only),
             ..Mount::default()
         }
@@ -48,6 +48,15 @@ pub struct ContainerPlan {
     pub binds: Vec<Bind>,
     /// The network and the container's fixed address in it; `None` for a container without any network.
     pub network: Option<(String, Ipv4Addr)>,
+}
+
+/// The settings beside a [`ContainerPlan`], which is released.
+#[derive(Default)]
+pub(crate) struct Extras<'a> {
+    /// Whether it shares the network of this process.
+    pub has_our_network: bool,
+    /// Folders of the image that it finds empty.
+    pub emptied: &'a [&'a str],
 }
 
 /// The state of a container, as the engine reports it.
@@ -81,13 +90,31 @@ impl Engine {
     /// Creates a container without starting it. Its memory and processors are not limited. The engine never restarts
     /// it or removes it on its own.
     pub async fn create_container(&self, owner: &Owner, plan: &ContainerPlan) -> Result<(), DockerError> {
+        self.create_with(owner, plan, Extras::default()).await
+    }
+
+    pub(crate) async fn create_with(
+        &self,
+        owner: &Owner,
+        plan: &ContainerPlan,
+        extras: Extras<'_>,
+    ) -> Result<(), DockerError> {
         let ContainerPlan { name, image, command, user, working_dir, env, binds, network } = plan;
         let (entrypoint, arguments) = command.split_at(command.len().min(1));
         let endpoints = network.iter().map(|(network, address)| (network.clone(), endpoint(*address)));
-        let mode = network.as_ref().map_or("none", |(network, _)| network.as_str());
+        let mode = match network {
+            Some((network, _)) => network.clone(),
+            None if extras.has_our_network => {
+                RunnerContext::own().map_or("host".into(), |own| format!("container:{}", own.container))
+            }
+            None => "none".into(),
+        };
+        // Podman would copy what the image has there.
+        let empty = if self.features.is_podman { "mode=1777,notmpcopyup" } else { "mode=1777" };
         let host = HostConfig {
             mounts: Some(binds.iter().map(Bind::mount).collect()),
-            network_mode: Some(mode.to_owned()),
+            network_mode: Some(mode),
+            tmpfs: Some(extras.emptied.iter().map(|folder| (folder.to_string(), empty.to_owned())).collect()),
             // Vault's own images give the program the capability to lock memory. The kernel refuses to execute it in
             // a container that lacks this capability.
             cap_add: Some(vec!["IPC_LOCK".to_owned()]),

@@ -8,7 +8,7 @@ use std::io;
 pub enum DockerError {
     #[error(
         "no container engine answers: {why}; start it (`systemctl start docker`), install it (Debian: apt \
-         install docker.io) or point DOCKER_HOST at its unix socket; `--backend process` needs none"
+         install docker.io) or point DOCKER_HOST at it; `--backend process` needs none"
     )]
     Unreachable { why: String },
     #[error(
@@ -69,18 +69,19 @@ impl DockerError {
     }
 
     /// The error for a failed first connection.
-    pub(super) fn no_connection(error: &Api) -> Self {
+    pub(super) fn no_connection(address: &str, error: &Api) -> Self {
+        let why = format!("{address}: {}", chain(error).trim());
         let mut source: Option<&(dyn Error + 'static)> = Some(error);
         while let Some(cause) = source {
             let denied = cause
                 .downcast_ref::<io::Error>()
                 .is_some_and(|error| error.kind() == io::ErrorKind::PermissionDenied);
             if denied {
-                return Self::Denied { why: chain(error) };
+                return Self::Denied { why };
             }
             source = cause.source();
         }
-        Self::Unreachable { why: chain(error) }
+        Self::Unreachable { why }
     }
 
     /// The HTTP status of the engine's response, if there was one.

@@ -41,6 +41,8 @@ const RECIPE: &str = "1";
 const BINARY: &str = "vaultquake.binary-sha256";
 /// A program prints its version at once, but the disk may still be busy after a pull.
 const ASKED_WITHIN: Duration = Duration::from_secs(60);
+/// The engine may be behind a slow link.
+const LOADED_WITHIN: Duration = Duration::from_secs(30 * 60);
 const CHUNK_LEN: usize = 1 << 20;
 
 /// For example `vaultquake/openbao:2.7.2-…`. The version is for people, and the hash of the content tells us whether
@@ -67,9 +69,20 @@ impl Engine {
         }
         let linked = linked_files(&source.binary)?;
         say(&format!("building the image {name}"));
-        let archive = archive_stream(source.clone(), linked, name.clone());
+        let ImageSource { product, version, binary, sha256, program } = source.clone();
+        let labels = vec![
+            (BINARY, sha256),
+            ("org.opencontainers.image.title", product),
+            ("org.opencontainers.image.version", version),
+        ];
+        self.load_image(Recipe { binary, program, linked, name, labels }).await
+    }
+
+    pub(super) async fn load_image(&self, recipe: Recipe) -> Result<Image, DockerError> {
+        let (name, archive) = (recipe.name.clone(), archive_stream(recipe));
+        let api = self.api.clone().with_timeout(LOADED_WITHIN);
         let options = ImportImageOptions { quiet: true, ..ImportImageOptions::default() };
-        let responses = self.api.import_image(options, bollard::body_try_stream(archive), None);
+        let responses = api.import_image(options, bollard::body_try_stream(archive), None);
         let responses: Result<Vec<_>, _> = responses.try_collect().await;
         responses.map_err(DockerError::failed(format!("load the image {name}")))?;
         let (id, _) = self.find_image(&name).await?.ok_or_else(|| DockerError::Failed {
@@ -86,6 +99,12 @@ impl Engine {
         reference: &str,
         say: &mut dyn FnMut(&str),
     ) -> Result<Image, DockerError> {
+        if reference.is_empty() {
+            return Err(DockerError::NoImage {
+                reference: String::new(),
+                why: "write a name after `image:`".into(),
+            });
+        }
         if let Some((id, _)) = self.find_image(reference).await? {
             return Ok(Image { name: reference.to_owned(), id, is_new: false });
         }
@@ -142,6 +161,8 @@ impl Engine {
             Ok(()) => {}
             // The program does not exist, or may not be executed.
             Err(error) if matches!(error.status(), Some(400 | 404)) => return Ok(None),
+            // Podman has no status for it.
+            Err(error) if error.to_string().contains("not found in $PATH") => return Ok(None),
             Err(error) => return Err(error),
         }
         let output: Vec<Bytes> = self.output(name, true).try_collect().await?;
@@ -149,7 +170,10 @@ impl Engine {
     }
 
     /// The id of an image, and the hash of the program in it if we built the image.
-    async fn find_image(&self, name: &str) -> Result<Option<(String, Option<String>)>, DockerError> {
+    pub(super) async fn find_image(
+        &self,
+        name: &str,
+    ) -> Result<Option<(String, Option<String>)>, DockerError> {
         let seen = self.api.inspect_image(name).await;
         match seen.map_err(DockerError::failed(format!("look for the image {name}"))) {
             Ok(image) => {
@@ -169,24 +193,9 @@ fn with_tag(reference: &str) -> String {
 }
 
 /// Streams the archive while another thread writes it, because writing may wait for the disk.
-fn archive_stream(
-    source: ImageSource,
-    linked: Vec<(String, PathBuf)>,
-    name: String,
-) -> impl futures_util::Stream<Item = io::Result<Bytes>> + Send {
+fn archive_stream(recipe: Recipe) -> impl futures_util::Stream<Item = io::Result<Bytes>> + Send {
     let (sender, receiver) = tokio::sync::mpsc::channel(4);
     tokio::task::spawn_blocking(move || {
-        let recipe = Recipe {
-            binary: &source.binary,
-            program: &source.program,
-            linked: &linked,
-            name: &name,
-            labels: vec![
-                (BINARY, source.sha256.clone()),
-                ("org.opencontainers.image.title", source.product.clone()),
-                ("org.opencontainers.image.version", source.version.clone()),
-            ],
-        };
         let to = io::BufWriter::with_capacity(CHUNK_LEN, ToChannel(&sender));
         if let Err(error) = write(&recipe, to) {
             let _ = sender.blocking_send(Err(error));

@@ -6,31 +6,29 @@ use crate::machine::Sha256;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Cursor, Read, Write};
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use tar::{Builder, EntryType, Header};
 
-const BLOCK: u64 = 512;
 /// The time of every entry and of the image itself. It is fixed, so that it never changes the image's id.
 const TIME_S: u64 = 0;
 const TIME: &str = "1970-01-01T00:00:00Z";
 
 /// What the image contains and how it is labelled.
-pub(super) struct Recipe<'a> {
-    pub binary: &'a Path,
+pub(super) struct Recipe {
+    pub binary: PathBuf,
     /// The name of the program in the image.
-    pub program: &'a str,
-    /// The program's linker and libraries, each with its name in the image.
-    pub linked: &'a [(String, PathBuf)],
+    pub program: String,
+    /// The program's linker, libraries and other files, each with its name in the image.
+    pub linked: Vec<(String, PathBuf)>,
     /// The name and tag of the image.
-    pub name: &'a str,
+    pub name: String,
     pub labels: Vec<(&'static str, String)>,
 }
 
 /// Writes the whole archive. The program is read twice, because its hash comes before its content.
 pub(super) fn write(recipe: &Recipe, to: impl Write) -> io::Result<()> {
-    let mut hasher = Sha256::default();
-    let layer_len = io::copy(&mut layer(recipe)?, &mut hasher)?;
+    let Digest { hasher, len: layer_len } = write_layer(recipe, Digest::default())?;
     let layer_digest = hasher.hex();
     let config = config(recipe, &layer_digest).to_string();
     let config_digest = Sha256::of(&config);
@@ -39,13 +37,38 @@ pub(super) fn write(recipe: &Recipe, to: impl Write) -> io::Result<()> {
         json!([{ "Config": config_name, "RepoTags": [recipe.name], "Layers": [layer_name] }]).to_string();
 
     let mut archive = Builder::new(to);
-    let mut append = |name: &str, len: u64, content: &mut dyn Read| -> io::Result<()> {
-        archive.append(&header(name, EntryType::Regular, 0o644, len)?, content)
-    };
-    append(&config_name, config.len() as u64, &mut config.as_bytes())?;
-    append(&layer_name, layer_len, &mut layer(recipe)?)?;
-    append("manifest.json", manifest.len() as u64, &mut manifest.as_bytes())?;
+    let file = |len| header(EntryType::Regular, 0o644, len);
+    archive.append_data(&mut file(config.len() as u64), config_name, config.as_bytes())?;
+    // A layer is an archive too, so it needs no padding.
+    archive.append_data(&mut file(layer_len), layer_name, io::empty())?;
+    write_layer(recipe, archive.get_mut())?;
+    archive.append_data(&mut file(manifest.len() as u64), "manifest.json", manifest.as_bytes())?;
     archive.into_inner()?.flush()
+}
+
+#[derive(Default)]
+struct Digest {
+    hasher: Sha256,
+    len: u64,
+}
+
+impl Write for Digest {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.hasher.write(bytes).inspect(|len| self.len += *len as u64)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// That of this program, as engines name it.
+pub(super) fn architecture() -> &'static str {
+    match std::env::consts::ARCH {
+        "x86_64" => "amd64",
+        "aarch64" => "arm64",
+        other => other,
+    }
 }
 
 fn config(recipe: &Recipe, layer_digest: &str) -> serde_json::Value {
@@ -54,11 +77,7 @@ fn config(recipe: &Recipe, layer_digest: &str) -> serde_json::Value {
     let mut env = vec!["PATH=/bin".to_owned()];
     env.extend((!recipe.linked.is_empty()).then(|| format!("LD_LIBRARY_PATH=/{LIBRARIES}")));
     json!({
-        "architecture": match std::env::consts::ARCH {
-            "x86_64" => "amd64",
-            "aarch64" => "arm64",
-            other => other,
-        },
+        "architecture": architecture(),
         "os": "linux",
         "created": TIME,
         "config": { "Entrypoint": [recipe.program], "Env": env, "Labels": labels },
@@ -68,40 +87,35 @@ fn config(recipe: &Recipe, layer_digest: &str) -> serde_json::Value {
 }
 
 /// The only layer: the program, what it is linked with, and a folder for its temporary files.
-fn layer(recipe: &Recipe) -> io::Result<impl Read> {
+fn write_layer<W: Write>(recipe: &Recipe, to: W) -> io::Result<W> {
     // Without entries of their own, the folders would be created for root only.
-    let mut folders = BTreeMap::from([(Path::new("bin"), 0o755), (Path::new("tmp"), 0o1777)]);
+
     let above = recipe.linked.iter().flat_map(|(name, _)| Path::new(name).ancestors().skip(1));
-    folders.extend(above.filter(|folder| *folder != Path::new("")).map(|folder| (folder, 0o755)));
-    let mut before = Vec::new();
+    let mut folders =
+        BTreeMap::from_iter(above.filter(|folder| *folder != Path::new("")).map(|folder| (folder, 0o755)));
+    folders.extend([(Path::new("bin"), 0o755), (Path::new("tmp"), 0o1777)]);
+    let mut layer = Builder::new(to);
     for (folder, mode) in folders {
-        let name = format!("{}/", folder.display());
-        before.extend_from_slice(header(&name, EntryType::Directory, mode, 0)?.as_bytes());
+        layer.append_data(&mut header(EntryType::Directory, mode, 0), folder.join(""), io::empty())?;
     }
-    let mut layer: Box<dyn Read> = Box::new(Cursor::new(before));
-    let program = (format!("bin/{}", recipe.program), recipe.binary.to_owned());
-    for (name, path) in [&program].into_iter().chain(recipe.linked) {
+    let program = (format!("bin/{}", recipe.program), recipe.binary.clone());
+    for (name, path) in [&program].into_iter().chain(&recipe.linked) {
         let file = File::open(path)?;
         let len = file.metadata()?.len();
-        let header = Cursor::new(*header(name, EntryType::Regular, 0o755, len)?.as_bytes());
-        let padding = io::repeat(0).take(len.next_multiple_of(BLOCK) - len);
-        layer = Box::new(layer.chain(header).chain(file.take(len)).chain(padding));
+        layer.append_data(&mut header(EntryType::Regular, 0o755, len), name, file.take(len))?;
     }
-    // Two empty blocks end an archive.
-    Ok(layer.chain(io::repeat(0).take(2 * BLOCK)))
+    layer.into_inner()
 }
 
-fn header(name: &str, kind: EntryType, mode: u32, len: u64) -> io::Result<Header> {
+fn header(kind: EntryType, mode: u32, len: u64) -> Header {
     let mut header = Header::new_gnu();
-    header.set_path(name)?;
     header.set_entry_type(kind);
     header.set_mode(mode);
     header.set_uid(0);
     header.set_gid(0);
     header.set_mtime(TIME_S);
     header.set_size(len);
-    header.set_cksum();
-    Ok(header)
+    header
 }
 
 #[cfg(test)]
@@ -110,7 +124,13 @@ mod tests {
 
     fn archive(binary: &Path) -> Vec<u8> {
         let labels = vec![("a", "b".to_owned())];
-        let recipe = Recipe { binary, program: "bao", linked: &[], name: "x/y:1", labels };
+        let recipe = Recipe {
+            binary: binary.into(),
+            program: "bao".into(),
+            linked: Vec::new(),
+            name: "x/y:1".into(),
+            labels,
+        };
         let mut bytes = Vec::new();
         write(&recipe, &mut bytes).unwrap();
         bytes

@@ -1,6 +1,6 @@
 //! Finds everything on the engine that has Vaultquake's label, and removes it. Nothing without the label is touched.
 
-use super::owner_labels::{RUN, standing};
+use super::owner_labels::{OUTER_RUN, RUN, standing};
 use super::{DockerError, Engine, OwnerState};
 use bollard::query_parameters::{
     ListContainersOptions, ListNetworksOptions, ListVolumesOptions, RemoveContainerOptions,
@@ -36,10 +36,9 @@ impl Engine {
     /// Everything with our label, from one run or from all. The order is the order of removal: containers first,
     /// networks last.
     pub async fn find_ours(&self, run_id: Option<&str>) -> Result<Vec<LabelledObject>, DockerError> {
-        let label = run_id.map_or(RUN.to_owned(), |run_id| format!("{RUN}={run_id}"));
-        let filters = Some(HashMap::from([("label".to_owned(), vec![label])]));
+        let filters = Some(HashMap::from([("label".to_owned(), vec![RUN.to_owned()])]));
         let ours = |kind, name: &str, id: &str, labels: HashMap<String, String>| LabelledObject {
-            run_id: labels.get(RUN).cloned().unwrap_or_default(),
+            run_id: labels.get(OUTER_RUN).or(labels.get(RUN)).cloned().unwrap_or_default(),
             kind,
             name: name.trim_start_matches('/').to_owned(),
             id: id.to_owned(),
@@ -70,7 +69,11 @@ impl Engine {
             let (name, id) = (found.name.unwrap_or_default(), found.id.unwrap_or_default());
             ours("network", &name, &id, found.labels.unwrap_or_default())
         });
-        Ok(containers.chain(volumes).chain(networks).filter(|ours| !ours.run_id.is_empty()).collect())
+        let is_wanted = |ours: &LabelledObject| {
+            let own = ours.labels.get(RUN).filter(|own| !own.is_empty());
+            own.is_some_and(|own| run_id.is_none_or(|id| id == own || id == ours.run_id))
+        };
+        Ok(containers.chain(volumes).chain(networks).filter(is_wanted).collect())
     }
 
     /// Removes these objects, even if they are running. Continues after a failure. Returns the names of the removed

@@ -100,5 +100,7 @@ impl Engine {
 pub(super) fn endpoint(address: Ipv4Addr) -> EndpointSettings {
     let fixed =
         EndpointIpamConfig { ipv4_address: Some(address.to_string()), ..EndpointIpamConfig::default() };
-    EndpointSettings { ipam_config: Some(fixed), ..EndpointSettings::default() }
+    // With a new hardware address after a restart, the neighbours would send to the old one for up to a minute.
+    let mac_address = Some(format!("02:42:{}", address.octets().map(|part| format!("{part:02x}")).join(":")));
+    EndpointSettings { ipam_config: Some(fixed), mac_address, ..EndpointSettings::default() }
 }

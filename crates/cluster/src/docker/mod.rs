@@ -7,7 +7,7 @@
 //!   engines. The tag holds the version and a hash of the content. An image that exists is not made again.
 //! * **Each run has a network of its own.** Its subnet is the first of a list that neither the engine nor the
 //!   routes of this machine use. Nodes keep their addresses over every restart. Load and observers connect to
-//!   them directly.
+//!   them directly, from a runner container if this machine has no route to them.
 //! * **Labels name the owner of a container:** the run, the file that the run keeps locked, the process and
 //!   the machine. `clean` removes only what has the harness's label and a free lock. An owner that cannot be
 //!   checked from here counts as alive. The names are also written to `private/docker.jsonl` before anything
@@ -17,30 +17,41 @@
 //!   which is no fault of a scenario. So a run watches for the end of the engine's event stream. It then ends
 //!   as a failure of the harness (exit code 3) and removes what it can.
 
+mod address;
 mod connect;
 mod container;
 mod engine_watch;
 mod error;
 mod image;
+mod image_config;
 mod image_tarball;
 mod leftovers;
 mod limits;
 mod linked_files;
+mod locality;
 mod network;
 mod owner_labels;
 mod resource_log;
+mod runner;
+mod runner_context;
+mod runner_image;
 mod sidecar;
 mod subnet;
 
 pub use connect::{Engine, EngineInfo};
+pub(crate) use container::Extras;
 pub use container::{Bind, ContainerPlan, ContainerState, LogStream};
 pub use engine_watch::EngineWatch;
 pub use error::DockerError;
 pub use image::{Image, ImageSource, image_name};
+pub use image_config::ImageConfig;
 pub use leftovers::LabelledObject;
 pub use limits::CpuUse;
 pub(crate) use linked_files::linked_files;
 pub use owner_labels::{Owner, OwnerState};
 pub use resource_log::{CreatedObject, MadeList, made_file};
+pub use runner::{RunnerContainer, connect_to_command};
+pub use runner_context::RunnerContext;
+pub use runner_image::RunnerFiles;
 pub use sidecar::{Sidecar, SidecarPlan};
 pub use subnet::{Subnet, candidates};

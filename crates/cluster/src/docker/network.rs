@@ -14,8 +14,22 @@ impl Engine {
         name: &str,
         candidates: &[Subnet],
     ) -> Result<Subnet, DockerError> {
+        self.create_bridge(owner, name, candidates, false).await
+    }
+
+    /// An internal network has no route out.
+    pub(crate) async fn create_bridge(
+        &self,
+        owner: &Owner,
+        name: &str,
+        candidates: &[Subnet],
+        is_internal: bool,
+    ) -> Result<Subnet, DockerError> {
         let mut taken = self.subnets_of(name).await?;
-        taken.extend(routed(&std::fs::read_to_string("/proc/net/route").unwrap_or_default()));
+        // A runner container sees the routes of the engine's machine in its first process.
+        for table in ["/proc/net/route", "/proc/1/net/route"] {
+            taken.extend(routed(&std::fs::read_to_string(table).unwrap_or_default()));
+        }
         for subnet in candidates.iter().filter(|subnet| subnet.is_free(&taken)) {
             let range = IpamConfig {
                 subnet: Some(subnet.text()),
@@ -25,6 +39,7 @@ impl Engine {
             let request = NetworkCreateRequest {
                 name: name.to_owned(),
                 driver: Some("bridge".to_owned()),
+                internal: Some(is_internal),
                 labels: Some(owner.labels()),
                 ipam: Some(Ipam { config: Some(vec![range]), ..Ipam::default() }),
                 ..NetworkCreateRequest::default()
@@ -33,7 +48,8 @@ impl Engine {
             match made.map_err(DockerError::failed(format!("create the network {name}"))) {
                 Ok(_) => return Ok(*subnet),
                 // Another process took this subnet first. The next one may still be free.
-                Err(DockerError::Failed { why, .. }) if why.contains("overlaps") => {}
+                Err(DockerError::Failed { why, .. })
+                    if why.contains("overlaps") || why.contains("is already used") => {}
                 Err(error) => return Err(error),
             }
         }

@@ -1,11 +1,14 @@
 //! Which run a container or network belongs to, according to its labels, and whether that run is still alive.
 
+use super::runner_context::RunnerContext;
 use crate::machine::{FileLock, started_ticks};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 /// The labels of everything that we create on the engine, except images.
 pub(super) const RUN: &str = "vaultquake.run";
+/// The run whose runner container created the object.
+pub(super) const OUTER_RUN: &str = "vaultquake.outer-run";
 const LOCK: &str = "vaultquake.lock";
 const PID: &str = "vaultquake.pid";
 const STARTED: &str = "vaultquake.pid-started-ticks";
@@ -42,7 +45,13 @@ impl Owner {
             (STARTED, started_ticks(pid).unwrap_or_default().to_string()),
             (HOST, host()),
         ];
-        labels.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+        let outer = RunnerContext::own().map(|own| own.labels.clone()).unwrap_or_default();
+        labels.into_iter().map(|(name, value)| (name.to_owned(), value)).chain(outer).collect()
+    }
+
+    pub(super) fn labels_for_runner(&self) -> HashMap<String, String> {
+        let renamed = |(name, value)| (if name == RUN { OUTER_RUN.to_owned() } else { name }, value);
+        self.labels().into_iter().map(renamed).collect()
     }
 }
 

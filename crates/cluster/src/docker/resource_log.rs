@@ -8,7 +8,7 @@ use vaultquake_model::record::{DurableLines, RecordError};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreatedObject {
     pub run_id: String,
-    /// `network` or `container`.
+    /// `network`, `volume` or `container`.
     pub kind: String,
     pub name: String,
 }

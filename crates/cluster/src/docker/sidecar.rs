@@ -7,6 +7,7 @@ use bollard::query_parameters::{AttachContainerOptions, CreateContainerOptions};
 use futures_util::StreamExt;
 use std::time::Duration;
 use tokio::io::{AsyncBufRead, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::task::JoinHandle;
 
 /// The size of the buffer between the engine and the reader.
 const WAITING_BYTES: usize = 64 << 10;
@@ -56,16 +57,30 @@ impl Engine {
             cmd: Some(arguments.to_vec()),
             user: Some("0:0".to_owned()),
             env: Some(vec!["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin".to_owned()]),
-            labels: Some(owner.labels()),
             host_config: Some(host),
+            ..ContainerCreateBody::default()
+        };
+        Ok(self.start_attached(owner, name, body).await?.0)
+    }
+
+    /// The task returns the beginning of the container's error output, once it has ended.
+    pub(super) async fn start_attached(
+        &self,
+        owner: &Owner,
+        name: &str,
+        body: ContainerCreateBody,
+    ) -> Result<(Sidecar, JoinHandle<String>), DockerError> {
+        let body = ContainerCreateBody {
+            labels: Some(owner.labels()),
             open_stdin: Some(true),
             stdin_once: Some(true),
             attach_stdin: Some(true),
             attach_stdout: Some(true),
-            ..ContainerCreateBody::default()
+            attach_stderr: Some(true),
+            ..body
         };
         let options =
-            CreateContainerOptions { name: Some(name.clone()), ..CreateContainerOptions::default() };
+            CreateContainerOptions { name: Some(name.to_owned()), ..CreateContainerOptions::default() };
         let made = self.api.create_container(Some(options), body).await;
         made.map_err(DockerError::failed(format!("create the container {name}")))?;
         // Attached before the start, so that no output is missed.
@@ -73,6 +88,9 @@ impl Engine {
             stream: true,
             stdin: true,
             stdout: true,
+            stderr: true,
+            // Podman looks for them even without a terminal.
+            detach_keys: Some(String::new()),
             ..AttachContainerOptions::default()
         };
         let attached = self.api.attach_container(name, Some(attach)).await;
@@ -80,15 +98,17 @@ impl Engine {
         self.start_container(name).await?;
         let (mut near, far) = tokio::io::duplex(WAITING_BYTES);
         let mut stream = attached.output;
-        tokio::spawn(async move {
+        let errors = tokio::spawn(async move {
+            let mut errors = String::new();
             while let Some(Ok(output)) = stream.next().await {
-                if let LogOutput::StdOut { message } = output
-                    && near.write_all(&message).await.is_err()
-                {
-                    break;
+                match output {
+                    LogOutput::StdOut { message } => drop(near.write_all(&message).await),
+                    other if errors.len() < WAITING_BYTES => errors += &other.to_string(),
+                    _ => {}
                 }
             }
+            errors
         });
-        Ok(Sidecar { input: Box::new(attached.input), output: Box::new(BufReader::new(far)) })
+        Ok((Sidecar { input: Box::new(attached.input), output: Box::new(BufReader::new(far)) }, errors))
     }
 }

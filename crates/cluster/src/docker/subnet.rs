@@ -20,6 +20,10 @@ impl Subnet {
         self.host(1)
     }
 
+    pub(crate) fn runner(&self) -> Ipv4Addr {
+        self.host(2)
+    }
+
     /// The fixed address of a node, counted from 0. The node keeps it across restarts.
     pub fn node(&self, index: usize) -> Ipv4Addr {
         self.host(FIRST_NODE + index as u32)

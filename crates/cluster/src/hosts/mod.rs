@@ -20,8 +20,9 @@ mod supervised;
 #[cfg(test)]
 mod tests;
 
+pub use crate::machine::tunnel::Stream;
 pub use files::{HostFiles, WORKING_FOLDER, inside};
 pub use host::Host;
 pub use network::{Network, lacks_namespaces};
-pub use relay::{Relay, Stream};
+pub use relay::Relay;
 pub use supervised::Supervised;

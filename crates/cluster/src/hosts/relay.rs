@@ -1,17 +1,14 @@
 //! Serves the connections of one port, usually by joining each with one on the other side of the sandbox.
 
 use crate::machine::priority;
+use crate::machine::tunnel::Stream;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::LazyLock;
-use tokio::io::{AsyncRead, AsyncWrite, copy_bidirectional};
+use tokio::io::copy_bidirectional;
 use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
-
-pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
 /// Requests must not wait for a thread that has other work.
 static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {

@@ -22,6 +22,7 @@ pub mod cpu;
 mod current_exe;
 mod disk_throttle;
 mod file_lock;
+pub mod folder_archive;
 mod frozen_disk;
 pub mod idle_work;
 pub mod lock;
@@ -41,6 +42,7 @@ mod sha256;
 mod socket_path;
 pub mod sockets;
 mod system_info;
+pub(crate) mod tunnel;
 
 pub use blocking::blocking;
 pub use child::{ChildProcess, describe, poll_for, poll_until};

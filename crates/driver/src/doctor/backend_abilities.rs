@@ -19,7 +19,7 @@ pub struct AbilityRow {
 pub fn ability_table(diagnoses: &[Diagnosis]) -> Vec<AbilityRow> {
     let lacks = |name| diagnoses.iter().any(|seen| seen.name == name && seen.state != State::Works);
     let has_docker = diagnoses.iter().any(|seen| seen.name == DOCKER && seen.state == State::Works);
-    let row = |ability| AbilityRow {
+    let row = |ability: Ability| AbilityRow {
         ability,
         process: match ability {
             Ability::Pause if lacks(PAUSING) => None,
@@ -29,6 +29,7 @@ pub fn ability_table(diagnoses: &[Diagnosis]) -> Vec<AbilityRow> {
         attach: capabilities::of_attach(ability),
         docker: match ability {
             Ability::ShiftClock if lacks(CONTAINER_CLOCK) => None,
+            _ if lacks(ability.name()) => None,
             _ => has_docker.then(|| capabilities::of_docker(ability)),
         },
     };

@@ -12,6 +12,7 @@ pub(super) const PROCESS: &str = "backend process";
 /// The name of the row for the docker backend.
 pub(super) const DOCKER: &str = "backend docker";
 
+pub(super) const PACKETS: &str = "packet filtering";
 /// Only the fault `pause` needs this.
 pub(super) const PAUSING: &str = "pausing a process";
 
@@ -94,7 +95,10 @@ fn docker(probes: &Probes) -> Diagnosis {
                        no container engine";
     match &probes.docker {
         Err(why) => missing(DOCKER, why.as_str(), WAY),
-        Ok(EngineInfo { unsuitable: Some(why), .. }) => missing(DOCKER, why.as_str(), WAY),
+        Ok(EngineInfo { unsuitable: Some(why), version, os, .. }) => works(
+            DOCKER,
+            format!("can run scenarios, with the load in a container, because {why}; engine {version}, {os}"),
+        ),
         Ok(EngineInfo { version, api_version, os, .. }) => works(
             DOCKER,
             format!(
@@ -198,7 +202,7 @@ fn check(name: &'static str, seen: &Result<(), String>, good: &str, way_out: &st
 }
 
 fn links(probes: &Probes) -> Diagnosis {
-    const NAME: &str = "packet filtering";
+    const NAME: &str = PACKETS;
     match &probes.links {
         Ok(Ok(means)) => {
             works(NAME, format!("nftables inside a node's network namespace; packets are delayed by {means}"))
@@ -442,11 +446,11 @@ mod tests {
     }
 
     #[test]
-    fn docker_is_missing_without_a_suitable_engine() {
+    fn docker_is_missing_without_an_engine() {
         let with = |docker| diagnose(&Probes { docker, ..bare() });
         for (seen, expected) in [
             (with(Ok(engine(None))), State::Works),
-            (with(Ok(engine(Some("it is rootless")))), State::Missing),
+            (with(Ok(engine(Some("it is rootless")))), State::Works),
             (with(Err("nobody answers".to_owned())), State::Missing),
         ] {
             assert_eq!(state(&seen, DOCKER), expected);

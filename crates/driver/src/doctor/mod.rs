@@ -4,6 +4,7 @@
 
 mod backend_abilities;
 mod diagnose;
+mod engine_limits;
 mod probe;
 mod render;
 
@@ -13,7 +14,7 @@ pub use probe::{Probes, probe};
 pub use render::render;
 
 use std::path::Path;
-use vaultquake_cluster::backend::docker;
+
 use vaultquake_cluster::machine::{lacks_loop_disks, process_clock};
 use vaultquake_cluster::server::ProvisionOptions;
 
@@ -26,7 +27,7 @@ pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
     all.insert(place, diagnose::hosts(vaultquake_cluster::hosts::lacks_namespaces()));
     all.insert(place, diagnose::loop_disks(lacks_loop_disks()));
     if all.iter().any(|seen| seen.name == diagnose::DOCKER && seen.state == State::Works) {
-        all.insert(place, diagnose::clock(diagnose::CONTAINER_CLOCK, docker::clock_unsupported()));
+        engine_limits::add(&mut all, place);
     }
     all.insert(place, diagnose::clock(diagnose::PROCESS_CLOCK, process_clock::unsupported()));
     all

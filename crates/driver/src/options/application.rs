@@ -12,7 +12,7 @@ use vaultquake_model::{Application, ClientRole, ConfigFile, InvariantId, Program
 
 #[derive(Args, Clone, Serialize)]
 pub struct ApplicationOptions {
-    /// Your application, as a line for the shell. It runs unchanged in place of the scenario's, and is judged by its requests
+    /// Your application, as a line for the shell or as image:REF. It runs unchanged in place of the scenario's, and is judged by its requests
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     #[serde(serialize_with = "secret")]
     pub app: Option<String>,
@@ -38,7 +38,10 @@ impl ApplicationOptions {
             id += "-2";
         }
         let (folder, timeout, failed) = Default::default();
-        let command = ["sh", "-c", line].map(str::to_owned).into();
+        let command = match line.starts_with("image:") {
+            true => line.split_whitespace().map(str::to_owned).collect(),
+            false => ["sh", "-c", line].map(str::to_owned).into(),
+        };
         let program = Program { command, folder, timeout, failed, requires: None, found: None, server: None };
         let (probe, secrets) =
             (self.probe.clone(), self.app_secrets.as_deref().map(read).transpose().context("--app-secrets")?);

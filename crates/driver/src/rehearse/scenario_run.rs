@@ -3,31 +3,20 @@
 use super::sandbox_launcher::CheckedSnapshot;
 use crate::exit::Exit;
 use crate::progress_output::Console;
+use crate::run_end::End;
 use crate::runtime::run_blocking;
-use serde::{Deserialize, Serialize};
 use std::fs;
 use std::sync::Arc;
 use std::time::Instant;
-use vaultquake_cluster::bootstrap::BootstrapError;
+
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_rehearsal::preflight::other_version;
 use vaultquake_rehearsal::sandbox::{Installed, RunPlan, Sandbox, Task};
-use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
+use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop};
 
 /// The file in the private folder in which the sandbox leaves its [`End`].
 const END: &str = "end.json";
-
-/// How the run in the sandbox ended.
-#[derive(Serialize, Deserialize)]
-enum End {
-    Ran,
-    /// Vaultquake itself failed after the setup.
-    HarnessError(String),
-    WrongKeys(String),
-    Unsupported(String),
-    Failed(String),
-}
 
 impl CheckedSnapshot {
     /// Adds what reports must say about the copy.
@@ -95,17 +84,8 @@ impl CheckedSnapshot {
         let end = fs::read(&path).ok().and_then(|text| serde_json::from_slice(&text).ok());
         let _ = fs::remove_file(path);
         done.map_err(|error| RunError::SetUp(error.why))?;
-        match end {
-            Some(End::Ran) => Ok(()),
-            Some(End::HarnessError(why)) => {
-                stop.ask(StopReason::Trouble(why));
-                Ok(())
-            }
-            Some(End::WrongKeys(why)) => Err(BootstrapError::WrongKeys(why).into()),
-            Some(End::Unsupported(what)) => Err(RunError::Unsupported { backend: "process", what }),
-            Some(End::Failed(why)) => Err(RunError::SetUp(why)),
-            None => Err(RunError::SetUp("the sandbox ended with the error above".to_owned())),
-        }
+        end.unwrap_or_else(|| End::Failed("the sandbox ended with the error above".into()))
+            .into_result("process", stop)
     }
 }
 
@@ -147,14 +127,7 @@ pub(super) fn run_inside(sandbox: &Sandbox, stop: &Stop) -> Result<Exit> {
     lines.finish();
     copied.kms_close_for_good();
     sandbox.check_for_leaks()?;
-    let end = match (ended, stop.reason()) {
-        (Ok(()), Some(StopReason::Trouble(why))) => End::HarnessError(why),
-        (Ok(()), _) => End::Ran,
-        (Err(RunError::Bootstrap(BootstrapError::WrongKeys(why))), _) => End::WrongKeys(why),
-        (Err(RunError::Unsupported { what, .. }), _) => End::Unsupported(what),
-        (Err(error), _) => End::Failed(error.to_string()),
-    };
-    let text = serde_json::to_vec(&end).expect("it is plain text");
+    let text = serde_json::to_vec(&End::of(ended, stop)).expect("it is plain text");
     folder.write_secret(END, &text)?;
     Ok(Exit::Pass)
 }

@@ -227,6 +227,8 @@ impl<'d> Description<'d> {
             files.iter().copied().flat_map(GivenFile::differences).chain(process_differences(&given)),
         );
         self.origins.files = has_files.then(|| file_names(files.iter().map(|file| &file.source.file)));
+        let runs_image = self.spec.server.as_ref().is_some_and(|server| server.starts_with("image:"));
+        self.origins.has_image = !runs_image && given.iter().any(|given| given.has_image());
         self.spec.hosts = given.iter().map(|host| host.node_host()).collect();
         self.spec.is_rewritten = deployment.twin.rewrite == Some(true);
         self.spec.config = Some(deployment.server.config.clone());

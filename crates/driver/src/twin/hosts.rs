@@ -61,6 +61,10 @@ pub struct GivenHost {
 }
 
 impl GivenHost {
+    pub fn has_image(&self) -> bool {
+        self.host.process.has_image
+    }
+
     pub fn node_host(&self) -> NodeHost {
         let ServerHost { names, shared_names, process, .. } = self.host.clone();
         NodeHost {

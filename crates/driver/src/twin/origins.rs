@@ -32,6 +32,8 @@ pub struct Origins {
     pub route: Option<String>,
     /// The source of their number, unless that is a guess or the scenario's.
     pub voters: Option<String>,
+    /// Whether the team's servers run in an image, and the twin's do not.
+    pub has_image: bool,
     pub dead_voters: Vec<String>,
     /// Drills have the balancer and the clients of the user in their own files, and their limits decide nothing.
     pub is_of_drills: bool,
@@ -68,6 +70,9 @@ impl Origins {
     pub fn of_run(&self, scenario: &Scenario, server: &Server) -> Provenance {
         let mut own = Self::default();
         self.add_server(server, &mut own);
+        if self.has_image {
+            own.stand_in("the server's program for your image and its entrypoint");
+        }
         self.add_voters(scenario, &mut own);
         self.add_files(scenario, &mut own);
         self.add_route(scenario, &mut own);

@@ -62,7 +62,7 @@ fn is_long_form(word: &str, name: &str, namespace: Option<&str>) -> bool {
 }
 
 fn supervised(server: &Server, workload: &Node, container: &Node) -> ServerProcess {
-    let mut process = ServerProcess::at(&container.place);
+    let mut process = ServerProcess::in_container(&container.place);
     let pod = workload.at(POD).unwrap_or(workload);
     let back_off = RestartPolicy::endless("of the kubelet", Span::from_secs(10));
     process.supervisor.restart = Some(RestartPolicy { max_delay: Some(Span::from_secs(300)), ..back_off });

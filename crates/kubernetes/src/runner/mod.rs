@@ -17,13 +17,11 @@ mod pod_patch;
 pub mod pod_state;
 mod program_bundle;
 mod reach;
-mod results_archive;
 
 pub use clean::{clean, remove_cuts};
 pub use pod_manifest::{CONTAINER, HOME, Placement, manifest};
 pub use pod_patch::PodPatch;
 pub use program_bundle::{ProgramBundle, own_program};
-pub use results_archive::{pack, unpack};
 
 use crate::api::{Handle, KubeApi, KubeError};
 use crate::rbac_role::{ApiAction, RUNNER as POD, Scope};
@@ -32,7 +30,7 @@ use k8s_openapi::api::core::v1::{Event, Node, Pod};
 use kube::api::{DeleteParams, ListParams, LogParams, Preconditions};
 use kube::{Resource, ResourceExt};
 use pod_state::{PodState, lacking_processor, state_of, way_out};
-use results_archive::compress;
+use program_bundle::compress;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;

@@ -3,7 +3,9 @@
 use elf::ElfBytes;
 use elf::abi::DT_SONAME;
 use elf::endian::AnyEndian;
+use flate2::{Compression, write::GzEncoder};
 use std::collections::BTreeSet;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -45,6 +47,11 @@ fn starter(loader: Option<&str>) -> String {
         None => format!("{HOME}/program"),
     };
     format!("#!/bin/sh\nexport VAULTQUAKE_PROGRAM={HOME}/vaultquake\nexec {run} \"$@\"\n")
+}
+
+pub(super) fn compress(content: &[u8]) -> Vec<u8> {
+    let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
+    packed.write_all(content).and_then(|()| packed.finish()).expect("memory can be written")
 }
 
 pub fn own_program() -> io::Result<ProgramBundle> {

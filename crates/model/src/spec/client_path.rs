@@ -60,7 +60,7 @@ impl ClientPath {
             .iter_mut()
             .map(|it| &mut it.program)
             .chain(of_clients)
-            .chain(self.applications.iter_mut().map(|it| &mut it.program))
+            .chain(self.applications.iter_mut().map(|it| &mut it.program).filter(|it| it.image().is_none()))
     }
 }
 
@@ -172,6 +172,10 @@ pub struct Application {
 
 impl Application {
     pub const RECOVERS_WITHIN: Span = Span::from_secs(20);
+
+    pub fn is_probed_by_url(&self) -> bool {
+        self.probe.as_ref().is_some_and(|probe| probe.starts_with("http://") || probe.starts_with("https://"))
+    }
 }
 
 /// What a client's file meets in production, as far as the user's other files show it.

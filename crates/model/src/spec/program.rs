@@ -36,6 +36,12 @@ impl Program {
         self.command.iter().skip(1).map(filled).collect()
     }
 
+    /// The image that an application names in place of a program, as `image:REF`.
+    #[doc(hidden)]
+    pub fn image(&self) -> Option<&str> {
+        self.command.first()?.strip_prefix("image:")
+    }
+
     pub fn working_folder(&self) -> &Path {
         Path::new(if self.folder.is_empty() { "." } else { &self.folder })
     }

@@ -10,7 +10,7 @@ use crate::document::{Block, Format, Table, each, group, list, with_code};
 use crate::number_format::coarse_duration;
 use crate::twin::twin_lines;
 use vaultquake_model::{
-    BalancerHandling, Difference, Effect, PlanStep, RehearsalReport, RollbackMethod, UpgradePlan, Verdict,
+    BalancerHandling, DifferenceRow, Effect, PlanStep, RehearsalReport, RollbackMethod, UpgradePlan, Verdict,
     counted,
 };
 
@@ -70,7 +70,7 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
 }
 
 /// The unusual requests that fail afterwards, or get another response.
-fn changed(whole: &RehearsalReport, is_shown: fn(&Difference) -> bool) -> String {
+fn changed(whole: &RehearsalReport, is_shown: fn(&DifferenceRow) -> bool) -> String {
     let rows = whole.clients.iter().flat_map(|clients| &clients.differences);
     let changed = rows.filter(|row| row.access == Effect::Same && row.before.status < 400 && is_shown(row));
     Vec::from_iter(changed.map(|row| &*row.request)).join("; ")

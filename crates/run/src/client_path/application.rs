@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use vaultquake_client::{TlsMaterial, TlsVersions};
+use vaultquake_cluster::backend::docker::{ApplicationContainer, StartedContainer};
 use vaultquake_cluster::backend::{Node, TenantAccess};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
 use vaultquake_cluster::machine::run_program;
@@ -41,7 +42,9 @@ const CA_VARIABLES: [&str; 6] = [
 pub(super) struct RunningApplication {
     pub spec: Application,
     pub ledger: Arc<Ledger>,
+    /// For an image it has only the variables.
     command: Command,
+    container: Option<Arc<ApplicationContainer>>,
     folder: PathBuf,
     port: ReservedPort,
     http: reqwest::Client,
@@ -49,9 +52,30 @@ pub(super) struct RunningApplication {
     life: Mutex<Life>,
 }
 
+enum Instance {
+    Process(Box<Process>),
+    Container(StartedContainer),
+}
+
+impl Instance {
+    /// How it ended, or the error of the engine.
+    fn ended(&mut self) -> Option<Result<String, String>> {
+        match self {
+            Self::Process(process) => process.ended().map(Ok),
+            Self::Container(container) => Some(
+                container
+                    .ended()?
+                    .as_ref()
+                    .map(|code| format!("exit code {code}"))
+                    .map_err(ToString::to_string),
+            ),
+        }
+    }
+}
+
 #[derive(Default)]
 struct Life {
-    process: Option<Process>,
+    process: Option<Instance>,
     began_during_fault: bool,
     awaits_restart: bool,
     is_healthy: Option<bool>,
@@ -72,13 +96,9 @@ impl RunningApplication {
         let files = [(ROLE_ID_FILE, &*access.role_id), (SECRET_ID_FILE, &access.secret_id)];
         let (folder, port) = (setting.folder(&spec.id, Some(trust), &files)?, ports::reserve(1)?.remove(0));
 
-        let mut command = command_of(&spec.program)?;
-        command.args(spec.program.arguments("{mount}", "{path}")).current_dir(spec.program.working_folder());
-        // Those of the user would lead it to another cluster.
-        let is_of_a_cluster = |name: &str| name.starts_with("VAULT_") || name.starts_with("BAO_");
-        command
-            .envs(std::env::vars_os().filter(|(name, _)| !is_of_a_cluster(&name.to_string_lossy())))
-            .envs(NO_CALLS_OUT);
+        let image = spec.program.image().zip(setting.docker);
+        let mut command = if image.is_some() { Command::new("") } else { local_command(spec)? };
+        command.envs(NO_CALLS_OUT);
         for prefix in ["VAULT", "BAO"] {
             let values = [
                 ("ADDR", &recorder.url),
@@ -100,6 +120,16 @@ impl RunningApplication {
         command.env("VQ_APPROLE_MOUNT", setting.approle_mount()).env("PORT", port.port().to_string());
         command.envs(setting.database.iter().flat_map(|database| database.variables()));
 
+        let mut container = None;
+        if let Some((image, docker)) = image {
+            let env = command
+                .get_envs()
+                .filter_map(|(name, value)| Some(format!("{}={}", name.display(), value?.display())))
+                .collect();
+            let arguments = spec.program.command[1..].to_vec();
+            container =
+                Some(docker.create_application(&spec.id, image, arguments, env, &folder).await?.into());
+        }
         let tls = TlsMaterial::unverified(None)?.client_config(TlsVersions::All)?;
         let http = reqwest::Client::builder()
             .no_proxy()
@@ -111,13 +141,14 @@ impl RunningApplication {
             spec: spec.clone(),
             ledger,
             command,
+            container,
             folder,
             port,
             http,
             token,
             life: Mutex::default(),
         });
-        if spec.probe.as_deref().is_some_and(is_url) && application.check_health().await == Some(true) {
+        if spec.is_probed_by_url() && application.check_health().await == Some(true) {
             bail!("its health check passes before it runs; end the program that listens there");
         }
         recorder.spawn(application.clone().supervise());
@@ -128,17 +159,26 @@ impl RunningApplication {
     pub fn start(&self, during_fault: bool) {
         self.ledger.give_token(&self.token.0, self.token.1);
         self.ledger.note_start(during_fault);
-        let mut life = Life { began_during_fault: during_fault, ..Life::default() };
-        match Process::start(copy(&self.command), &self.folder, None, Vec::new()) {
-            Ok(process) => life.process = Some(process),
-            Err(why) => {
-                self.ledger.journal.write(Event::HarnessError {
-                    reason: format!("{} could not be started: {why}", self.spec.id),
-                });
-                life.why_ended = Some(why.into());
+        let started = match &self.container {
+            Some(container) => Ok(Instance::Container(container.start())),
+            None => Process::start(copy(&self.command), &self.folder, None, Vec::new())
+                .map(|it| Instance::Process(it.into())),
+        };
+        *self.life.lock().unwrap() = match started {
+            Ok(process) => {
+                Life { process: Some(process), began_during_fault: during_fault, ..Life::default() }
             }
-        }
-        *self.life.lock().unwrap() = life;
+            Err(why) => self.failed(why.into()),
+        };
+    }
+
+    /// That is no failure of the application.
+    fn failed(&self, why: String) -> Life {
+        self.ledger.record(ApplicationEvent::Stopped);
+        self.ledger
+            .journal
+            .write(Event::HarnessError { reason: format!("{} could not be run: {why}", self.spec.id) });
+        Life { why_ended: Some(why), ..Life::default() }
     }
 
     pub fn stop(&self) {
@@ -189,7 +229,10 @@ impl RunningApplication {
         loop {
             sleep(CHECK_EVERY).await;
             let mut life = self.life.lock().unwrap();
-            if let Some(how) = life.process.as_mut().and_then(Process::ended) {
+            let ended = life.process.as_mut().and_then(Instance::ended);
+            if let Some(Err(why)) = ended {
+                *life = self.failed(why);
+            } else if let Some(Ok(how)) = ended {
                 let is_restarted = self.spec.restart || life.began_during_fault && !self.ledger.is_served();
                 *life = Life {
                     awaits_restart: is_restarted,
@@ -216,7 +259,7 @@ impl RunningApplication {
     /// `None` if it has no health check.
     async fn check_health(&self) -> Option<bool> {
         let probe = self.spec.probe.as_ref()?.replace("{port}", &self.port.port().to_string());
-        if is_url(&probe) {
+        if self.spec.is_probed_by_url() {
             return Some(
                 self.http.get(probe).send().await.is_ok_and(|response| response.status().is_success()),
             );
@@ -232,8 +275,13 @@ impl RunningApplication {
     }
 }
 
-fn is_url(probe: &str) -> bool {
-    probe.starts_with("http://") || probe.starts_with("https://")
+fn local_command(spec: &Application) -> Result<Command> {
+    let mut command = command_of(&spec.program)?;
+    command.args(spec.program.arguments("{mount}", "{path}")).current_dir(spec.program.working_folder());
+    // Those of the user would lead it to another cluster.
+    let is_of_a_cluster = |name: &str| name.starts_with("VAULT_") || name.starts_with("BAO_");
+    command.envs(std::env::vars_os().filter(|(name, _)| !is_of_a_cluster(&name.to_string_lossy())));
+    Ok(command)
 }
 
 fn token_ttl(spec: &Application, setting: &Setting) -> Duration {

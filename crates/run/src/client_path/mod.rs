@@ -24,7 +24,7 @@ mod role;
 mod setting;
 mod watch;
 
-pub(crate) use balancer::name_balanced_hosts;
+pub(crate) use balancer::{NginxBuild, name_balanced_hosts};
 pub use pod_client::{place_clients_in_pods, pod_command};
 pub use pod_starts::PodStarter;
 pub use recorded::Recorded;

@@ -30,6 +30,7 @@ pub struct Setting<'a> {
     pub about_to_make: &'a (dyn Fn(&CreatedResource) -> Result<(), RecordError> + Sync),
     pub ca_file: Option<&'a Path>,
     pub hosted: Option<&'a crate::site::HostedNodes>,
+    pub docker: Option<&'a vaultquake_cluster::backend::docker::DockerCluster>,
     pub account: &'a crate::site::Account,
     pub view: &'a Arc<ClusterView>,
     pub access: &'a Credentials,

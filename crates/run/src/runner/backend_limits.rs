@@ -30,7 +30,6 @@ pub fn refusal_on(backend: SuiteBackend, scenario: &Scenario, server: &Server) -
             path.has_pods() || scenario.load.iter().any(|load| is_unknown(&load.route)),
             "its load goes through a service that only Kubernetes or an attached cluster has",
         ),
-        (backend == SuiteBackend::Docker && !path.is_empty(), "balancers and clients need --backend process"),
         (
             scenario.blueprint.seal.kind == SealKind::Static && server.is_vault(),
             "HashiCorp Vault has no static seal; only OpenBao has one",
@@ -62,6 +61,13 @@ fn lacking_ability(backend: SuiteBackend, scenario: &Scenario) -> Option<String>
         (_, Ability::LosePackets | Ability::FillDisk) if scenario.deployment.hosts.are_used() => None,
         (SuiteBackend::Process, _) => capabilities::of_process(ability).lacks(),
     };
+    first_lacking(scenario, lacks)
+}
+
+pub(super) fn first_lacking(
+    scenario: &Scenario,
+    lacks: impl Fn(Ability) -> Option<String>,
+) -> Option<String> {
     scenario.possible_steps().find_map(|step| {
         let mut needs = of_step(&step).needs().into_iter();
         needs.find_map(|ability| {
@@ -72,7 +78,15 @@ fn lacking_ability(backend: SuiteBackend, scenario: &Scenario) -> Option<String>
 
 fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), RunError> {
     host_setup::refuse_unsupported(scenario)?;
+    let has_image =
+        scenario.deployment.client_path.applications.iter().any(|it| it.program.image().is_some());
     let backend = match nodes {
+        Nodes::Processes | Nodes::Copies if has_image => {
+            return Err(RunError::Unsupported {
+                backend: "process",
+                what: "an application that is an image needs --backend docker".into(),
+            });
+        }
         Nodes::Processes | Nodes::Copies => return Ok(()),
         Nodes::Containers => "docker",
         Nodes::Attached => "attach",

@@ -52,6 +52,7 @@ impl IdleCluster {
             about_to_make: &|_| Ok(()),
             ca_file: cluster.ca_file(),
             hosted: testbed.hosted.as_deref(),
+            docker: testbed.docker.as_deref(),
             account: &testbed.account,
             view: &membership::first_view(scenario, cluster).into(),
             access: &access,

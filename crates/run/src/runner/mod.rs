@@ -30,6 +30,7 @@ mod backend_limits;
 mod before_upgrade;
 mod blame_server;
 mod collect_evidence;
+pub mod container_needs;
 mod copy_inspection;
 mod copy_setup;
 mod disk_setup;

@@ -255,7 +255,7 @@ fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(),
     let backend = match backend {
         _ if path.is_empty() => return Ok(()),
         BackendChoice::Attach { file, .. } if path.has_pods() && pod_command(file).is_some() => return Ok(()),
-        BackendChoice::Docker { .. } => "docker",
+        BackendChoice::Docker { .. } if path.has_pods() => "docker",
         BackendChoice::Attach { .. } => "attach",
         _ if path.has_pods() => "process",
         _ => return Ok(()),
@@ -263,7 +263,7 @@ fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(),
     let what = if path.has_pods() {
         "a client that uses a service of Kubernetes is a pod, which needs `--backend kubernetes`"
     } else if !path.applications.is_empty() {
-        "applications need `--backend process`; `--like` gives them a twin of your cluster"
+        "applications need `--backend process` or `docker`; `--like` gives them a twin of your cluster"
     } else if has_flags {
         "`balancers`, and `clients` that are no pods, need `--backend process`"
     } else {

@@ -1,5 +1,6 @@
 //! The runner's messages to the person at the terminal.
 
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use vaultquake_model::Phase;
 
@@ -16,7 +17,7 @@ pub trait Progress: vaultquake_cluster::bootstrap::Progress {
 }
 
 /// How far a long run has come. Times count from the start of the load.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct RunStatus {
     pub elapsed: Duration,
     pub planned: Duration,
@@ -27,7 +28,7 @@ pub struct RunStatus {
     pub budget: Option<ErrorBudget>,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct ErrorBudget {
     /// The failed requests of a load divided by its rate, for the load that has lost most.
     pub used: Duration,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 use tokio::sync::watch;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum StopReason {
     /// A signal: the run heals, collects, reports and exits with 130.
     Interrupted(String),

@@ -57,7 +57,7 @@ pub struct Testbed {
     pub(super) other_cluster: Option<Arc<OtherCluster>>,
     /// Set in a rehearsal, for the way back.
     pub(super) before_upgrade: Arc<std::sync::OnceLock<super::before_upgrade::BeforeUpgrade>>,
-    docker: Option<Arc<DockerCluster>>,
+    pub(super) docker: Option<Arc<DockerCluster>>,
     pub(super) saved: Option<SavedState>,
     /// The parent folder for the files and the log of a database that the run starts.
     private: PathBuf,
@@ -419,7 +419,7 @@ impl Testbed {
     ) -> Result<Vec<String>, RunError> {
         match &self.attached {
             Some(attached) => attached.survey(scenario, to).await,
-            None => Ok(Vec::new()),
+            None => Ok(self.docker.as_deref().map(DockerCluster::remarks).unwrap_or_default()),
         }
     }
 

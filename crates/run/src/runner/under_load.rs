@@ -309,6 +309,7 @@ impl Run<'_> {
             about_to_make: &|made| testbed.about_to_make(made),
             ca_file: testbed.cluster.ca_file(),
             hosted: testbed.hosted.as_deref(),
+            docker: testbed.docker.as_deref(),
             account: &testbed.account,
             view,
             access,

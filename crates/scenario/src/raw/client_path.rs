@@ -114,7 +114,7 @@ pub(crate) struct RawApplication {
     #[schemars(with = "NameText")]
     pub id: Text,
     /// The program and its arguments. It runs in the folder of this file, with your environment and the cluster's VAULT_ADDR,
-    /// VAULT_CACERT, VAULT_TOKEN, VAULT_ROLE_ID and VAULT_SECRET_ID.
+    /// VAULT_CACERT, VAULT_TOKEN, VAULT_ROLE_ID and VAULT_SECRET_ID. With `--backend docker`, the program may be `image:REF`.
     #[schemars(length(min = 1))]
     pub command: Spanned<Vec<Text>>,
     /// Its address: `leader`, `standby`, a node id, or `service:ID`. Defaults to the first balancer, or else `leader`.

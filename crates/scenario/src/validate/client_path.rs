@@ -261,7 +261,12 @@ fn application(
     blueprint: Option<&Blueprint>,
 ) -> Option<Application> {
     let id = checker.kebab_case(&raw.id, "id");
-    let command = program::command(checker, &raw.command, &["{server}"]);
+    let command = match &raw.command.value[..] {
+        words @ [first, ..] if first.value.starts_with("image:") => {
+            Some(words.iter().map(|word| word.value.clone()).collect())
+        }
+        _ => program::command(checker, &raw.command, &["{server}"]),
+    };
     let approle = role(checker, raw.approle.as_ref().unwrap_or(&RawClientRole::default()));
     let within = checker.whole_seconds(raw.recovers_within.as_ref(), Span::from_secs(1));
     let probe = raw.probe.as_ref().and_then(|text| checker.not_blank(text, "probe"));

@@ -2,8 +2,7 @@
 
 use crate::backend::ClusterError;
 use crate::machine::{blocking, process_clock};
-use std::os::fd::AsRawFd;
-use std::os::unix::net::UnixStream;
+
 use tokio::sync::Mutex;
 
 const NOT_VISIBLE: &str = "the containers' processes are on another machine or in another PID namespace";
@@ -33,32 +32,10 @@ async fn shift(pid: Option<u32>, by_s: i64) -> Result<(), ClusterError> {
     shifted.unwrap_or_else(|error| Err(error.into())).map_err(|error| ClusterError::Failed(error.into()))
 }
 
-/// Why this user cannot shift the clock of a container.
+/// Why this user cannot shift the clock of a container on this machine.
 pub fn clock_unsupported() -> Option<String> {
-    let host = std::env::var("DOCKER_HOST").unwrap_or_else(|_| "unix:///var/run/docker.sock".to_owned());
-    if host.strip_prefix("unix://").is_none_or(has_invisible_listener) {
-        return Some(NOT_VISIBLE.to_owned());
-    }
     let scope = std::fs::read_to_string("/proc/sys/kernel/yama/ptrace_scope");
     let needs_root = scope.is_ok_and(|scope| scope.trim() != "0") && !rustix::process::geteuid().is_root();
     let yama = "kernel.yama.ptrace_scope lets only root trace the process of a container";
     process_clock::unsupported().or_else(|| needs_root.then(|| yama.to_owned()))
-}
-
-/// The kernel reports a peer outside our PID namespace as process 0, which `rustix` cannot represent.
-fn has_invisible_listener(socket: &str) -> bool {
-    let Ok(stream) = UnixStream::connect(socket) else { return false };
-    let (mut peer, mut size) =
-        (libc::ucred { pid: -1, uid: 0, gid: 0 }, size_of::<libc::ucred>() as libc::socklen_t);
-    // SAFETY: the kernel writes at most `size` bytes to `peer`.
-    unsafe {
-        libc::getsockopt(
-            stream.as_raw_fd(),
-            libc::SOL_SOCKET,
-            libc::SO_PEERCRED,
-            (&raw mut peer).cast(),
-            &mut size,
-        )
-    };
-    peer.pid == 0
 }

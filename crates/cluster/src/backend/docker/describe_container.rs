@@ -2,6 +2,7 @@
 
 use crate::backend::Node;
 use crate::docker::ContainerState;
+use crate::machine::process_tree::with_children;
 use std::io;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -12,13 +13,19 @@ pub(super) const CONNECT_WITHIN: Duration = Duration::from_millis(250);
 /// several attempts.
 pub(super) const FOUND_AGAIN_WITHIN: Duration = Duration::from_secs(5);
 
-/// The process id, if it is valid on this machine. It is not if the engine runs elsewhere, or in another process
+/// The server's process id, if it is valid on this machine. It is not if the engine runs elsewhere, or in another process
 /// namespace.
 pub(super) fn visible_pid(state: &ContainerState) -> Option<u32> {
-    let is_its = |pid: &u32| {
-        std::fs::read_to_string(format!("/proc/{pid}/cgroup")).is_ok_and(|text| text.contains(&state.id))
-    };
-    state.pid.filter(is_its)
+    let read =
+        |pid: u32, file: &str| std::fs::read_to_string(format!("/proc/{pid}/{file}")).unwrap_or_default();
+    // A rootless container may have no control group, but mounts its host name from a folder with its id.
+    let first = state
+        .pid
+        .filter(|pid| ["cgroup", "mountinfo"].iter().any(|file| read(*pid, file).contains(&state.id)))?;
+    // An entrypoint may stay as the parent of the server, which has several threads.
+    let mut line =
+        std::iter::successors(Some(first), |pid| with_children(*pid).into_iter().skip(1).next_back());
+    line.find(|pid| !read(*pid, "status").contains("Threads:\t1\n")).or(Some(first))
 }
 
 pub(super) fn describe_state(state: &ContainerState) -> String {

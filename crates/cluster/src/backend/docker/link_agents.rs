@@ -2,7 +2,7 @@
 //! container for each node.
 
 use crate::backend::{ClusterError, LinkNeeds, Node};
-use crate::docker::{Bind, Engine, MadeList, Owner, SidecarPlan};
+use crate::docker::{Bind, Engine, MadeList, Owner, RunnerContext, SidecarPlan};
 use crate::netns::{AgentLauncher, Controller, Member, NamespaceOf, Pipe, agent_files};
 use async_trait::async_trait;
 use std::path::PathBuf;
@@ -44,7 +44,11 @@ impl NodeLinks {
         made: &MadeList,
     ) -> Result<Instant, ClusterError> {
         let entrance: Arc<dyn AgentLauncher> = match pid {
-            Some(pid) if rustix::process::geteuid().is_root() && !self.options.always_beside => {
+            Some(pid)
+                if rustix::process::geteuid().is_root()
+                    && !self.options.always_beside
+                    && RunnerContext::own().is_none() =>
+            {
                 Arc::new(NamespaceOf::process(pid, &self.options.exe).map_err(ClusterError::Failed)?)
             }
             _ => {
@@ -57,11 +61,18 @@ impl NodeLinks {
         Ok(self.controller.attend(node, entrance).await?)
     }
 
+    pub fn sidecar_name(&self, node: &NodeId) -> String {
+        self.owner.name(&format!("link-{node}"))
+    }
+
     async fn plan(&self, node: &NodeId, container: &str) -> Result<SidecarPlan, String> {
-        let files = agent_files(&self.options.exe).await?;
+        let (image, files) = match RunnerContext::own() {
+            Some(runner) => (&runner.image, Vec::new()),
+            None => (&self.image, agent_files(&self.options.exe).await?),
+        };
         Ok(SidecarPlan {
-            name: self.owner.name(&format!("link-{node}")),
-            image: self.image.clone(),
+            name: self.sidecar_name(node),
+            image: image.clone(),
             command: vec![self.options.exe.display().to_string(), "link-agent".to_owned()],
             binds: files.into_iter().map(|path| Bind { path, read_only: true }).collect(),
             beside: container.to_owned(),

@@ -2,8 +2,8 @@
 //!
 //! * **Containers share the run's folder.** A node's folder is mounted at the same path, and the server runs
 //!   as the user who started the harness. So its files can be read and removed without the engine and stay as
-//!   evidence, and the paths in its log are true. There are no volumes to lose. Configuration and keys are
-//!   mounted read-only.
+//!   evidence, and the paths in its log are true. Configuration and keys are mounted read-only. In a runner
+//!   container the folder is in a volume. A team's image keeps its own user.
 //! * **Certificates are mounted as a folder,** not as files: a file that replaces a mounted file is not
 //!   visible in the container.
 //! * **A killed container looks like a lost machine.** Its network vanishes with it, so packets to it get no
@@ -16,13 +16,19 @@
 //!   synchronous write takes in the same control group. A kernel with version 1 refuses a memory limit below
 //!   what it cannot reclaim. There the limit is lowered step by step until the node needs more than it has.
 
+mod abilities;
+mod application;
 mod clock;
 mod copy_log;
 mod describe_container;
 mod link_agents;
+mod node_image;
 mod nodes;
 mod resource_fault;
 
+pub use abilities::{NEEDS_LOCAL_ENGINE, engine_lacks};
+pub use application::{ApplicationContainer, StartedContainer};
 pub use clock::clock_unsupported;
 pub use link_agents::LinkOptions;
+pub use node_image::licence_variable;
 pub use nodes::{DockerCluster, DockerClusterError, DockerOptions, NodeContainer};

@@ -1,26 +1,27 @@
 //! The cluster of containers: creates their network, starts and signals them, and collects evidence.
 
-use super::clock::{ContainerClock, clock_unsupported};
+use super::abilities::engine_lacks;
+use super::clock::ContainerClock;
 use super::copy_log::LogCopy;
 use super::describe_container::{CONNECT_WITHIN, connecting, describe_state, visible_pid};
 use super::link_agents::{LinkOptions, NodeLinks};
+use super::node_image::{NodeImage, open_to_any_user};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
-use crate::backend::licence::{Licence, licence};
+
 use crate::backend::node_config::{NodeAddresses, ServerSettings};
 use crate::backend::node_folders::{self, DiskNeeds, NodeFolder, NodeServices};
 use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, Links, Node, NodeFiles, SealStanza, Signal,
-    UnexpectedExit, capabilities,
+    UnexpectedExit,
 };
 use crate::docker::{
-    Bind, ContainerPlan, ContainerState, DockerError, Engine, EngineWatch, MadeList, Owner, candidates,
-    made_file,
+    ContainerState, DockerError, Engine, EngineWatch, MadeList, Owner, RunnerContext, candidates, made_file,
 };
 use crate::machine::MountedDisk;
-use crate::server::NO_CALLS_OUT;
 use async_trait::async_trait;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -56,9 +57,9 @@ pub struct DockerOptions<'a> {
 
 pub struct DockerCluster {
     pub(super) engine: Engine,
-    owner: Owner,
+    pub(super) owner: Owner,
     pub(super) network: String,
-    made: MadeList,
+    pub(super) made: MadeList,
     watch: EngineWatch,
     nodes: Vec<Node>,
     founders: usize,
@@ -66,9 +67,8 @@ pub struct DockerCluster {
     ca_file: Option<PathBuf>,
     ca: Option<RunCa>,
     gateway: Ipv4Addr,
-    image: String,
-    program: String,
-    upgrade_to: Option<(String, String)>,
+    image: NodeImage,
+    upgrade_to: Option<NodeImage>,
     links: Option<NodeLinks>,
     is_shut_down: AtomicBool,
 }
@@ -76,8 +76,9 @@ pub struct DockerCluster {
 pub(super) struct Slot {
     pub container: String,
     pub folder: NodeFolder,
-    /// The plan from which the container was created, for a container that replaces it.
-    plan: ContainerPlan,
+    address: Ipv4Addr,
+    /// Its files then stay closed to the user of a later image, as they would in production.
+    has_run_as_root: AtomicBool,
     log: LogCopy,
     /// Whether the server has been asked to end since its last start.
     exit_expected: AtomicBool,
@@ -119,6 +120,7 @@ pub(super) const REACTS_WITHIN: Duration = Duration::from_secs(10);
 const EVERY: Duration = Duration::from_millis(10);
 /// Each query costs the engine processor time that the other nodes need.
 const START_EVERY: Duration = Duration::from_millis(25);
+const THROUGH_TUNNEL_EVERY: Duration = Duration::from_millis(100);
 
 impl From<DockerError> for ClusterError {
     fn from(error: DockerError) -> Self {
@@ -132,6 +134,11 @@ impl DockerCluster {
     pub async fn prepare(options: DockerOptions<'_>) -> Result<Self, DockerClusterError> {
         let engine = Engine::connect().await?;
         engine.check()?;
+        let image = NodeImage::inspect(&engine, (options.image, options.program)).await?;
+        let upgrade_to = match options.upgrade_to {
+            Some(next) => Some(NodeImage::inspect(&engine, next).await?),
+            None => None,
+        };
         let made = MadeList::open(&made_file(options.private))?;
         let mut cluster = Self {
             watch: engine.watch(&options.owner),
@@ -145,9 +152,8 @@ impl DockerCluster {
             ca_file: None,
             ca: None,
             gateway: Ipv4Addr::LOCALHOST,
-            image: options.image.to_owned(),
-            program: options.program.to_owned(),
-            upgrade_to: options.upgrade_to.map(|(image, program)| (image.to_owned(), program.to_owned())),
+            image,
+            upgrade_to,
             links: None,
             is_shut_down: AtomicBool::new(false),
         };
@@ -164,8 +170,15 @@ impl DockerCluster {
         let run_id = &self.owner.run_id;
         let seed = run_id.bytes().fold(0u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
         self.made.about_to_make(run_id, "network", &self.network)?;
-        let subnet = self.engine.create_network(&self.owner, &self.network, &candidates(seed)).await?;
+        let subnet = self
+            .engine
+            .create_bridge(&self.owner, &self.network, &candidates(seed), self.runs_an_entrypoint())
+            .await?;
         self.gateway = subnet.gateway();
+        if let Some(runner) = RunnerContext::own() {
+            self.gateway = subnet.runner();
+            self.engine.reconnect_container(&runner.container, &self.network, self.gateway).await?;
+        }
         self.founders = usize::from(options.blueprint.nodes);
         let all = self.founders + options.deployment.membership.spare_nodes;
         let addresses = (0..all).map(|index| NodeAddresses {
@@ -186,33 +199,21 @@ impl DockerCluster {
             options.logs,
             &addresses,
             &options.disks,
-            &NodeServices { host: subnet.gateway(), seal: options.seal, collector: options.collector },
+            &NodeServices { host: self.gateway, seal: options.seal, collector: options.collector },
         )?;
         for (index, (node, folder)) in prepared.nodes.iter().zip(prepared.folders).enumerate() {
             let container = self.owner.name(node.id.as_str());
             self.made.about_to_make(run_id, "container", &container)?;
-            let plan = ContainerPlan {
-                name: container.clone(),
-                image: options.image.to_owned(),
-                command: vec![
-                    options.program.to_owned(),
-                    "server".to_owned(),
-                    format!("-config={}", folder.config().display()),
-                ],
-                // The files that the server writes then belong to our own user, and can be read and removed without
-                // the engine.
-                user: format!("{}:{}", rustix::process::geteuid(), rustix::process::getegid()),
-                working_dir: Some(folder.root.clone()),
-                env: environment(&folder.root)?,
-                binds: binds(&folder),
-                network: Some((self.network.clone(), subnet.node(index))),
-            };
-            self.engine.create_container(&self.owner, &plan).await?;
+            let address = subnet.node(index);
+            self.image
+                .create(&self.engine, &self.owner, &container, &folder, (self.network.clone(), address))
+                .await?;
             self.slots.push(Slot {
                 log: LogCopy::new(self.engine.clone(), container.clone(), folder.log.clone()),
                 container,
                 folder,
-                plan,
+                address,
+                has_run_as_root: AtomicBool::new(false),
                 exit_expected: AtomicBool::new(false),
                 pid: Mutex::new(None),
                 clock: ContainerClock::default(),
@@ -228,12 +229,33 @@ impl DockerCluster {
     /// between the nodes.
     pub fn with_links(mut self, options: LinkOptions) -> Self {
         if options.needs.peers || options.needs.clients {
-            self.links = Some(NodeLinks::new(options, &self.engine, &self.owner, &self.image, &self.nodes));
+            self.links =
+                Some(NodeLinks::new(options, &self.engine, &self.owner, &self.image.id, &self.nodes));
         }
         self
     }
 
-    /// The address of this machine, as the nodes reach it.
+    /// What reports must say about the images.
+    pub fn remarks(&self) -> Vec<String> {
+        let next = self.upgrade_to.as_ref().and_then(|image| image.remark("the next image"));
+        self.image.remark("the image").into_iter().chain(next).collect()
+    }
+
+    /// A team's entrypoint may switch to any user, and call anything.
+    fn runs_an_entrypoint(&self) -> bool {
+        self.upgrade_to.iter().chain([&self.image]).any(NodeImage::runs_as_it_is)
+    }
+
+    fn open_files<'p>(&self, slot: &'p Slot, more: Option<&'p Path>) -> Result<(), ClusterError> {
+        let tls = slot.folder.certificate.as_ref().and_then(|files| files.cert_file.parent());
+        let opened =
+            tls.into_iter().chain(more).filter(|_| self.runs_an_entrypoint()).try_for_each(open_to_any_user);
+        opened.map_err(|error| {
+            ClusterError::Failed(format!("cannot open the files of {}: {error}", slot.container))
+        })
+    }
+
+    /// The address of this process, as the nodes reach it.
     pub fn gateway(&self) -> Ipv4Addr {
         self.gateway
     }
@@ -256,6 +278,14 @@ impl DockerCluster {
         Ok((&self.nodes[index], &self.slots[index]))
     }
 
+    /// Podman keeps a container and its address for as long as another one shares its network.
+    async fn dismiss_link_agent(&self, id: &NodeId) -> Result<(), DockerError> {
+        match self.links.as_ref().filter(|_| self.engine.features.is_podman) {
+            Some(links) => self.engine.remove_container(&links.sidecar_name(id)).await,
+            None => Ok(()),
+        }
+    }
+
     /// Asks the engine until the container has the wanted state.
     pub(super) async fn wait_for(
         &self,
@@ -264,7 +294,8 @@ impl DockerCluster {
         within: Duration,
         fits: impl Fn(&ContainerState) -> bool,
     ) -> Result<ContainerState, ClusterError> {
-        let seen = wait_until(what, within, EVERY, || async {
+        let every = if RunnerContext::own().is_some() { THROUGH_TUNNEL_EVERY } else { EVERY };
+        let seen = wait_until(what, within, every, || async {
             match self.engine.inspect_container(&slot.container).await {
                 Ok(state) if fits(&state) => Ok(state),
                 Ok(state) => Err(describe_state(&state)),
@@ -290,6 +321,10 @@ impl DockerCluster {
         let kills = self.slots.iter().map(|slot| self.engine.signal_container(&slot.container, "SIGKILL"));
         futures_util::future::join_all(kills).await;
         futures_util::future::join_all(self.slots.iter().map(|slot| slot.log.finish())).await;
+        if let Some(runner) = RunnerContext::own() {
+            // If it fails, so does the removal of the network.
+            let _ = self.engine.disconnect_container(&runner.container, &self.network).await;
+        }
         let (_, mut errors) = self.engine.remove_run(&self.owner.run_id).await;
         let closed = self.slots.iter().map(|slot| slot.folder.close_disks());
         errors.extend(
@@ -302,30 +337,6 @@ impl DockerCluster {
             false => Err(format!("{}; `vaultquake clean` tries again", errors.join("; "))),
         }
     }
-}
-
-/// The environment of a server in a container. The file with the licence does not exist in the container, so the text
-/// of the licence is passed instead.
-fn environment(home: &Path) -> io::Result<Vec<String>> {
-    let mut all = vec![format!("HOME={}", home.display()), "TZ=UTC".to_owned()];
-    all.extend(NO_CALLS_OUT.map(|(name, value)| format!("{name}={value}")));
-    let licence = match licence() {
-        Some(Licence::Text(text)) => Some(text),
-        Some(Licence::File(path)) => Some(std::fs::read_to_string(path)?.trim().to_owned()),
-        None => None,
-    };
-    all.extend(licence.map(|text| format!("{}={text}", Licence::TEXT)));
-    Ok(all)
-}
-
-/// The node's folder, and the files and folders that the server may only read.
-fn binds(folder: &NodeFolder) -> Vec<Bind> {
-    let read_only = |path: &Path| Bind { path: path.to_owned(), read_only: true };
-    // The folder is mounted, not the files: a file that replaces a mounted file is not visible in the container.
-    let tls = folder.certificate.as_ref().and_then(|certificate| certificate.cert_file.parent());
-    let mut binds = vec![Bind { path: folder.root.clone(), read_only: false }, read_only(&folder.config())];
-    binds.extend(tls.map(read_only));
-    binds
 }
 
 #[async_trait]
@@ -343,10 +354,7 @@ impl Cluster for DockerCluster {
     }
 
     fn lacks(&self, ability: Ability) -> Option<String> {
-        match ability {
-            Ability::ShiftClock => clock_unsupported(),
-            _ => capabilities::of_docker(ability).lacks(),
-        }
+        engine_lacks(&self.engine, RunnerContext::own().is_some(), ability)
     }
 
     async fn signal(&self, id: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
@@ -404,9 +412,9 @@ impl Cluster for DockerCluster {
     }
 
     async fn replace(&self, id: &NodeId, edition: UpgradeSide) -> Result<FaultEvidence, ClusterError> {
-        let next = self.upgrade_to.as_ref().map(|(image, program)| (image, program));
-        let picked = edition.pick((&self.image, &self.program), next);
-        let (image, program) = picked.ok_or_else(ClusterError::no_second_version)?;
+        let image = edition
+            .pick(&self.image, self.upgrade_to.as_ref())
+            .ok_or_else(ClusterError::no_second_version)?;
         let took = match self.ended(id).await {
             // The server has already ended, so there is nothing to stop.
             Some(evidence) => FaultEvidence { at: Instant::now(), evidence },
@@ -414,20 +422,25 @@ impl Cluster for DockerCluster {
         };
         let slot = self.slot(id)?.1;
         slot.log.begin_anew().await;
+        self.dismiss_link_agent(id).await?;
         // Everything that the node must keep is in its folder, outside the container.
         self.engine.remove_container(&slot.container).await?;
-        let mut plan = ContainerPlan { image: image.clone(), ..slot.plan.clone() };
-        // The program of another product has another name.
-        if let Some(first) = plan.command.first_mut() {
-            first.clone_from(program);
-        }
-        self.engine.create_container(&self.owner, &plan).await?;
+        image
+            .create(
+                &self.engine,
+                &self.owner,
+                &slot.container,
+                &slot.folder,
+                (self.network.clone(), slot.address),
+            )
+            .await?;
         Ok(took)
     }
 
     async fn certify(&self, id: &NodeId, validity: Validity) -> Result<String, ClusterError> {
         let (node, slot) = self.slot(id)?;
-        slot.folder.certify(self.ca.as_ref(), node, validity)
+        let fingerprint = slot.folder.certify(self.ca.as_ref(), node, validity)?;
+        self.open_files(slot, None).map(|()| fingerprint)
     }
 
     async fn start(&self, id: &NodeId) -> Result<String, ClusterError> {
@@ -437,6 +450,8 @@ impl Cluster for DockerCluster {
         if before.running {
             return Err(ClusterError::NotApplicable(format!("{id} is running: {}", describe_state(&before))));
         }
+        self.open_files(slot, (!slot.has_run_as_root.load(Ordering::Relaxed)).then_some(&slot.folder.root))?;
+        self.dismiss_link_agent(id).await?;
         let began = Instant::now();
         self.engine.start_container(name).await?;
         slot.exit_expected.store(false, Ordering::Relaxed);
@@ -448,7 +463,7 @@ impl Cluster for DockerCluster {
         let _ = slot.clock.restore(pid).await;
         // The link agent comes first: until it has the map, the node accepts packets from every other node.
         let linked = match &self.links {
-            Some(links) => Some(links.attend(id, name, pid, &self.made).await?),
+            Some(links) => Some(links.attend(id, name, pid, &self.made).await),
             None => None,
         };
         slot.log.follow().await;
@@ -469,8 +484,14 @@ impl Cluster for DockerCluster {
                 said: slot.folder.files().last_words(),
             });
         }
+        // By now an entrypoint has started the server.
+        let pid = visible_pid(&state);
+        *slot.pid.lock().unwrap() = pid;
+        let store = slot.folder.on(Disk::Data).join("vault.db").metadata();
+        slot.has_run_as_root
+            .store(store.is_ok_and(|it| it.uid() == 0 && it.mode() & 0o7 == 0), Ordering::Relaxed);
         slot.clock.restore(pid).await?;
-        let linked = linked.map(|at| at.saturating_duration_since(runs).as_millis());
+        let linked = linked.transpose()?.map(|at| at.saturating_duration_since(runs).as_millis());
         let linked = linked
             .map_or(String::new(), |ms| format!("; its links had the wanted state {ms} ms after it started"));
         Ok(format!("container {} answers after {} ms{linked}", state.short_id(), began.elapsed().as_millis()))

@@ -88,6 +88,7 @@ fn describe(members: &[&Server], stack: &Stack) -> Deployed {
     deployed.facts.restarts = restarts.min_by_key(|restarts| restarts.value()).cloned().unwrap_or_default();
     deployed.facts.nodes = count(members);
     deployed.findings.extend(members.iter().find_map(|server| server.dev_mode()));
+    deployed.findings.extend(members.iter().find_map(|server| server.image_does_not_start()));
     deployed.findings.extend(members.iter().find_map(|server| server.store_without_volume()));
     for server in members {
         server.started.add_to(&mut deployed);

@@ -65,7 +65,7 @@ impl Container {
             local_config: None,
             replicas: Fact::Read(1, place.clone()),
             restarts: Fact::Unknown,
-            process: ServerProcess::at(place),
+            process: ServerProcess::in_container(place),
             trigger: Trigger::Once,
             labels: Vec::new(),
             has_health_check: false,

@@ -2,11 +2,12 @@
 
 use super::container::Container;
 use crate::address::names_the_server;
+use crate::deployers::hosts::dockerfile::ENTRYPOINT;
 use crate::deployers::hosts::started::{Started, is_configuration};
 use crate::operations::{Mode, mode};
 use crate::server::Node;
 use crate::shell::{Command, Shell, UNKNOWN, Unset, file_name, has_gap};
-use crate::{Code, Fact, Facts, Finding, Harm, SHAMIR, ServerHost, release};
+use crate::{Code, Fact, Facts, FileRole, Finding, Harm, SHAMIR, ServerHost, release};
 use vaultquake_model::Product;
 
 pub struct Server<'c> {
@@ -187,6 +188,38 @@ impl<'c> Server<'c> {
             "Set its command to `server`. Copy out what you need first, because that replaces the container.";
         let found = Finding::of_harm(Code::DevMode, Harm::DoesNotStart, what).advising(advice);
         (mode(&self.command) == Some(Mode::DevServer)).then(|| found.at([self.container.place.clone()]))
+    }
+
+    pub fn image_does_not_start(&self) -> Option<Finding> {
+        let Container { image, process, files, .. } = self.container;
+        let is_built = files.iter().any(|file| file.taken_for == FileRole::Dockerfile);
+        let sets_capability = image.entrypoint == [ENTRYPOINT]
+            && self.run.variables.unset != Unset::Unknown
+            && self.run.variables.values.get("SKIP_SETCAP").is_none_or(String::is_empty);
+        let what = match image
+            .name
+            .split('@')
+            .next()?
+            .rsplit_once("hashicorp/vault:")
+            .filter(|_| !is_built)?
+            .1
+        {
+            "2.0.0" if sets_capability => {
+                "The entrypoint of hashicorp/vault:2.0.0 exits as its default user unless SKIP_SETCAP is set \
+                 (hashicorp/vault#31919; read, not run)."
+            }
+            "2.0.1" if process.may_lack_mlock => {
+                "The program in hashicorp/vault:2.0.1 does not start without the capability IPC_LOCK \
+                 (hashicorp/vault#31977; read, not run)."
+            }
+            _ => return None,
+        };
+        let found = Finding::of_harm(Code::ImageNeedsCapability, Harm::DoesNotStart, what);
+        Some(
+            found
+                .advising("Start one container of this service before you replace a node.")
+                .at([self.container.place.clone()]),
+        )
     }
 
     pub fn store_without_volume(&self) -> Option<Finding> {

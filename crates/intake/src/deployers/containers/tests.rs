@@ -188,3 +188,18 @@ fn a_loop_counts_only_if_its_container_is_restarted() {
         assert!(found.notes.backups[0].file.as_ref().unwrap().value.starts_with("/vault/file"));
     }
 }
+
+#[test]
+fn two_releases_of_the_image_need_a_setting() {
+    for (tag, setting, fails) in [
+        ("2.0.0", "cap_add: [IPC_LOCK]", true),
+        ("2.0.0", "environment: [SKIP_SETCAP=1]", false),
+        ("2.0.1", "", true),
+        ("2.0.1", "cap_add: [IPC_LOCK]", false),
+        ("2.0.10", "", false),
+    ] {
+        let compose = THREE.replace("1.20.0", tag).replace("restart: always", setting);
+        let findings = one(&[("compose.yaml", &compose), ("conf/a.hcl", RAFT)]).findings;
+        assert_eq!(findings.iter().any(|it| it.code == Code::ImageNeedsCapability), fails, "{tag} {setting}");
+    }
+}

@@ -236,7 +236,7 @@ pub fn lanes(facts: &Facts) -> Vec<CredentialLane> {
         for (source, all) in life.sources(&(0.0..life.end_ms())) {
             let lapses_ms =
                 life.processes.iter().flat_map(|process| match life.sources(&process.ms).get(source) {
-                    Some(own) => lapses(life, own, process).into_iter().map(|lapse| lapse.ms).collect(),
+                    Some(own) => lapses(&life, own, process).into_iter().map(|lapse| lapse.ms).collect(),
                     None => Vec::from([process.ms.clone()]),
                 });
             let failed = life

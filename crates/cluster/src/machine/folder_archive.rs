@@ -1,9 +1,9 @@
-//! Run folders on their way out of the pod, as one compressed archive.
+//! Run folders on their way out of a runner pod or container, as one compressed archive.
 
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 /// Packs everything below a folder.
@@ -16,13 +16,8 @@ pub fn pack(folder: &Path, to: impl Write) -> io::Result<()> {
     archive.into_inner()?.finish()?.flush()
 }
 
-pub(super) fn compress(content: &[u8]) -> Vec<u8> {
-    let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
-    packed.write_all(content).and_then(|()| packed.finish()).expect("memory can be written")
-}
-
 /// Unpacks into a folder. Nothing is written outside it.
-pub fn unpack(packed: &[u8], folder: &Path) -> io::Result<()> {
+pub fn unpack(packed: impl Read, folder: &Path) -> io::Result<()> {
     let mut archive = tar::Archive::new(GzDecoder::new(packed));
     archive.set_preserve_permissions(true);
     archive.unpack(folder)
@@ -42,7 +37,7 @@ mod tests {
         std::fs::write(private.join("token"), "x").unwrap();
         let mut packed = Vec::new();
         pack(from.path(), &mut packed).unwrap();
-        unpack(&packed, to.path()).unwrap();
+        unpack(&packed[..], to.path()).unwrap();
         let private = to.path().join("run/private");
         assert_eq!(std::fs::metadata(&private).unwrap().permissions().mode() & 0o777, 0o700);
         assert_eq!(std::fs::read(private.join("token")).unwrap(), b"x");

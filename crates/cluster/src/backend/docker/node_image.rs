@@ -1,0 +1,139 @@
+//! Creates the container of a node. A team's image keeps its entrypoint, its user and its plugins.
+
+use crate::backend::licence::{Licence, licence};
+use crate::backend::node_config::set_plugin_directory;
+use crate::backend::node_folders::NodeFolder;
+use crate::docker::{Bind, ContainerPlan, DockerError, Engine, Extras, ImageConfig, Owner};
+use crate::server::NO_CALLS_OUT;
+use rustix::process::{getegid, geteuid};
+use std::fs::{self, Permissions};
+use std::io;
+use std::net::Ipv4Addr;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::path::Path;
+
+/// The makers' entrypoints add what is there, which may name the seal and the peers of a real cluster.
+const CONFIG_FOLDERS: [&str; 2] = ["/vault/config", "/openbao/config"];
+const CONFIG_VARIABLES: [&str; 2] = ["VAULT_LOCAL_CONFIG=", "BAO_LOCAL_CONFIG="];
+const PLUGIN_FOLDERS: [&str; 3] = ["/vault/plugins", "/openbao/plugins", "/usr/local/libexec/vault"];
+
+pub(super) struct NodeImage {
+    pub id: String,
+    program: String,
+    /// `None` if it is plain.
+    config: Option<ImageConfig>,
+}
+
+impl NodeImage {
+    pub async fn inspect(engine: &Engine, (id, program): (&str, &str)) -> Result<Self, DockerError> {
+        let config = Some(engine.image_config(id).await?).filter(|config| !config.is_plain(program));
+        Ok(Self { id: id.to_owned(), program: program.to_owned(), config })
+    }
+
+    /// Only root can read the files that another user's server writes.
+    fn followed(&self) -> Option<&ImageConfig> {
+        self.config.as_ref().filter(|_| geteuid().is_root())
+    }
+
+    pub fn runs_as_it_is(&self) -> bool {
+        self.followed().is_some()
+    }
+
+    /// `which` begins the sentence.
+    pub fn remark(&self, which: &str) -> Option<String> {
+        let config = self.config.as_ref()?;
+        let launcher = config.server_launcher(&self.program);
+        Some(match self.runs_as_it_is() {
+            // Its arguments may be secret.
+            true => format!(
+                "{which} starts with `{}` as its user {}, with IPC_LOCK, no route out, and the run's configuration in place of its own",
+                launcher[0],
+                if config.user.is_empty() { "root" } else { &config.user },
+            ),
+            false => format!(
+                "{which} starts without its entrypoint and its user; this scenario needs root to test them"
+            ),
+        })
+    }
+
+    pub async fn create(
+        &self,
+        engine: &Engine,
+        owner: &Owner,
+        name: &str,
+        folder: &NodeFolder,
+        network: (String, Ipv4Addr),
+    ) -> Result<(), DockerError> {
+        let failed = |error: io::Error| DockerError::Failed {
+            doing: format!("prepare {name}"),
+            why: error.to_string(),
+            status: None,
+        };
+        let mut plan = ContainerPlan {
+            name: name.to_owned(),
+            image: self.id.clone(),
+            command: vec![self.program.clone()],
+            // The files that the server writes can then be read and removed without the engine.
+            user: format!("{}:{}", geteuid(), getegid()),
+            working_dir: Some(folder.root.clone()),
+            env: environment(&folder.root).map_err(failed)?,
+            binds: binds(folder),
+            network: Some(network),
+        };
+        let mut extras = Extras::default();
+        if let Some(config) = self.followed() {
+            (plan.command, plan.user) = (config.server_launcher(&self.program), config.user.clone());
+            plan.env.extend(CONFIG_VARIABLES.map(str::to_owned));
+            extras.emptied = &CONFIG_FOLDERS;
+        }
+        plan.command.extend(["server".to_owned(), format!("-config={}", folder.config().display())]);
+        engine.create_with(owner, &plan, extras).await?;
+        for plugins in PLUGIN_FOLDERS {
+            if self.config.is_some() && engine.has_path(name, plugins).await {
+                return set_plugin_directory(&folder.config(), Path::new(plugins)).map_err(failed);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Lets any user of a container use our files. The run's private folder keeps the users of this machine out.
+pub(super) fn open_to_any_user(path: &Path) -> io::Result<()> {
+    let about = fs::symlink_metadata(path)?;
+    if about.uid() == geteuid().as_raw() && !about.is_symlink() {
+        fs::set_permissions(path, Permissions::from_mode(if about.is_dir() { 0o777 } else { 0o666 }))?;
+    }
+    if about.is_dir() {
+        fs::read_dir(path)?.try_for_each(|entry| open_to_any_user(&entry?.path()))?;
+    }
+    Ok(())
+}
+
+/// The environment of a server in a container. The file with the licence does not exist in the container, so the text
+/// of the licence is passed instead.
+fn environment(home: &Path) -> io::Result<Vec<String>> {
+    let mut all = vec![format!("HOME={}", home.display()), "TZ=UTC".to_owned()];
+    all.extend(NO_CALLS_OUT.map(|(name, value)| format!("{name}={value}")));
+    all.extend(licence_variable()?);
+    Ok(all)
+}
+
+/// As `NAME=TEXT`.
+pub fn licence_variable() -> io::Result<Option<String>> {
+    let text = match licence() {
+        Some(Licence::Text(text)) => Some(text),
+        Some(Licence::File(path)) => Some(fs::read_to_string(path)?.trim().to_owned()),
+        None => None,
+    };
+    Ok(text.map(|text| format!("{}={text}", Licence::TEXT)))
+}
+
+/// The node's folder, and the files and folders that the server may only read.
+fn binds(folder: &NodeFolder) -> Vec<Bind> {
+    let read_only = |path: &Path| Bind { path: path.to_owned(), read_only: true };
+    // The folder is mounted, not the files: a file that replaces a mounted file is not visible in the container.
+    let tls = folder.certificate.as_ref().and_then(|certificate| certificate.cert_file.parent());
+    let mut binds = vec![Bind { path: folder.root.clone(), read_only: false }, read_only(&folder.config())];
+    binds.extend(tls.map(read_only));
+    binds
+}

@@ -1,0 +1,135 @@
+//! Runs on an engine that has a network and files of its own, and is reached over TLS.
+
+use crate::harness::{
+    RUN_WITHIN, Running, fast, finish, long_kill, place, result, signal, vaultquake, wait_for,
+};
+use crate::live::copied::{FROM, TO};
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use tempfile::TempDir;
+use vaultquake_cluster::server::ServerBinary;
+
+const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/engine");
+
+struct RemoteEngine {
+    script: Child,
+    folder: TempDir,
+    host: String,
+}
+
+impl RemoteEngine {
+    fn start() -> Self {
+        let (folder, mut command) = (tempfile::tempdir().unwrap(), Command::new(format!("{FILES}/remote")));
+        let mut script =
+            command.arg(folder.path()).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let host = BufReader::new(script.stdout.take().unwrap()).lines().next().expect("an engine").unwrap();
+        Self { script, folder, host }
+    }
+
+    fn aim(&self, mut command: Command, words: &str) -> Command {
+        command.envs([("DOCKER_HOST", &*self.host), ("DOCKER_TLS_VERIFY", "1"), ("DOCKER_BUILDKIT", "0")]);
+        command.env("DOCKER_CERT_PATH", self.folder.path()).args(words.split_whitespace());
+        command
+    }
+
+    fn docker(&self, words: &str) -> String {
+        output(&mut self.aim(Command::new("docker"), words))
+    }
+
+    fn build(&self, tag: &str, server: &str, refusal: &str) {
+        output(&mut self.aim(vaultquake(), &format!("server image {server}")));
+        let base = self.docker(&format!("images --quiet vaultquake/{}-*", server.replace('@', ":")));
+        let context = place(&format!("image-{tag}"));
+        output(Command::new("cp").args(["-r", &format!("{FILES}/team/."), "/bin/busybox"]).arg(&context));
+        let build = format!("build --tag team:{tag} --build-arg SERVER={base} --build-arg REFUSAL={refusal}");
+        output(self.aim(Command::new("docker"), &build).arg(context));
+    }
+
+    fn run(&self, place: &Path, scenario: &str, more: &str) -> Running {
+        fs::write(place.join("scenario.yaml"), scenario).unwrap();
+        let words = format!("run scenario.yaml --backend docker --out out {more}");
+        Running::start(place, self.aim(vaultquake(), &words).current_dir(place))
+    }
+
+    fn objects(&self) -> String {
+        ["ps --all", "volume ls", "network ls --filter type=custom"]
+            .map(|list| self.docker(&format!("{list} --quiet")))
+            .concat()
+    }
+}
+
+impl Drop for RemoteEngine {
+    fn drop(&mut self) {
+        // This closes its input.
+        let _ = self.script.wait();
+    }
+}
+
+fn output(command: &mut Command) -> String {
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{command:?}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// One test, because an engine takes long to get its images.
+pub fn needs_only_the_api(_: &ServerBinary) {
+    let engine = RemoteEngine::start();
+    doctor_and_run_refuse_the_same(&engine);
+    images_run_as_they_are(&engine);
+    signals_leave_nothing_that_clean_does_not_remove(&engine);
+}
+
+fn doctor_and_run_refuse_the_same(engine: &RemoteEngine) {
+    let why = "a runner container lacks the privileges";
+    let full = fast("{ at: 0s, fill-data: leader, heal_after: 5s }");
+    engine.run(&place("refused"), &full, "").end(RUN_WITHIN).expect_stderr(&["unsupported", why]);
+    let doctor = output(&mut engine.aim(vaultquake(), "doctor"));
+    assert!(doctor.contains(why) && doctor.contains("reached over TCP"), "{doctor}");
+}
+
+fn images_run_as_they_are(engine: &RemoteEngine) {
+    engine.build("old", FROM, "");
+    engine.build("new", TO, "");
+    let scenario = include_str!("../../engine/every-fault.yaml");
+    let run =
+        finish(engine.run(&place("every-fault"), scenario, "--from image:team:old --to image:team:new"));
+    run.ended.expect_code(0);
+    assert_eq!(result(&run.folder).faults.iter().filter(|fault| fault.applied_ms.is_some()).count(), 6);
+    let log = fs::read_to_string(run.folder.logs().join("n2.log")).unwrap();
+    assert!(log.contains("entered as 100"), "{log}");
+
+    engine.build("broken", TO, "unable-to-set-capabilities");
+    let run = finish(engine.run(&place("broken"), &long_kill(), "--server image:team:broken"));
+    run.ended.expect_code(3);
+    run.ended.expect_stderr(&["unable-to-set-capabilities"]);
+    let config = fs::read_to_string(run.folder.private().join("nodes/n1/server.hcl")).unwrap();
+    assert!(config.contains("/openbao/plugins"));
+    assert_eq!(engine.objects(), "");
+}
+
+fn signals_leave_nothing_that_clean_does_not_remove(engine: &RemoteEngine) {
+    let under_load = |name: &str| {
+        let run = engine.run(&place(name), &long_kill(), "");
+        wait_for("the load", RUN_WITHIN, || run.stderr().contains("phase warm-up").then_some(()));
+        run
+    };
+    let run = under_load("interrupted");
+    signal(run.pid(), "INT");
+    let run = finish(run);
+    run.ended.expect_code(130);
+    assert!(run.folder.root().join("report.html").is_file());
+    assert_eq!(engine.objects(), "");
+
+    let (run, elsewhere) = (under_load("killed"), place("elsewhere"));
+    let clean = || output(engine.aim(vaultquake(), "clean").arg(&elsewhere));
+    let has_load = || !engine.docker("ps --quiet --filter name=runner").is_empty();
+    assert!(clean().contains("nothing was left") && has_load());
+    signal(run.pid(), "KILL");
+    run.end(RUN_WITHIN);
+    wait_for("the end of the load", RUN_WITHIN / 10, || (!has_load()).then_some(()));
+    let theirs = engine.docker("volume create vq-000000-runner");
+    clean();
+    assert_eq!(engine.objects(), theirs);
+}
