@@ -122,12 +122,15 @@ fn signals_leave_nothing_that_clean_does_not_remove(engine: &RemoteEngine) {
     assert!(run.folder.root().join("report.html").is_file());
     assert_eq!(engine.objects(), "");
 
-    let (run, elsewhere) = (under_load("killed"), place("elsewhere"));
+    let (mut run, elsewhere) = (under_load("killed"), place("elsewhere"));
     let clean = || output(engine.aim(vaultquake(), "clean").arg(&elsewhere));
     let has_load = || !engine.docker("ps --quiet --filter name=runner").is_empty();
     assert!(clean().contains("nothing was left") && has_load());
+    let folder = run.folder();
     signal(run.pid(), "KILL");
     run.end(RUN_WITHIN);
+    let on_another_engine = vaultquake().arg("clean").arg(folder.root()).output().unwrap();
+    assert!(String::from_utf8_lossy(&on_another_engine.stderr).contains("may be left on the engine at"));
     wait_for("the end of the load", RUN_WITHIN / 10, || (!has_load()).then_some(()));
     let theirs = engine.docker("volume create vq-000000-runner");
     clean();

@@ -100,6 +100,11 @@ impl Engine {
         matches!(tokio::time::timeout(ANSWERS_WITHIN, self.api.ping()).await, Ok(Ok(_)))
     }
 
+    /// Its socket or its URL.
+    pub fn location(&self) -> String {
+        self.address.text()
+    }
+
     pub fn info(&self) -> &EngineInfo {
         &self.info
     }

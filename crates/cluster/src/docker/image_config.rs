@@ -20,10 +20,15 @@ impl ImageConfig {
         let end = words.iter().position(|word| word == "server").unwrap_or(self.entrypoint.len());
         let mut launcher = words[..end].to_vec();
         // A line for the shell takes no arguments.
-        if launcher.get(1).is_some_and(|word| word == "-c") {
+        if launcher.first().is_some_and(|word| word.ends_with("sh"))
+            && launcher.iter().any(|word| word.starts_with('-') && word.ends_with('c'))
+        {
             launcher.clear();
         }
-        if launcher.last().is_none_or(|word| word == "--") {
+        if launcher
+            .last()
+            .is_none_or(|word| ["--", "tini", "dumb-init"].iter().any(|end| word.ends_with(end)))
+        {
             launcher.push(program.to_owned());
         }
         // A node runs in its own folder.
@@ -73,6 +78,8 @@ mod tests {
             ("/opt/vault server", "-config=/a", "/opt/vault"),
             ("./start.sh", "", "/app/start.sh"),
             ("/bin/sh -c start", "", "vault"),
+            ("bash -o pipefail -ec start", "", "vault"),
+            ("dumb-init", "/start", "dumb-init vault"),
             ("", "", "vault"),
         ] {
             let image = ImageConfig {

@@ -24,6 +24,9 @@ pub struct MadeList {
 }
 
 impl MadeList {
+    /// The kind of the entry that says where the objects of a runner container are.
+    pub const ENGINE: &str = "engine";
+
     pub fn open(path: &Path) -> Result<Self, RecordError> {
         Ok(Self { path: path.to_owned(), lines: DurableLines::open(path)? })
     }

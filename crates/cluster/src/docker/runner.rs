@@ -35,6 +35,7 @@ impl Engine {
         made: &MadeList,
     ) -> Result<RunnerContainer> {
         let name = owner.name("runner");
+        made.about_to_make(&owner.run_id, MadeList::ENGINE, &self.location())?;
         made.about_to_make(&owner.run_id, "volume", &name)?;
         made.about_to_make(&owner.run_id, "container", &name)?;
         let volume = VolumeCreateRequest {

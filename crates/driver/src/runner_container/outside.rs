@@ -33,7 +33,8 @@ pub fn run_beside_nodes(
     }
     let failed = |why: Error| RunError::SetUp(why.into());
     let runtime = runtime().map_err(|error| failed(error.into()))?;
-    let (engine, why) = runtime.block_on(prepare(&request, &*progress)).map_err(failed)?;
+    let (engine, why) =
+        runtime.block_on(unless_stopped(stop, prepare(&request, &*progress))).map_err(failed)?;
     let why = match (why, container_needs::refusal(&engine, &request.scenario)) {
         (Some(why), None) => why,
         (Some(why), Some(what)) if engine.check().is_err() => {
@@ -47,6 +48,13 @@ pub fn run_beside_nodes(
     request.overrides.push(remark);
     let run = Run { engine, folder, progress: &*progress, stop };
     runtime.block_on(run.start_and_remove(request)).map_err(failed)?.into_result("docker", stop)
+}
+
+async fn unless_stopped<T>(stop: &Stop, work: impl Future<Output = Result<T>>) -> Result<T> {
+    tokio::select! {
+        done = work => done,
+        () = stop.asked() => bail!("it was stopped before it began"),
+    }
 }
 
 /// Pulls the images of applications. Returns the reason for a runner container, if there is one.
@@ -86,10 +94,7 @@ impl Run<'_> {
             folder.keep_blueprint(&file)?;
         }
         let (files, say) = (container_needs::files(&mut request).await?, |text: &str| progress.note(text));
-        let image = tokio::select! {
-            image = engine.runner_image(files, &say) => image?,
-            () = stop.asked() => bail!("it was stopped before it began"),
-        };
+        let image = unless_stopped(stop, engine.runner_image(files, &say)).await?;
         let (job, env) =
             (Job::of(request).ok_or("the nodes are no containers")?, Vec::from_iter(licence_variable()?));
         let owner = Owner { run_id: random_run_id(), lock: std::path::absolute(folder.lock())? };

@@ -3,6 +3,7 @@
 use super::Cleaned;
 use std::collections::BTreeMap;
 use vaultquake_cluster::docker::{DockerError, Engine, LabelledObject, MadeList, OwnerState, made_file};
+use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 
@@ -16,13 +17,19 @@ pub(super) async fn clean_made(folder: &RunFolder, cleaned: &mut Cleaned) {
 
 async fn try_clean_made(folder: &RunFolder, cleaned: &mut Cleaned) -> Result<()> {
     let list = made_file(&folder.private());
-    let made = MadeList::read(&list)?;
+    let mut made = MadeList::read(&list)?;
+    let location = made.extract_if(.., |made| made.kind == MadeList::ENGINE).next().map(|it| it.name);
     let Some(run_id) = made.first().map(|made| made.run_id.as_str()) else { return Ok(()) };
     let engine = Engine::connect().await.explain(|error| {
         let names: Vec<_> = made.iter().map(|made| format!("{} {}", made.kind, made.name)).collect();
         format!("{} may be left: {error}", names.join(", "))
     })?;
     let (removed, errors) = engine.remove_run(run_id).await;
+    if let Some(other) = location.filter(|other| removed.is_empty() && *other != engine.location()) {
+        bail!(
+            "its containers may be left on the engine at {other}; choose that with DOCKER_HOST or DOCKER_CONTEXT"
+        );
+    }
     let is_clean = errors.is_empty();
     cleaned.trouble.extend(errors);
     if !removed.is_empty() {

@@ -14,7 +14,9 @@ use std::path::Path;
 
 /// The makers' entrypoints add what is there, which may name the seal and the peers of a real cluster.
 const CONFIG_FOLDERS: [&str; 2] = ["/vault/config", "/openbao/config"];
-const CONFIG_VARIABLES: [&str; 2] = ["VAULT_LOCAL_CONFIG=", "BAO_LOCAL_CONFIG="];
+/// They would override the run's configuration.
+const CONFIG_VARIABLES: [&str; 7] =
+    ["LOCAL_CONFIG", "SEAL_TYPE", "API_ADDR", "REDIRECT_ADDR", "CLUSTER_ADDR", "RAFT_NODE_ID", "RAFT_PATH"];
 const PLUGIN_FOLDERS: [&str; 3] = ["/vault/plugins", "/openbao/plugins", "/usr/local/libexec/vault"];
 
 pub(super) struct NodeImage {
@@ -35,6 +37,10 @@ impl NodeImage {
         self.config.as_ref().filter(|_| geteuid().is_root())
     }
 
+    pub fn is_plain(&self) -> bool {
+        self.config.is_none()
+    }
+
     pub fn runs_as_it_is(&self) -> bool {
         self.followed().is_some()
     }
@@ -46,7 +52,7 @@ impl NodeImage {
         Some(match self.runs_as_it_is() {
             // Its arguments may be secret.
             true => format!(
-                "{which} starts with `{}` as its user {}, with IPC_LOCK, no route out, and the run's configuration in place of its own",
+                "{which} starts with `{}` as its user {}, with IPC_LOCK, no route out, and the run's command and configuration in place of its own",
                 launcher[0],
                 if config.user.is_empty() { "root" } else { &config.user },
             ),
@@ -80,10 +86,13 @@ impl NodeImage {
             binds: binds(folder),
             network: Some(network),
         };
+        plan.env.extend(
+            CONFIG_VARIABLES.iter().flat_map(|name| [format!("VAULT_{name}="), format!("BAO_{name}=")]),
+        );
         let mut extras = Extras::default();
         if let Some(config) = self.followed() {
             (plan.command, plan.user) = (config.server_launcher(&self.program), config.user.clone());
-            plan.env.extend(CONFIG_VARIABLES.map(str::to_owned));
+
             extras.emptied = &CONFIG_FOLDERS;
         }
         plan.command.extend(["server".to_owned(), format!("-config={}", folder.config().display())]);
@@ -92,6 +101,11 @@ impl NodeImage {
             if self.config.is_some() && engine.has_path(name, plugins).await {
                 return set_plugin_directory(&folder.config(), Path::new(plugins)).map_err(failed);
             }
+        }
+        // The image before this one may have had plugins.
+        let config = fs::read_to_string(folder.config()).map_err(failed)?;
+        if PLUGIN_FOLDERS.iter().any(|plugins| config.contains(&format!("{plugins:?}"))) {
+            set_plugin_directory(&folder.config(), Path::new("")).map_err(failed)?;
         }
         Ok(())
     }

@@ -170,10 +170,10 @@ impl DockerCluster {
         let run_id = &self.owner.run_id;
         let seed = run_id.bytes().fold(0u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
         self.made.about_to_make(run_id, "network", &self.network)?;
-        let subnet = self
-            .engine
-            .create_bridge(&self.owner, &self.network, &candidates(seed), self.runs_an_entrypoint())
-            .await?;
+        // A team's image may call anything.
+        let is_internal = !self.upgrade_to.iter().chain([&self.image]).all(NodeImage::is_plain);
+        let subnet =
+            self.engine.create_bridge(&self.owner, &self.network, &candidates(seed), is_internal).await?;
         self.gateway = subnet.gateway();
         if let Some(runner) = RunnerContext::own() {
             self.gateway = subnet.runner();
@@ -241,7 +241,7 @@ impl DockerCluster {
         self.image.remark("the image").into_iter().chain(next).collect()
     }
 
-    /// A team's entrypoint may switch to any user, and call anything.
+    /// A team's entrypoint may switch to any user.
     fn runs_an_entrypoint(&self) -> bool {
         self.upgrade_to.iter().chain([&self.image]).any(NodeImage::runs_as_it_is)
     }
@@ -488,8 +488,8 @@ impl Cluster for DockerCluster {
         let pid = visible_pid(&state);
         *slot.pid.lock().unwrap() = pid;
         let store = slot.folder.on(Disk::Data).join("vault.db").metadata();
-        slot.has_run_as_root
-            .store(store.is_ok_and(|it| it.uid() == 0 && it.mode() & 0o7 == 0), Ordering::Relaxed);
+        let is_of_root = store.is_ok_and(|it| it.uid() == 0 && it.mode() & 0o7 == 0);
+        slot.has_run_as_root.store(is_of_root && self.image.runs_as_it_is(), Ordering::Relaxed);
         slot.clock.restore(pid).await?;
         let linked = linked.transpose()?.map(|at| at.saturating_duration_since(runs).as_millis());
         let linked = linked
