@@ -12,8 +12,12 @@ use vaultquake_test_support::default_server;
 
 const TAG: &str = "ci";
 const IN_CONTAINERS: &str = "failover/leader-kill";
-const WEEKLY: [&str; 3] =
-    ["failover/step-down", "expiry/token-under-leader-kill", "clients/logins-leader-kill"];
+const WEEKLY: [&str; 4] = [
+    "failover/leader-kill@docker",
+    "failover/step-down",
+    "expiry/token-under-leader-kill",
+    "clients/logins-leader-kill",
+];
 
 pub fn run_all(group: &mut Group) {
     // The tests wait for the machine anyway.

@@ -32,6 +32,9 @@ pub fn run_all(group: &mut Group) {
         trial("a_node_restarted_while_it_is_cut_off_comes_back", cut::restarted_while_cut),
         trial("clients_are_cut_off_and_come_back", cut::clients),
     ];
-    group.run(trials);
+    group.run(group.only_weekly(
+        trials,
+        &["an_isolated_leader_is_replaced_and_comes_back", "a_leader_that_cannot_speak_is_replaced"],
+    ));
     drop(shared.lock().unwrap().take());
 }

@@ -14,8 +14,11 @@ pub const TESTS: &[(&str, fn())] = &[
     ("power::a_killed_run_thaws_its_disk", a_killed_run_thaws_its_disk),
     ("power::a_hanging_disk_stops_writes_until_its_heal", a_hanging_disk_stops_writes_until_its_heal),
 ];
-pub const WEEKLY: &[&str] =
-    &["power::takes_what_postgresql_has_not_synced", "power::a_kill_hides_missing_syncs"];
+pub const WEEKLY: &[&str] = &[
+    "power::a_killed_run_leaves_no_disk",
+    "power::takes_what_postgresql_has_not_synced",
+    "power::a_kill_hides_missing_syncs",
+];
 
 const ALL: &str = "{ at: 0s, power-loss: all, heal_after: 1s }";
 const STORAGE: &str = "{ at: 0s, power-loss: storage, heal_after: 1s }";
