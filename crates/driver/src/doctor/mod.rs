@@ -14,7 +14,6 @@ pub use probe::{Probes, probe};
 pub use render::render;
 
 use std::path::Path;
-
 use vaultquake_cluster::machine::{lacks_loop_disks, process_clock};
 use vaultquake_cluster::server::ProvisionOptions;
 

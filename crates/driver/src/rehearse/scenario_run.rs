@@ -8,7 +8,6 @@ use crate::runtime::run_blocking;
 use std::fs;
 use std::sync::Arc;
 use std::time::Instant;
-
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_rehearsal::preflight::other_version;

@@ -1,5 +1,6 @@
 //! This program as files that run in any container of the same processor: with the libraries that it uses here.
 
+use super::pod_manifest::HOME;
 use elf::ElfBytes;
 use elf::abi::DT_SONAME;
 use elf::endian::AnyEndian;
@@ -8,8 +9,6 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
-
-use super::pod_manifest::HOME;
 
 pub struct ProgramBundle {
     /// Names below the home of the pod, with their content.

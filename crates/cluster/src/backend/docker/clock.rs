@@ -2,7 +2,6 @@
 
 use crate::backend::ClusterError;
 use crate::machine::{blocking, process_clock};
-
 use tokio::sync::Mutex;
 
 const NOT_VISIBLE: &str = "the containers' processes are on another machine or in another PID namespace";

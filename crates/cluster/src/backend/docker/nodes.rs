@@ -7,7 +7,6 @@ use super::describe_container::{CONNECT_WITHIN, connecting, describe_state, visi
 use super::link_agents::{LinkOptions, NodeLinks};
 use super::node_image::{NodeImage, open_to_any_user};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
-
 use crate::backend::node_config::{NodeAddresses, ServerSettings};
 use crate::backend::node_folders::{self, DiskNeeds, NodeFolder, NodeServices};
 use crate::backend::{
