@@ -106,6 +106,18 @@ fn images_run_as_they_are(engine: &RemoteEngine) {
     run.ended.expect_stderr(&["unable-to-set-capabilities"]);
     let config = fs::read_to_string(run.folder.private().join("nodes/n1/server.hcl")).unwrap();
     assert!(config.contains("/openbao/plugins"));
+
+    let (container, context) = (engine.docker("create team:broken"), place("shell-form"));
+    let change = r#"ENTRYPOINT ["busybox", "sh", "-c", "entrypoint server"]"#;
+    output(engine.aim(Command::new("docker"), "commit --change").args([
+        change,
+        container.trim(),
+        "team:shell",
+    ]));
+    engine.docker(&format!("rm {container}"));
+    let run = finish(engine.run(&context, &long_kill(), "--server image:team:shell"));
+    run.ended.expect_code(3);
+    run.ended.expect_stderr(&["unable-to-set-capabilities"]);
     assert_eq!(engine.objects(), "");
 }
 

@@ -1,8 +1,31 @@
 //! How an image starts its program.
 
-use super::{DockerError, Engine};
+use super::{ContainerPlan, DockerError, Engine, Owner};
 use bollard::query_parameters::ContainerArchiveInfoOptions;
+use futures_util::StreamExt;
 use std::path::Path;
+use std::time::Duration;
+
+const TRIAL_WITHIN: Duration = Duration::from_secs(20);
+/// What a server prints that has started with another configuration than ours, or with none.
+const SERVER_WORDS: [&str; 7] = [
+    "error initializing",
+    "error configuring seal",
+    "server configuration:",
+    "error loading configuration",
+    "storage backend must be specified",
+    "no configuration files found",
+    "must specify at least one config path",
+];
+
+/// What an image's own start did with the arguments `server -h`.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum StartTrial {
+    PassesArguments,
+    /// It reached the server, with arguments of its own.
+    IgnoresArguments,
+    MissesServer,
+}
 
 #[derive(Clone, Default)]
 pub struct ImageConfig {
@@ -17,14 +40,17 @@ impl ImageConfig {
     /// The words that come before `server`. `program` is the server's name on the image's PATH.
     pub fn server_launcher(&self, program: &str) -> Vec<String> {
         let words = [&self.entrypoint[..], &self.command].concat();
-        let end = words.iter().position(|word| word == "server").unwrap_or(self.entrypoint.len());
-        let mut launcher = words[..end].to_vec();
-        // A line for the shell takes no arguments.
-        if launcher.first().is_some_and(|word| word.ends_with("sh"))
-            && launcher.iter().any(|word| word.starts_with('-') && word.ends_with('c'))
-        {
-            launcher.clear();
-        }
+        let is_script = |word: &String| word.contains('/') || word.ends_with("sh");
+        let has_script = match &self.command[..] {
+            // Base images start a shell.
+            [only] if ["sh", "bash", "ash"].iter().any(|shell| Path::new(only).ends_with(shell)) => false,
+            [first, ..] if !first.starts_with('-') && !Path::new(first).ends_with(program) => {
+                self.entrypoint.is_empty() || is_script(first)
+            }
+            _ => false,
+        };
+        let end = if has_script { words.len() } else { self.entrypoint.len() };
+        let mut launcher = words[..words.iter().position(|word| word == "server").unwrap_or(end)].to_vec();
         if launcher
             .last()
             .is_none_or(|word| ["--", "tini", "dumb-init"].iter().any(|end| word.ends_with(end)))
@@ -58,6 +84,29 @@ impl Engine {
         })
     }
 
+    pub(crate) async fn try_start(
+        &self,
+        owner: &Owner,
+        plan: &ContainerPlan,
+    ) -> Result<StartTrial, DockerError> {
+        self.create_container(owner, plan).await?;
+        let watch = async {
+            self.start_container(&plan.name).await.ok()?;
+            let mut output = std::pin::pin!(self.output(&plan.name, true));
+            loop {
+                let text = String::from_utf8_lossy(&output.next().await?.ok()?).to_lowercase();
+                if text.contains("server [options]") {
+                    return Some(StartTrial::PassesArguments);
+                } else if SERVER_WORDS.iter().any(|words| text.contains(words)) {
+                    return Some(StartTrial::IgnoresArguments);
+                }
+            }
+        };
+        let trial = tokio::time::timeout(TRIAL_WITHIN, watch).await.ok().flatten();
+        self.remove_container(&plan.name).await?;
+        Ok(trial.unwrap_or(StartTrial::MissesServer))
+    }
+
     pub(crate) async fn has_path(&self, container: &str, path: &str) -> bool {
         let options = ContainerArchiveInfoOptions { path: path.to_owned() };
         self.api.get_container_archive_info(container, Some(options)).await.is_ok()
@@ -74,12 +123,14 @@ mod tests {
         for (entrypoint, command, launcher) in [
             ("docker-entrypoint.sh", "server -dev", "docker-entrypoint.sh"),
             ("tini --", "vault server -config=/a", "tini -- vault"),
-            ("tini --", "/start", "tini -- vault"),
+            ("tini --", "/start", "tini -- /start"),
             ("/opt/vault server", "-config=/a", "/opt/vault"),
             ("./start.sh", "", "/app/start.sh"),
-            ("/bin/sh -c start", "", "vault"),
-            ("bash -o pipefail -ec start", "", "vault"),
-            ("dumb-init", "/start", "dumb-init vault"),
+            ("/bin/sh -c start", "", "/bin/sh -c start"),
+            ("", "/bin/bash", "vault"),
+            ("", "start --now", "start --now"),
+            ("vault", "version", "vault"),
+            ("dumb-init", "", "dumb-init vault"),
             ("", "", "vault"),
         ] {
             let image = ImageConfig {

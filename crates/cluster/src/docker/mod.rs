@@ -45,6 +45,7 @@ pub use engine_watch::EngineWatch;
 pub use error::DockerError;
 pub use image::{Image, ImageSource, image_name};
 pub use image_config::ImageConfig;
+pub(crate) use image_config::StartTrial;
 pub use leftovers::LabelledObject;
 pub use limits::CpuUse;
 pub(crate) use linked_files::linked_files;

@@ -8,6 +8,12 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 use vaultquake_model::error::{Context, Result};
 
+/// PostgreSQL and nginx look their user up.
+const USERS: [(&str, &str); 2] = [
+    ("passwd", "root:x:0:0::/:\nnobody:x:65534:65534::/:\n"),
+    ("group", "root:x:0:\nnobody:x:65534:\nnogroup:x:65534:\n"),
+];
+
 /// Each file by its name in the image.
 #[derive(Default)]
 pub struct RunnerFiles(BTreeMap<String, PathBuf>);
@@ -71,6 +77,11 @@ impl Engine {
             return Ok(id);
         }
         say(&format!("building the image {name} ({} MB)", bytes / 1_000_000));
+        let users = tempfile::tempdir()?;
+        for (name, text) in USERS {
+            std::fs::write(users.path().join(name), text)?;
+            files.0.insert(format!("etc/{name}"), users.path().join(name));
+        }
         let linked = files.0.into_iter().collect();
         Ok(self
             .load_image(Recipe { binary, program: "vaultquake".into(), linked, name, labels: Vec::new() })

@@ -17,12 +17,6 @@ use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_run::runner::{Progress, RunStatus, Stop};
 
-/// PostgreSQL and nginx look their user up.
-const USERS: [(&str, &str); 2] = [
-    ("/etc/passwd", "root:x:0:0::/:\nnobody:x:65534:65534::/:\n"),
-    ("/etc/group", "root:x:0:\nnobody:x:65534:\nnogroup:x:65534:\n"),
-];
-
 pub fn serve() -> Exit {
     let Err(why) = run_job();
     errln!("{why}");
@@ -32,7 +26,6 @@ pub fn serve() -> Exit {
 /// The process ends when the command outside has the folder, or is gone.
 fn run_job() -> Result<std::convert::Infallible> {
     RunnerContext::own().ok_or("this command is started by Vaultquake, not by people")?;
-    USERS.iter().try_for_each(|(path, text)| fs::write(path, text))?;
     // Dropping it would wait for standard input.
     let runtime = std::mem::ManuallyDrop::new(runtime()?);
     let control = runtime.block_on(connect_to_command())?;

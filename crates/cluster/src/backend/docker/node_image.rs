@@ -3,7 +3,7 @@
 use crate::backend::licence::{Licence, licence};
 use crate::backend::node_config::set_plugin_directory;
 use crate::backend::node_folders::NodeFolder;
-use crate::docker::{Bind, ContainerPlan, DockerError, Engine, Extras, ImageConfig, Owner};
+use crate::docker::{Bind, ContainerPlan, DockerError, Engine, Extras, ImageConfig, Owner, StartTrial};
 use crate::server::NO_CALLS_OUT;
 use rustix::process::{getegid, geteuid};
 use std::fs::{self, Permissions};
@@ -24,17 +24,44 @@ pub(super) struct NodeImage {
     program: String,
     /// `None` if it is plain.
     config: Option<ImageConfig>,
+    /// Why the nodes start without its entrypoint and its user.
+    bypass: Option<&'static str>,
 }
 
 impl NodeImage {
-    pub async fn inspect(engine: &Engine, (id, program): (&str, &str)) -> Result<Self, DockerError> {
+    /// An entrypoint is bypassed only after a trial in which it has reached the server.
+    pub async fn inspect(
+        engine: &Engine,
+        owner: &Owner,
+        (id, program): (&str, &str),
+    ) -> Result<Self, DockerError> {
         let config = Some(engine.image_config(id).await?).filter(|config| !config.is_plain(program));
-        Ok(Self { id: id.to_owned(), program: program.to_owned(), config })
+        let mut bypass = None;
+        if let Some(config) = &config {
+            let plan = ContainerPlan {
+                name: owner.name("trial"),
+                image: id.to_owned(),
+                command: [config.server_launcher(program), vec!["server".into(), "-h".into()]].concat(),
+                user: config.user.clone(),
+                working_dir: None,
+                env: overrides().collect(),
+                binds: Vec::new(),
+                network: None,
+            };
+            bypass = match engine.try_start(owner, &plan).await? {
+                StartTrial::IgnoresArguments => Some("it does not pass `server -config` on"),
+                // Only root can read the files that another user's server writes.
+                StartTrial::PassesArguments if !geteuid().is_root() => {
+                    Some("this scenario needs root for that")
+                }
+                StartTrial::PassesArguments | StartTrial::MissesServer => None,
+            };
+        }
+        Ok(Self { id: id.to_owned(), program: program.to_owned(), config, bypass })
     }
 
-    /// Only root can read the files that another user's server writes.
     fn followed(&self) -> Option<&ImageConfig> {
-        self.config.as_ref().filter(|_| geteuid().is_root())
+        self.config.as_ref().filter(|_| self.bypass.is_none())
     }
 
     pub fn is_plain(&self) -> bool {
@@ -49,15 +76,15 @@ impl NodeImage {
     pub fn remark(&self, which: &str) -> Option<String> {
         let config = self.config.as_ref()?;
         let launcher = config.server_launcher(&self.program);
-        Some(match self.runs_as_it_is() {
+        Some(match self.bypass {
             // Its arguments may be secret.
-            true => format!(
+            None => format!(
                 "{which} starts with `{}` as its user {}, with IPC_LOCK, no route out, and the run's command and configuration in place of its own",
                 launcher[0],
                 if config.user.is_empty() { "root" } else { &config.user },
             ),
-            false => format!(
-                "{which} starts without its entrypoint and its user; this scenario needs root to test them"
+            Some(why) => format!(
+                "{which} reached its server in one trial start, but the nodes run without its entrypoint and its user, because {why}"
             ),
         })
     }
@@ -86,9 +113,6 @@ impl NodeImage {
             binds: binds(folder),
             network: Some(network),
         };
-        plan.env.extend(
-            CONFIG_VARIABLES.iter().flat_map(|name| [format!("VAULT_{name}="), format!("BAO_{name}=")]),
-        );
         let mut extras = Extras::default();
         if let Some(config) = self.followed() {
             (plan.command, plan.user) = (config.server_launcher(&self.program), config.user.clone());
@@ -127,9 +151,14 @@ pub(super) fn open_to_any_user(path: &Path) -> io::Result<()> {
 /// of the licence is passed instead.
 fn environment(home: &Path) -> io::Result<Vec<String>> {
     let mut all = vec![format!("HOME={}", home.display()), "TZ=UTC".to_owned()];
-    all.extend(NO_CALLS_OUT.map(|(name, value)| format!("{name}={value}")));
+    all.extend(overrides());
     all.extend(licence_variable()?);
     Ok(all)
+}
+
+fn overrides() -> impl Iterator<Item = String> {
+    let emptied = CONFIG_VARIABLES.iter().flat_map(|name| [format!("VAULT_{name}="), format!("BAO_{name}=")]);
+    emptied.chain(NO_CALLS_OUT.map(|(name, value)| format!("{name}={value}")))
 }
 
 /// As `NAME=TEXT`.

@@ -133,9 +133,9 @@ impl DockerCluster {
     pub async fn prepare(options: DockerOptions<'_>) -> Result<Self, DockerClusterError> {
         let engine = Engine::connect().await?;
         engine.check()?;
-        let image = NodeImage::inspect(&engine, (options.image, options.program)).await?;
+        let image = NodeImage::inspect(&engine, &options.owner, (options.image, options.program)).await?;
         let upgrade_to = match options.upgrade_to {
-            Some(next) => Some(NodeImage::inspect(&engine, next).await?),
+            Some(next) => Some(NodeImage::inspect(&engine, &options.owner, next).await?),
             None => None,
         };
         let made = MadeList::open(&made_file(options.private))?;

@@ -84,6 +84,8 @@ fn items<'n>(service: &'n Node, key: &str) -> impl Iterator<Item = &'n Node> + u
 fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree: &Tree) -> Container {
     let image = Image::named(service.text("image").unwrap_or_default(), &service.place_of("image"));
     let mut container = Container::new(name, &service.place, image);
+    container.runs_as_root =
+        matches!(service.text("user").and_then(|user| user.split(':').next()), Some("root" | "0"));
     build(service, project, tree, &mut container);
     let words =
         |node: &Node| node.as_text().map_or_else(|| node.items().iter().map(Node::words).collect(), split);

@@ -39,6 +39,8 @@ pub struct Container {
     pub trigger: Trigger,
     /// Labels, or the tags of its service in Consul, as `key=value`.
     pub labels: Vec<Placed<String>>,
+    /// Whether it replaces the user of its image by root.
+    pub runs_as_root: bool,
     /// Whether Docker or Consul checks its health.
     pub has_health_check: bool,
     /// The files that build its image or hold its variables.
@@ -69,6 +71,7 @@ impl Container {
             trigger: Trigger::Once,
             labels: Vec::new(),
             has_health_check: false,
+            runs_as_root: false,
             files: Vec::new(),
             doubt: None,
         }

@@ -194,6 +194,7 @@ impl<'c> Server<'c> {
         let Container { image, process, files, .. } = self.container;
         let is_built = files.iter().any(|file| file.taken_for == FileRole::Dockerfile);
         let sets_capability = image.entrypoint == [ENTRYPOINT]
+            && !self.container.runs_as_root
             && self.run.variables.unset != Unset::Unknown
             && self.run.variables.values.get("SKIP_SETCAP").is_none_or(String::is_empty);
         let what = match image

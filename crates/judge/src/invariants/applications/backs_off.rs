@@ -28,9 +28,11 @@ fn law(life: &Life, found: &mut Findings) {
         failed.map(|it| f64::from(it.count)).sum::<f64>() / WINDOW_S
     };
     let failed = life.requests.iter().filter(|it| is_futile(life, it));
-    found.tested =
-        life.outages.iter().filter(|outage| life.requests_in(outage).any(|it| is_futile(life, it))).count()
-            as u64;
+    found.tested = life
+        .outages
+        .iter()
+        .filter(|outage| life.requests_in(outage).any(|sent| sent.request.has_failed()))
+        .count() as u64;
     let Some((peak, first)) = failed.map(|it| (rate_from(it.sent_ms), it)).max_by(|a, b| a.0.total_cmp(&b.0))
     else {
         return;
