@@ -101,20 +101,32 @@ fn rows() -> String {
     )
 }
 
+fn rules() -> String {
+    let section = |code: &Code| {
+        format!("\n### {}\n\n{}", code.name(), vaultquake_rules::rule(*code).help_as_markdown())
+    };
+    let groups = [
+        ("Findings of check", Code::CONFIGURATION),
+        ("Further findings of kube check", Code::DEPLOYMENT),
+        ("Further risks of assess", Code::ASSESSMENT),
+    ];
+    let groups = groups.map(|(title, codes)| {
+        let mut sections = Vec::from_iter(codes.iter().map(section));
+        sections.sort();
+        format!("\n## {title}\n{}", sections.concat())
+    });
+    "A finding's own advice fits your files, and comes before the general advice here.\n".to_owned()
+        + &groups.concat()
+}
+
 fn codes() -> String {
-    let names =
-        |codes: &[Code]| Vec::from_iter(codes.iter().map(|code| format!("`{}`", code.name()))).join(", ");
     let row = |codes: &[ViolationCode]| {
         let items = String::from_iter(codes.iter().map(|code| item(code.name(), code.meaning())));
         format!("\n### {}\n\n{items}", codes[0].row())
     };
     format!(
-        "Codes never change, so you can [accept a finding](../accepting-findings.md) by its code.\n\n## \
-         Findings of check\n\n{}\n\n## Further findings of kube check\n\n{}\n\n## Further risks of \
-         assess\n\n{}\n\n## Violations\n{}",
-        names(Code::CONFIGURATION),
-        names(Code::DEPLOYMENT),
-        names(Code::ASSESSMENT),
+        "Codes never change, so you can [accept a finding](../accepting-findings.md) by its code. The codes of \
+         `check`, `kube check` and `assess` are under [Rules](rules.md).\n\n## Violations\n{}",
         String::from_iter(ViolationCode::ALL.chunk_by(|a, b| a.row() == b.row()).map(row))
     )
 }
@@ -138,6 +150,7 @@ fn the_reference_is_current() {
         ("keys", "Keys of the files", keys()),
         ("faults", "Faults and workloads", faults()),
         ("rows", "Rows of a result", rows()),
+        ("rules", "Rules", rules()),
         ("codes", "Codes", codes()),
         ("scenarios", "Built-in scenarios", scenarios()),
     ];

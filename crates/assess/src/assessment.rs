@@ -135,6 +135,9 @@ pub struct Risk {
     /// The findings of the files that it stands for, and that are as harmful. Accepting one accepts it.
     #[serde(skip)]
     pub stands_for: Vec<Finding>,
+    /// The clauses of its question.
+    #[serde(skip)]
+    pub guesses: Vec<String>,
     #[serde(skip)]
     pub object: Option<Subject>,
     #[serde(skip)]
@@ -185,7 +188,11 @@ impl Risk {
     pub fn in_words(&self) -> String {
         match (&self.accepted, &self.question) {
             (Some(reason), _) => format!("{} You accept this: {reason}", self.what),
-            (None, Some(question)) => format!("{question} If so: {}", self.what),
+            (None, Some(_)) => format!(
+                "{} This is unconfirmed, and holds only if {}.",
+                self.what,
+                crate::words::listed(self.guesses.iter().cloned(), "and")
+            ),
             (None, None) => self.what.clone(),
         }
     }

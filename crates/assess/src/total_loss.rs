@@ -90,14 +90,22 @@ impl Evidence<'_> {
     }
 
     fn finding(&self, code: Code) -> Option<&str> {
-        Some(&self.variant.deployment.findings.iter().find(|finding| finding.code == code)?.what)
+        Some(
+            &self
+                .variant
+                .deployment
+                .findings
+                .iter()
+                .find(|finding| finding.code == code && finding.guesses.is_empty())?
+                .what,
+        )
     }
 
     /// The sentence of the first safeguard that is known to be missing.
     fn missing(&self, needed: &[Safeguard]) -> Option<&str> {
         let text =
             needed.iter().find(|own| self.facts().safeguards.get(**own).known() == Some(&false))?.describe();
-        Some(self.finding(text.code).unwrap_or(text.lacks))
+        Some(self.finding(text.code).unwrap_or(vaultquake_rules::rule(text.code).summary))
     }
 
     /// `loss` is what holds with all these safeguards.

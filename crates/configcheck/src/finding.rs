@@ -69,6 +69,8 @@ pub struct Finding {
     pub further_places: Vec<Place>,
     /// The event whose drill can show it. In an assessment, the drill's result then takes its place.
     pub shown_by: Option<Event>,
+    /// The guesses on which it rests, as clauses that can follow "if". With any, it is only a question.
+    pub guesses: Vec<String>,
 }
 
 impl Finding {
@@ -89,13 +91,18 @@ impl Finding {
             command: None,
             accepted: None,
             shown_by: None,
+            guesses: Vec::new(),
         }
     }
 
     /// A finding whose severity follows from its harm. `what` is a whole sentence.
     pub fn of_harm(code: Code, harm: Harm, what: impl Into<String>) -> Self {
+        Self::new(Severity::Warning, code, what.into()).with_harm(harm)
+    }
+
+    pub fn with_harm(self, harm: Harm) -> Self {
         let severity = if harm <= Harm::BreaksPromise { Severity::Error } else { Severity::Warning };
-        Self { harm, ..Self::new(severity, code, what.into()) }
+        Self { harm, severity, ..self }
     }
 
     /// Replaces its places.

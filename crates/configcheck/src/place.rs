@@ -20,3 +20,9 @@ impl fmt::Display for Place {
         }
     }
 }
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Placed<T> {
+    pub value: T,
+    pub place: Place,
+}

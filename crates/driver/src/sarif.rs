@@ -4,12 +4,22 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
-use vaultquake_configcheck::{Finding, Severity};
+use vaultquake_configcheck::{Code, Finding, Severity};
 
 /// `remarks` are about the check as a whole, such as what it could not see.
 pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
-    let codes = Vec::from_iter(findings.iter().map(|finding| finding.code.name()).collect::<BTreeSet<_>>());
-    let rule = |code: &&str| json!({ "id": code, "shortDescription": { "text": code.replace('-', " ") } });
+    let codes = Vec::from_iter(
+        findings.iter().map(|finding| (finding.code.name(), finding.code)).collect::<BTreeSet<_>>(),
+    );
+    let rule = |&(name, code): &(&str, Code)| {
+        let rule = vaultquake_rules::rule(code);
+        json!({
+            "id": name,
+            "shortDescription": { "text": rule.summary },
+            "fullDescription": { "text": format!("{} {}", rule.summary, rule.explanation) },
+            "help": { "text": rule.advice, "markdown": rule.help_as_markdown() },
+        })
+    };
     let result = |finding: &Finding| {
         // GitHub refuses the whole log if one result has no file, so an object of a live cluster stands for one.
         let of_object =
@@ -27,7 +37,7 @@ pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
         let suppression = |reason| json!({ "kind": "external", "justification": reason });
         json!({
             "ruleId": finding.code.name(),
-            "ruleIndex": codes.iter().position(|code| *code == finding.code.name()),
+            "ruleIndex": codes.iter().position(|(_, code)| *code == finding.code),
             // Some hosts ignore a suppression, and would block the pull request.
             "level": if finding.accepted.is_some() { Severity::Note } else { finding.severity }.name(),
             "message": { "text": format!("{}{stop}{}", finding.what, details.collect::<String>()) },

@@ -1,16 +1,14 @@
 //! One deployment, as its files describe it.
 
 use crate::{
-    AuditDevice, BalancerProgram, Event, Facts, FileRole, Finding, OperationNotes, Place, Placed, Source,
+    AuditDevice, BalancerProgram, Event, Facts, FileRole, Finding, OperationNotes, Place, Placed, Role,
+    Source,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{FileDifference, ServerConfig, Span, UpgradeMethod};
-
-/// The number of leases at which the servers begin to warn.
-pub const LEASES_MAX: f64 = 256_000.0;
 
 #[derive(Clone)]
 pub struct Deployment {
@@ -55,9 +53,16 @@ impl Deployment {
             _ => UpgradeMethod::InPlace,
         })
     }
-}
 
-impl Deployment {
+    pub(crate) fn run_rules(&mut self) {
+        vaultquake_rules::check(
+            &mut self.facts,
+            &self.operations.details,
+            self.running.as_ref(),
+            &mut self.findings,
+        );
+    }
+
     pub(crate) fn take(&mut self, path: &Path, taken_for: FileRole) {
         let file = TakenFile { path: path.to_owned(), taken_for };
         if !self.files.contains(&file) {
@@ -226,17 +231,8 @@ pub struct Operations {
     pub roles: Vec<Role>,
     pub upkeep: crate::Upkeep,
     pub notes: OperationNotes,
-}
-
-/// A role of AppRole.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Role {
-    pub name: String,
-    pub place: Place,
-    pub token_ttl: Option<Span>,
-    pub token_max_ttl: Option<Span>,
-    pub secret_id_ttl: Option<Span>,
-    pub secret_id_num_uses: Option<u32>,
+    /// What the rules get beside the facts.
+    pub(crate) details: vaultquake_rules::details::Details,
 }
 
 /// What the team promises and expects.

@@ -35,6 +35,7 @@ pub fn embedded(source: &Source) -> Vec<Source> {
             is_editable: source.is_editable,
             is_quoted: false,
             origins: Vec::new(),
+            has_crlf: false,
         });
         next += length;
     }

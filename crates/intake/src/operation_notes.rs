@@ -1,14 +1,15 @@
 //! What single files say about operations, kept until the whole deployment is known and it can be judged.
 
-use crate::{Fact, Finding, Place, Placed, ServerProcess, Source, Unsealer};
+use crate::{Fact, Place, Placed, ServerProcess, Source, Unsealer};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
-use vaultquake_model::{Autopilot, Product, Span};
+use vaultquake_model::{Autopilot, Product};
 
-/// Why something is only a guess, as a clause that can follow "but".
-pub(crate) type Doubt = Option<&'static str>;
+pub(crate) use vaultquake_rules::details::{
+    BackupJob, Bucket, Doubt, Initialisation, KmsKey, Replacing, Schedule, StartLimit, Subject, Upload,
+};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct OperationNotes {
@@ -18,10 +19,6 @@ pub struct OperationNotes {
     pub(crate) audit_doubt: Doubt,
     /// The jobs that back up anything that could be the store.
     pub(crate) backups: Vec<BackupJob>,
-    /// Whether a job of its own copies backups to another machine.
-    pub(crate) copies_backups: bool,
-    pub(crate) mentions_tidy: bool,
-    pub(crate) mentions_renewal: bool,
     /// Whether a scheduled job creates a token or a secret id.
     pub(crate) replaces_credentials: bool,
     /// Those of a node pool of Kubernetes that is named after the server.
@@ -29,23 +26,14 @@ pub struct OperationNotes {
     /// The name of the file with which a unit starts a client that it does not restart after a clean exit.
     pub(crate) lasting_clients: Vec<Placed<String>>,
     pub(crate) recovery: RecoveryNotes,
-    /// What single commands and resources show, whatever the rest of the deployment is.
-    pub(crate) findings: Vec<Finding>,
     pub(crate) unsealer: Fact<Unsealer>,
-    /// The longest TTL with which a role of any auth method issues tokens that are stored.
-    pub(crate) longest_token_ttl: Option<Placed<Span>>,
-    /// The roles whose tokens are stored, and get the server's default TTL.
-    pub(crate) roles_without_ttl: Vec<Place>,
-    /// Whether an auth method has TTLs of its own.
-    pub(crate) tunes_token_ttl: bool,
     /// What each unit of a server starts.
     pub(crate) products: Vec<Fact<Product>>,
     pub(crate) server_units: Vec<Supervision>,
     pub(crate) server_processes: Vec<ServerProcess>,
-    pub(crate) client_start_limit: Option<Placed<StartLimit>>,
-    /// Options of PostgreSQL that protect its files in a crash, and are off.
-    pub(crate) unsafe_options: Vec<Placed<&'static str>>,
-    pub(crate) max_connections: Option<Placed<u32>>,
+    pub(crate) database: vaultquake_rules::details::Database,
+    /// Whether only its name says that this database is the storage.
+    pub(crate) is_database_guessed: bool,
     pub(crate) access: Access,
     pub(crate) created_tokens: Vec<CreatedToken>,
     pub(crate) autopilot: Option<Placed<Autopilot>>,
@@ -74,19 +62,21 @@ pub(crate) struct EditWarning {
     pub text: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Replacing {
-    FailedMachines,
-    /// Whenever their template changes.
-    AllMachines,
-}
-
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct CreatedToken {
     pub policies: Vec<String>,
     /// `None` if a role or a variable decides it.
     pub kind: Option<vaultquake_model::SealToken>,
+    pub parent: Parent,
     pub place: Place,
+}
+
+/// The token with which another one ends.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Parent {
+    None,
+    Unknown,
+    Revoked,
 }
 
 /// What scripts and Terraform create through the API.
@@ -117,60 +107,6 @@ pub(crate) fn fingerprint(source: &Source) -> u64 {
     hasher.finish()
 }
 
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct BackupJob {
-    pub subject: Subject,
-    pub schedule: Placed<Schedule>,
-    pub doubt: Doubt,
-    /// The host that it asks for a snapshot.
-    pub host: Option<Placed<String>>,
-    /// The file that it writes, unless it moves or copies that afterwards.
-    pub file: Option<Placed<PathBuf>>,
-    /// The path of its file then says nothing about the disk.
-    pub is_in_container: bool,
-    /// The command of the backup, if all that follow are known to send nothing to another machine.
-    pub never_sent: Option<Place>,
-    /// The command that sends it to another machine.
-    pub upload: Option<Placed<Upload>>,
-    /// Whether it can be decrypted without the cluster.
-    pub opens: Fact<bool>,
-    /// Whether it gets a new token for each run.
-    pub logs_in: bool,
-    /// Those that count if it is the backup of the store.
-    pub findings: Vec<Finding>,
-}
-
-impl BackupJob {
-    pub fn new(subject: Subject, schedule: Placed<Schedule>, doubt: Doubt) -> Self {
-        Self {
-            subject,
-            schedule,
-            doubt,
-            host: None,
-            file: None,
-            is_in_container: false,
-            never_sent: None,
-            logs_in: false,
-            upload: None,
-            opens: Fact::Unknown,
-            findings: Vec::new(),
-        }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Upload {
-    pub bucket: Option<String>,
-    /// Whether each run writes the same object.
-    pub overwrites: bool,
-    /// Whether it goes to a service of the same Kubernetes cluster.
-    pub stays_in_cluster: bool,
-    /// Whether no other command sends it anywhere.
-    pub is_only: bool,
-    /// Why it may not take the backup off the nodes.
-    pub doubt: Doubt,
-}
-
 /// Where backups and keys may be kept.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct RecoveryNotes {
@@ -181,83 +117,12 @@ pub(crate) struct RecoveryNotes {
     pub initialisations: Vec<Placed<Initialisation>>,
 }
 
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Bucket {
-    pub name: Option<String>,
-    pub is_named_for_backups: bool,
-    pub place: Place,
-    pub leaves_region: Fact<bool>,
-    pub keeps_versions: bool,
-    pub deletes_after_days: Option<Placed<u32>>,
-    /// Whether Terraform may delete it together with its objects.
-    pub is_deletable: bool,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct KmsKey {
-    /// The type of seal that can use it.
-    pub seal: &'static str,
-    pub address: String,
-    /// Its name or alias in the cloud.
-    pub name: Option<String>,
-    pub is_named_for_seal: bool,
-    pub place: Place,
-    pub leaves_region: Option<bool>,
-    pub is_protected: Option<bool>,
-    /// For how long its deletion can be undone.
-    pub grace_days: u32,
-}
-
-/// What a script does at `operator init`.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Initialisation {
-    pub has_spare_share: Option<bool>,
-    /// Where it leaves the shares, if that is lost with the cluster. It can follow "are kept".
-    pub kept: Option<&'static str>,
-}
-
-/// What a job backs up.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Subject {
-    /// All of a storage of this type.
-    Storage(&'static str),
-    /// Raft, by the automated snapshots that only Vault Enterprise has.
-    Snapshots,
-    Database {
-        storage: &'static str,
-        name: String,
-    },
-    Folders(Vec<PathBuf>),
-    /// Only its name says that it is the store.
-    Named,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Schedule {
-    Every(Span),
-    /// `why` can follow "because".
-    Never {
-        why: &'static str,
-        advice: &'static str,
-    },
-    Unknown,
-}
-
 /// What a unit does when its server exits.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Supervision {
     pub restarts: Placed<bool>,
     pub start_limit: Option<Placed<StartLimit>>,
     pub doubt: Doubt,
-}
-
-/// systemd gives up after `burst` starts within `interval`.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct StartLimit {
-    pub burst: u32,
-    pub interval: Span,
-    /// The wait before each new start.
-    pub pause: Span,
 }
 
 pub(crate) fn read_unless<T>(doubt: Doubt, value: T, place: &Place) -> Fact<T> {

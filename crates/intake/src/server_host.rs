@@ -37,10 +37,18 @@ pub struct ServerProcess {
     /// Whether a guess may keep it from working.
     pub is_guessed: bool,
     pub has_image: bool,
-    /// Whether its unit names no further source of variables.
-    pub(crate) has_all_variables: bool,
+    pub(crate) variables: KnownVariables,
     /// Whether no file shows that it may lock its memory.
     pub(crate) may_lack_mlock: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) enum KnownVariables {
+    #[default]
+    Some,
+    /// Its environment files were read, but people leave secrets out of what they commit.
+    AsCommitted,
+    All,
 }
 
 impl ServerProcess {

@@ -3,12 +3,6 @@
 use crate::Place;
 use std::path::PathBuf;
 
-#[derive(Clone, Debug, PartialEq)]
-pub struct Placed<T> {
-    pub value: T,
-    pub place: Place,
-}
-
 /// A whole file, or a part of one, such as the server's configuration in Helm values. It has no `Debug`, because it may
 /// contain secrets.
 #[derive(Clone)]
@@ -24,6 +18,8 @@ pub struct Source {
     pub is_editable: bool,
     /// Whether it is a scalar of YAML in quotes, and so neither a number nor a switch.
     pub is_quoted: bool,
+    /// Whether the whole file has the line ends of Windows.
+    pub has_crlf: bool,
     /// The line of the file from which each line of the text comes, if a template has repeated some. Otherwise
     /// it is empty.
     pub origins: Vec<usize>,
@@ -37,6 +33,7 @@ impl Source {
             indent: 0,
             text: text.replace("\r\n", "\n"),
             is_editable: true,
+            has_crlf: false,
             is_quoted: false,
             origins: Vec::new(),
         }
@@ -50,6 +47,7 @@ impl Source {
             indent: 0,
             text,
             is_editable: false,
+            has_crlf: false,
             is_quoted: false,
             origins: Vec::new(),
         }

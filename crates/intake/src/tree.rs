@@ -15,8 +15,9 @@ impl FromIterator<Source> for Tree {
 }
 
 impl Tree {
+    /// Comments and prose do not count.
     pub fn mentions_any(&self, words: &[&str]) -> bool {
-        self.sources().any(|source| words.iter().any(|word| source.text.contains(word)))
+        self.sources().any(|source| source.mentions_any(words))
     }
 
     /// Sorted by path.

@@ -1,7 +1,7 @@
 //! What the files do to running servers from time to time: log rotation, renewals, and new machines.
 
-use crate::{Place, Placed};
-use vaultquake_model::{LogRotation, SealToken};
+use crate::{Place, Placed, RotationEffect};
+use vaultquake_model::SealToken;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Upkeep {
@@ -24,13 +24,6 @@ pub struct Rotation {
     pub place: Place,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum RotationEffect {
-    Reopens,
-    Restarts,
-    Other(LogRotation),
-}
-
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct RotationStanza {
     pub patterns: Vec<String>,
@@ -40,6 +33,8 @@ pub(crate) struct RotationStanza {
     pub before: Vec<Order>,
     pub after: Vec<Order>,
     pub doubt: Option<&'static str>,
+    /// An option for which logrotate skips the stanza.
+    pub refused: Option<Place>,
     pub place: Place,
 }
 

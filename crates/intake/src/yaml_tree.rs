@@ -104,6 +104,7 @@ impl Builder<'_> {
             is_editable: self.source.is_editable && block.is_some(),
             is_quoted: matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted),
             origins: Vec::new(),
+            has_crlf: false,
         })
     }
 

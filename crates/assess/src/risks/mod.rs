@@ -16,7 +16,8 @@ use crate::variant::Variant;
 use crate::words::listed;
 use vaultquake_configcheck::Severity;
 use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_intake::{Basis, Code, Finding, Harm, Place, SheetRow, rests_on};
+use vaultquake_intake::{Code, Finding, Harm, Place};
+use vaultquake_rules::guesses_of;
 
 /// The findings that only make a failover longer.
 const SLOW_BY_FILES: [Code; 2] = [Code::SlowFailover, Code::BalancerChecksSlowly];
@@ -26,10 +27,12 @@ pub fn client_risk(id: &str) -> String {
 }
 
 /// `others` are those of the backup, of growth and of the calendar.
-pub fn risks(variant: &Variant, forecast: &Forecast, others: Vec<Risk>) -> Vec<Risk> {
+pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> Vec<Risk> {
     let mut risks = measured::risks(variant, forecast);
     risks.extend(failed_files::risks(variant));
     risks.extend(monitoring::risks(variant));
+    let sheet = variant.deployment.facts.sheet();
+    risks.iter_mut().chain(&mut others).for_each(|risk| risk.rest_on(guesses_of(risk.code, &sheet)));
     let measured = risks.len();
     for finding in &variant.deployment.findings {
         let has_run = forecast.events.iter().any(|cost| Some(cost.event) == finding.shown_by);
@@ -44,7 +47,9 @@ pub fn risks(variant: &Variant, forecast: &Forecast, others: Vec<Risk>) -> Vec<R
             risk.advice = read.advice;
         } else if read.code == Code::SlowFailover && has_run {
             // It names a time, which the drill has measured.
-        } else if let Some(risk) = risks[measured..].iter_mut().find(|risk| risk.what == read.what) {
+        } else if let Some(risk) =
+            risks[measured..].iter_mut().find(|risk| risk.what == read.what && risk.guesses == read.guesses)
+        {
             add_places(risk, &read.places);
         } else {
             let alike = risks.iter().filter(|risk| risk.code == read.code).count();
@@ -55,8 +60,7 @@ pub fn risks(variant: &Variant, forecast: &Forecast, others: Vec<Risk>) -> Vec<R
     risks.extend(others);
     dead_voters::add_evidence(&mut risks, variant, forecast);
     foreseen::add_evidence(&mut risks, variant, forecast);
-    let sheet = variant.deployment.facts.sheet();
-    risks.iter_mut().for_each(|risk| risk.question = question(risk.code, &sheet));
+
     risks.iter_mut().for_each(|risk| warn_of_edit(risk, variant));
     sort(&mut risks);
     risks
@@ -77,15 +81,6 @@ fn warn_of_edit(risk: &mut Risk, variant: &Variant) {
 fn sort(risks: &mut [Risk]) {
     let rank = |risk: &Risk| (risk.accepted.is_some(), !risk.is_grave(), risk.harm);
     risks.sort_by(|a, b| rank(a).cmp(&rank(b)).then(b.month_s.total_cmp(&a.month_s)));
-}
-
-/// Asks for the guesses on which a risk of this kind rests.
-fn question(code: Code, sheet: &[SheetRow]) -> Option<String> {
-    let guesses =
-        sheet.iter().filter(|row| row.basis == Basis::Guessed && rests_on(code).contains(&row.fact));
-    let mut guesses = Vec::from_iter(guesses.filter_map(SheetRow::as_clause));
-    guesses.dedup();
-    (!guesses.is_empty()).then(|| format!("Is it true that {}?", listed(guesses, "and")))
 }
 
 /// Gives the risks their reasons, and returns the entries that cover none.
@@ -126,13 +121,18 @@ impl From<&Finding> for Risk {
             evidence: Vec::new(),
             month_s: 0.0,
             advice: Some(finding.mend.to_string()).filter(|advice| !advice.is_empty()),
-            question: None,
+            question: question(&finding.guesses),
+            guesses: finding.guesses.clone(),
             accepted: None,
             stands_for: Vec::new(),
             object: finding.object.clone(),
             shown_by: finding.shown_by,
         }
     }
+}
+
+fn question(guesses: &[String]) -> Option<String> {
+    (!guesses.is_empty()).then(|| format!("Is it true that {}?", listed(guesses.iter().cloned(), "and")))
 }
 
 fn add_places(risk: &mut Risk, places: &[Place]) {
@@ -146,6 +146,10 @@ fn add_places(risk: &mut Risk, places: &[Place]) {
 impl Risk {
     pub fn new(code: Code, harm: Harm, what: String) -> Self {
         Self::from(&Finding::of_harm(code, harm, what))
+    }
+
+    fn rest_on(&mut self, guesses: Vec<String>) {
+        (self.question, self.guesses) = (question(&guesses), guesses);
     }
 
     pub fn as_finding(&self) -> Finding {

@@ -2,12 +2,13 @@
 
 use crate::address::Address;
 use vaultquake_model::Span;
+pub(crate) use vaultquake_rules::details::CheckKind;
 
 pub(crate) struct Behaviour {
     pub servers: Vec<Address>,
     /// Whether one of its servers stands for several nodes.
     pub finds_servers: bool,
-    pub check: Check,
+    pub check: CheckKind,
     /// `None` unless all servers get the same HTTP check.
     pub probe: Option<Probe>,
     /// Whether it sends requests with TLS. `None` if it may only copy what clients send.
@@ -21,17 +22,6 @@ pub(crate) struct Behaviour {
     /// That of its health check, or else of its first server.
     pub line: usize,
     pub first_server_line: usize,
-}
-
-/// How it tells which nodes serve.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Check {
-    None,
-    /// It only connects.
-    Tcp,
-    PassesSealed,
-    /// Also a check whose result the file does not show.
-    DropsSealed,
 }
 
 /// What decides whether an HTTP check can pass at all.

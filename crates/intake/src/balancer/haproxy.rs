@@ -1,6 +1,6 @@
 //! Finds the cluster's backend in a haproxy.cfg.
 
-use super::behaviour::{Behaviour, Check, Probe, Read, duration};
+use super::behaviour::{Behaviour, CheckKind, Probe, Read, duration};
 use super::haproxy_check::{HttpCheck, value_of};
 use super::responses::PLAIN_TO_TLS;
 use crate::address::{Address, names_the_server};
@@ -133,15 +133,15 @@ impl<'s> Backend<'s> {
     }
 
     /// What the check does for the servers that have one.
-    pub fn kind_of_check(&self) -> Check {
+    pub fn kind_of_check(&self) -> CheckKind {
         let mut steps = self.sections.applying(self.index, "tcp-check");
         match self.http_check() {
-            Some(check) if check.passes_sealed() => Check::PassesSealed,
-            Some(_) => Check::DropsSealed,
+            Some(check) if check.passes_sealed() => CheckKind::PassesSealed,
+            Some(_) => CheckKind::DropsSealed,
             None if self.has_option("tcp-check") && steps.any(|line| line.word(1) == "expect") => {
-                Check::DropsSealed
+                CheckKind::DropsSealed
             }
-            None => Check::Tcp,
+            None => CheckKind::Tcp,
         }
     }
 
@@ -164,7 +164,7 @@ impl<'s> Backend<'s> {
         Behaviour {
             servers: servers().map(address).collect(),
             finds_servers: servers().any(|line| line.word(0) == "server-template"),
-            check: if unchecked.is_some() { Check::None } else { self.kind_of_check() },
+            check: if unchecked.is_some() { CheckKind::None } else { self.kind_of_check() },
             probe: self.probe().filter(|_| unchecked.is_none()),
             forwards_with_tls: self.forwards_with_tls(),
             drops_after,

@@ -8,7 +8,7 @@ mod responses;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub(crate) use behaviour::{Behaviour, Check, Probe, duration};
+pub(crate) use behaviour::{Behaviour, CheckKind, Probe, duration};
 pub(crate) use haproxy::Backend;
 pub(crate) use haproxy_check::HttpCheck;
 pub(crate) use nginx::{Upstream, server_option};
@@ -84,7 +84,9 @@ impl Behaviour {
             servers if servers.iter().any(Address::is_a_service) && !self.finds_servers => {
                 "DNS chooses its node"
             }
-            _ if self.finds_servers && !matches!(self.check, Check::DropsSealed) => "DNS chooses its nodes",
+            _ if self.finds_servers && !matches!(self.check, CheckKind::DropsSealed) => {
+                "DNS chooses its nodes"
+            }
             _ => return Ok(()),
         };
         let help = "drills go to the nodes without it; to test it, use a copy that lists each node";

@@ -1,6 +1,6 @@
 //! Finds the cluster's upstream in an nginx.conf.
 
-use super::behaviour::{Behaviour, Check, Read, duration};
+use super::behaviour::{Behaviour, CheckKind, Read, duration};
 use crate::address::{Address, names_the_server};
 use vaultquake_input::client_path::{ConfigError, Directive, NginxRoute};
 use vaultquake_model::Span;
@@ -61,7 +61,7 @@ impl<'d> Upstream<'d> {
         Behaviour {
             servers: self.addresses(),
             finds_servers: self.servers().any(|it| it.has("resolve")),
-            check: if self.leaves_sealed() { Check::DropsSealed } else { Check::None },
+            check: if self.leaves_sealed() { CheckKind::DropsSealed } else { CheckKind::None },
             probe: None,
             forwards_with_tls: (!self.route.is_stream()).then(|| self.route.has_tls_to_nodes()),
             drops_after: Span::default(),

@@ -111,16 +111,16 @@ fn what_a_drill_cannot_show_is_an_error_with_its_place() {
 #[test]
 fn a_check_is_judged_by_what_a_sealed_node_returns() {
     for (uri, expect, check) in [
-        ("/v1/sys/health?standbyok=true", "", Check::DropsSealed),
-        ("/v1/sys/health?sealedcode=204", "", Check::PassesSealed),
-        ("/v1/sys/health?sealedcode=204", "status 200", Check::DropsSealed),
-        ("/v1/sys/health", "status 200,429-503", Check::PassesSealed),
-        ("/v1/sys/health", "rstatus ^(200|429|47[23])$", Check::DropsSealed),
-        ("/v1/sys/health", "rstatus [2-5][0-9]{2}", Check::PassesSealed),
-        ("/v1/sys/health", "! rstatus ^5", Check::DropsSealed),
-        ("/v1/sys/health", "! status 500", Check::PassesSealed),
-        ("/v1/sys/seal-status", "", Check::PassesSealed),
-        ("/v1/sys/seal-status", "string false", Check::DropsSealed),
+        ("/v1/sys/health?standbyok=true", "", CheckKind::DropsSealed),
+        ("/v1/sys/health?sealedcode=204", "", CheckKind::PassesSealed),
+        ("/v1/sys/health?sealedcode=204", "status 200", CheckKind::DropsSealed),
+        ("/v1/sys/health", "status 200,429-503", CheckKind::PassesSealed),
+        ("/v1/sys/health", "rstatus ^(200|429|47[23])$", CheckKind::DropsSealed),
+        ("/v1/sys/health", "rstatus [2-5][0-9]{2}", CheckKind::PassesSealed),
+        ("/v1/sys/health", "! rstatus ^5", CheckKind::DropsSealed),
+        ("/v1/sys/health", "! status 500", CheckKind::PassesSealed),
+        ("/v1/sys/seal-status", "", CheckKind::PassesSealed),
+        ("/v1/sys/seal-status", "string false", CheckKind::DropsSealed),
     ] {
         let expect = if expect.is_empty() { String::new() } else { format!("http-check expect {expect}") };
         let text = format!("listen v\n option httpchk GET {uri}\n {expect}\n server a b:8200 check");

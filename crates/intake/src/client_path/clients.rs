@@ -1,18 +1,12 @@
-//! Gives Agents and Proxies their ids, roles and nodes, and finds their findings.
+//! Gives Agents and Proxies their ids, roles and nodes, and describes them for the rules.
 
 use crate::address::Address;
 use crate::client::Options;
-use crate::{Client, Code, Deployment, Event, FileRole, Finding, Harm, Place, Role, Tree};
+use crate::{Client, Deployment, FileRole, Place, Placed, Role, Tree};
 use std::collections::BTreeSet;
 use vaultquake_input::Hcl;
-use vaultquake_model::{ClientPath, Span};
-
-/// The longest outage for which a drill waits.
-const IN_A_DRILL: Span = Span::from_secs(60);
-const SHORT_SECRET_ID_TTL: Span = Span::from_secs(24 * 3600);
-/// For each option, the longest value that is usual. The default of `max_backoff` is 5 minutes.
-const BACKOFFS: [(&str, Span); 2] =
-    [("max_backoff", Span::from_secs(300)), ("min_backoff", Span::from_secs(30))];
+use vaultquake_model::ClientPath;
+use vaultquake_rules::details::ClientOptions;
 
 /// `nodes` has the addresses that belong to one node each.
 pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
@@ -42,11 +36,7 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
         super::client_files::add_access(client, &options, &deployment.operations.notes.access);
         client.files.is_restarted =
             deployment.operations.restarts_clients.as_ref().is_some_and(|restarts| restarts.value);
-        let mut found = Findings { client, options: &options, findings: &mut deployment.findings };
-        found.pinned();
-        found.exits(client.files.is_restarted);
-        found.secret_id();
-        found.backoff();
+        deployment.operations.details.clients.push(describe(client, &options));
     }
     for Client { files, .. } in deployment.clients.clone() {
         files.templates.values().for_each(|source| deployment.take(&source.file, FileRole::AgentTemplate));
@@ -55,18 +45,14 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
 }
 
 /// An Agent with templates that exits after its login, although its unit is that of a daemon.
-pub(crate) fn ended_agent(deployment: &Deployment, tree: &Tree) -> Option<Finding> {
+pub(crate) fn ended_agent(deployment: &Deployment, tree: &Tree) -> Option<[Place; 2]> {
     deployment.operations.notes.lasting_clients.iter().find_map(|unit| {
         let named = Vec::from_iter(tree.sources().filter(|source| source.file.ends_with(&unit.value)));
         let [source] = named[..] else { return None };
         let file = Hcl::parse(&source.text).ok().filter(|file| file.is_on("exit_after_auth"))?;
         file.get("template")?;
         let option = file.entries().into_iter().find(|entry| entry.key == "exit_after_auth")?;
-        let what = "An Agent exits after its first login, and its unit restarts it only after a failure. So \
-                    its secrets are never renewed.";
-        let advice = "Remove `exit_after_auth`. If it is meant to run once, give the unit `Type=oneshot`.";
-        let finding = Finding::of_harm(Code::ClientExits, Harm::NeedsPerson, what).advising(advice);
-        Some(finding.at([source.place(option.line), unit.place.clone()]))
+        Some([source.place(option.line), unit.place.clone()])
     })
 }
 
@@ -92,119 +78,18 @@ fn role<'r>(client: &Client, options: &Options, roles: &'r [Role]) -> Option<&'r
     named_in(&paths).or_else(only).or_else(|| named_in(&secrets)).filter(|_| options.uses_approle())
 }
 
-struct Findings<'a> {
-    client: &'a Client,
-    options: &'a Options,
-    findings: &'a mut Vec<Finding>,
-}
-
-impl Findings<'_> {
-    /// `what` follows the name of the client.
-    fn add(
-        &mut self,
-        code: Code,
-        harm: Harm,
-        place: Place,
-        shown_by: Option<Event>,
-        what: &str,
-        advice: &str,
-    ) {
-        let kind = if self.client.is_proxy { "Proxy" } else { "Agent" };
-        let what = format!("The {kind} `{}` {what}.", self.client.id);
-        self.findings
-            .push(Finding { shown_by, ..Finding::of_harm(code, harm, what).at([place]).advising(advice) });
-    }
-
-    fn place(&self, line: usize) -> Place {
-        self.client.source.place(line)
-    }
-
-    fn pinned(&mut self) {
-        if let Some((_, line)) = self.options.address().filter(|_| self.client.is_pinned_to_node) {
-            let what = "has the address of one node, so it has no service while that node is down or sealed";
-            let advice = "Set `vault.address` to the balancer, or to a name that follows the leader.";
-            self.add(
-                Code::ClientPinnedToNode,
-                Harm::Outage,
-                self.place(line),
-                Some(Event::LeaderLost),
-                what,
-                advice,
-            );
-        }
-    }
-
-    fn exits(&mut self, is_restarted: bool) {
-        let Some(exit) = &self.client.exits_after else { return };
-        let (when, option) = match self.options.gives_up_after().filter(|(after, _)| *after == exit.value) {
-            Some((after, _)) => {
-                let after = Span::from_secs(after.0.as_secs_f64().ceil() as u64);
-                (format!("when its reads fail for about {after}"), "exit_on_retry_failure")
-            }
-            None => ("when one login fails".to_owned(), "exit_on_err"),
-        };
-        let comes_back = is_restarted && self.options.removes_secret_id().is_none();
-        let (harm, then) = if comes_back {
-            (Harm::LessReserve, ", and depends on its supervisor to come back")
-        } else {
-            (Harm::NeedsPerson, "")
-        };
-        let shown_by = (exit.value <= IN_A_DRILL).then_some(Event::AllRestart);
-        let what = format!("exits {when}{then}");
-        let advice = if is_restarted && self.options.needs_secret_id_at_start() {
-            format!(
-                "If each start delivers a new secret id, keep the option and let the supervisor restart it \
-                 without a limit. Otherwise set `{option} = false`."
-            )
-        } else {
-            format!("Set `{option} = false`, and alert on its errors, because it then keeps old secrets.")
-        };
-        self.add(Code::ClientExits, harm, exit.place.clone(), shown_by, &what, &advice);
-    }
-
-    fn secret_id(&mut self) {
-        if let Some(line) = self.options.removes_secret_id() {
-            let what = "removes its secret id after reading it, so after a restart it cannot log in until \
-                        it gets a new one";
-            let advice = "Deliver a secret id before each start. Or set \
-                          `remove_secret_id_file_after_reading = false`, if it may stay on that disk.";
-            let harm = if self.client.exits_after.is_some() { Harm::NeedsPerson } else { Harm::LessReserve };
-            self.add(Code::ClientRemovesSecretId, harm, self.place(line), None, what, advice);
-        }
-        let Some(role) = self.client.role.as_ref().filter(|_| !self.options.has_wrapped_secret_id()) else {
-            return;
-        };
-        let is_short = |ttl: &Span| !ttl.0.is_zero() && *ttl <= SHORT_SECRET_ID_TTL;
-        let (code, limit) = match (role.secret_id_num_uses, role.secret_id_ttl.filter(is_short)) {
-            (Some(1), _) => (Code::SecretIdUsedOnce, "works only once".to_owned()),
-            (_, Some(ttl)) => (Code::SecretIdExpires, format!("expires after {ttl}")),
-            _ => return,
-        };
-        let what = format!(
-            "has a secret id that {limit}, so a restart or an expired token locks it out until it gets a \
-             new one"
-        );
-        let advice = "Keep the limit, and deliver a new secret id before each login, wrapped and with \
-                      `secret_id_response_wrapping_path`. Or log in with the identity of the machine or the \
-                      pod.";
-        let expires_in_a_drill = role.token_ttl.is_some_and(|ttl| !ttl.0.is_zero() && ttl <= IN_A_DRILL);
-        let shown_by =
-            (expires_in_a_drill && role.secret_id_num_uses == Some(1)).then_some(Event::AllRestart);
-        self.add(code, Harm::NeedsPerson, role.place.clone(), shown_by, &what, advice);
-    }
-
-    fn backoff(&mut self) {
-        let is_long =
-            |(option, usual): &(&str, Span)| self.options.backoff(option).filter(|(pause, _)| pause > usual);
-        if let Some((pause, line)) = BACKOFFS.iter().find_map(is_long) {
-            let what = format!(
-                "waits up to {pause} between attempts, so it comes back that much later than the cluster"
-            );
-            let mut advice = "Set `min_backoff = \"1s\"` and `max_backoff = \"30s\"`.".to_owned();
-            if self.options.gives_up_after().is_some() {
-                advice += " First set `exit_on_retry_failure = false`, or it exits after a shorter outage.";
-            }
-            self.add(Code::ClientWaitsLong, Harm::Outage, self.place(line), None, &what, &advice);
-        }
+fn describe(client: &Client, options: &Options) -> ClientOptions {
+    let place = |line| client.source.place(line);
+    let backoff = |option| options.backoff(option).map(|(value, line)| Placed { value, place: place(line) });
+    ClientOptions {
+        name: format!("The {} `{}`", if client.is_proxy { "Proxy" } else { "Agent" }, client.id),
+        pinned_address: options.address().filter(|_| client.is_pinned_to_node).map(|(_, line)| place(line)),
+        exits_after: client.exits_after.clone(),
+        gives_up_after: options.gives_up_after().map(|(after, _)| after),
+        removes_secret_id: options.removes_secret_id().map(place),
+        needs_secret_id_at_start: options.needs_secret_id_at_start(),
+        min_backoff: backoff("min_backoff"),
+        max_backoff: backoff("max_backoff"),
+        role: client.role.clone().filter(|_| !options.has_wrapped_secret_id()),
     }
 }

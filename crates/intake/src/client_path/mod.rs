@@ -1,5 +1,4 @@
-//! Relates the balancer, the clients and the alerts to the rest of a deployment, and adds the findings of
-//! their files.
+//! Relates the balancer, the clients and the alerts to the rest of a deployment, and describes them for the rules.
 
 mod alerts;
 mod balancers;
@@ -9,18 +8,18 @@ mod server_files;
 mod telemetry;
 #[cfg(test)]
 pub(crate) mod tests;
-mod wording;
 
 pub(crate) use client_files::find_templates;
 pub(crate) use clients::ended_agent;
 pub(crate) use server_files::ServerFiles;
 
-use crate::{Deployment, Route, balancer};
+use crate::{Deployment, FactName, Route, balancer, guess_about};
+use vaultquake_rules::Uncertain;
+use vaultquake_rules::details::ServerOptions;
 
 /// Called last, when everything else has been read.
-pub(crate) fn complete(deployment: &mut Deployment) {
+pub(crate) fn complete(deployment: &mut Deployment, options: &mut ServerOptions) {
     let server = ServerFiles::known(&deployment.server, &deployment.facts);
-    let nodes = deployment.facts.node_count();
     let mut addresses = ServerFiles::of(&deployment.server).node_addresses();
     let route = deployment.facts.route.value();
     if let Some(unused) =
@@ -29,20 +28,20 @@ pub(crate) fn complete(deployment: &mut Deployment) {
         let file = unused.source.file.display();
         deployment.assumptions.push(format!("{file} is not tested, because clients take another route."));
     }
-    let of_route = balancers::of_route(deployment, &server);
-    deployment.findings.extend(of_route);
+    let mut described = balancers::of_route(&deployment.facts.route, &server);
     if let Some(balancer) = &deployment.balancer
         && let Some(behaviour) = balancer::behaviour(balancer)
     {
-        deployment.findings.extend(balancers::of_file(balancer, &behaviour, &server, nodes));
+        described = Some(balancers::of_file(balancer, &behaviour, &server));
         addresses.extend(behaviour.servers.into_iter().filter(|_| !behaviour.finds_servers));
     }
+    let (sheet, details) = (deployment.facts.sheet(), &mut deployment.operations.details);
+    details.balancer =
+        described.map(|balancer| Uncertain::new(balancer, guess_about(FactName::Route, &sheet).as_deref()));
     if let Some(rules) = &mut deployment.rules {
-        deployment.findings.extend(alerts::findings(
-            rules,
-            &server,
-            deployment.facts.product.value().copied(),
-        ));
+        details.alerts =
+            Uncertain::new(alerts::describe(rules), guess_about(FactName::Monitoring, &sheet).as_deref());
+        options.metrics = alerts::metrics(rules, &server);
         alerts::miss_renamed_gauges(rules, &server);
     }
     clients::complete(deployment, &addresses);

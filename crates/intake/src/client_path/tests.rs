@@ -76,7 +76,10 @@ fn changed(balancer: &str, (old, new): (&str, &str)) -> Deployment {
 }
 
 fn found(deployment: &mut Deployment) -> Vec<(&'static str, Option<Event>)> {
-    complete(deployment);
+    let mut options = Default::default();
+    complete(deployment, &mut options);
+    deployment.operations.details.options = vaultquake_rules::Uncertain::new(options, None);
+    deployment.run_rules();
     deployment.findings.iter().map(|finding| (finding.code.name(), finding.shown_by)).collect()
 }
 
@@ -220,7 +223,7 @@ fn alerts_use_the_names_that_production_has() {
         assert_eq!(added(change), None, "{change:?}");
     }
     let mut renamed = changed(NGINX, STATSD);
-    complete(&mut renamed);
+    found(&mut renamed);
     assert!(!renamed.rules.unwrap().for_drills.contains("vault_core_unsealed"));
 }
 

@@ -2,7 +2,7 @@
 
 use super::original::{Lines, indentation};
 use super::{Edit, Fix, FixKind};
-use crate::balancer::{Backend, Check, HttpCheck, Upstream, duration, server_option};
+use crate::balancer::{Backend, CheckKind, HttpCheck, Upstream, duration, server_option};
 use crate::client_path::ServerFiles;
 use crate::{BalancerProgram, Deployment};
 use std::collections::BTreeMap;
@@ -51,7 +51,7 @@ fn haproxy(editor: &mut Editor, backend: &Backend, files: &ServerFiles) -> Optio
     let indent = indentation(editor.lines.real(first.number - 1)).to_owned();
     let mut new = Vec::new();
     let old = backend.http_check();
-    if backend.kind_of_check() != Check::DropsSealed {
+    if backend.kind_of_check() != CheckKind::DropsSealed {
         new.extend(health_check(editor, backend, old.as_ref())?);
     }
     for server in section.servers() {
@@ -64,7 +64,7 @@ fn haproxy(editor: &mut Editor, backend: &Backend, files: &ServerFiles) -> Optio
             set(editor, "check", "")?;
             editor.note("check");
         }
-        if old.is_none() && backend.kind_of_check() == Check::Tcp || lacks("check") {
+        if old.is_none() && backend.kind_of_check() == CheckKind::Tcp || lacks("check") {
             let port = backend.checked_port(server);
             let has_tls = files.has_tls_on(port)?;
             if files.needs_client_certificate(port) && lacks("crt") {
@@ -78,7 +78,7 @@ fn haproxy(editor: &mut Editor, backend: &Backend, files: &ServerFiles) -> Optio
                 }
             }
         }
-        let is_stricter = lacks("on-marked-down") || backend.kind_of_check() == Check::Tcp;
+        let is_stricter = lacks("on-marked-down") || backend.kind_of_check() == CheckKind::Tcp;
         let mut timing = Vec::new();
         for (option, value) in check_timing(backend, server, is_stricter) {
             set(editor, option, &value)?;

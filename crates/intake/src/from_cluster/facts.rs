@@ -2,91 +2,85 @@
 
 use crate::deployed::Deployed;
 use crate::running::options::{Section, quantity};
-use crate::running::{AuditRecord, NodeReport, Record, Routing, api_place};
-use crate::{AuditDevice, Basis, Code, Configuration, Deployment, Fact, FactName, Facts};
-use crate::{Finding, Harm, Place, Placed, Route, Source};
+use crate::running::{AuditRecord, CONFIGURATION, NodeReport, Record, Routing, api_place};
+use crate::{AuditDevice, Basis, Configuration, Deployment, Fact, FactName, Facts};
+use crate::{Place, Placed, Route, Source};
 use std::path::Path;
 use vaultquake_input::Hcl;
 use vaultquake_model::{Product, Version};
-
-pub(super) const CONFIGURATION: &str = "sys/config/state/sanitized";
+use vaultquake_rules::details::Disagreement;
 
 fn read<T>(value: Option<T>, path: &str) -> Fact<T> {
     value.map_or(Fact::Unknown, |value| Fact::Read(value, api_place(path)))
 }
 
-impl Record {
-    /// Those that override the files.
-    pub(crate) fn facts(&self) -> Facts {
-        let is_type = |name: &String| {
-            name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter))
-        };
-        let living = u8::try_from(self.living_voters()).ok().filter(|count| *count > 0);
-        let mut nodes = read(living, self.listed_by.as_deref().unwrap_or(&self.address));
-        if self.voters().any(|voter| voter.is_alive.is_none()) {
-            nodes = nodes.doubted("not every voter is known to be alive");
-        }
-        Facts {
-            product: read(self.product.as_deref().and_then(Product::from_name), "sys/health"),
-            version: read(
-                self.version.clone().filter(|version| Version::parse(version).is_some()),
-                "sys/health",
-            ),
-            nodes,
-            storage: read(self.storage.clone().filter(is_type), "sys/seal-status"),
-            seal: read(self.seal.clone().filter(is_type), "sys/seal-status"),
-            audit: self.audit_devices(),
-            reported_options: self.nodes.first().and_then(|node| node.options.clone()),
-            ..Facts::default()
-        }
+/// Those that override the files.
+pub fn facts(record: &Record) -> Facts {
+    let is_type =
+        |name: &String| name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter));
+    let living = u8::try_from(record.living_voters()).ok().filter(|count| *count > 0);
+    let mut nodes = read(living, record.listed_by.as_deref().unwrap_or(&record.address));
+    if record.voters().any(|voter| voter.is_alive.is_none()) {
+        nodes = nodes.doubted("not every voter is known to be alive");
     }
+    Facts {
+        product: read(record.product.as_deref().and_then(Product::from_name), "sys/health"),
+        version: read(
+            record.version.clone().filter(|version| Version::parse(version).is_some()),
+            "sys/health",
+        ),
+        nodes,
+        storage: read(record.storage.clone().filter(is_type), "sys/seal-status"),
+        seal: read(record.seal.clone().filter(is_type), "sys/seal-status"),
+        audit: audit_devices(record),
+        reported_options: record.nodes.first().and_then(|node| node.options.clone()),
+        ..Facts::default()
+    }
+}
 
-    /// Files in different folders fail together if they are on one disk.
-    fn audit_devices(&self) -> Fact<Vec<Placed<AuditDevice>>> {
-        let Some(all) = &self.audit else { return Fact::Unknown };
-        let devices = Vec::from_iter(all.iter().filter_map(device));
-        let disks = all.iter().map(|own| self.nodes.first()?.disk_of(own.file.as_ref()?));
-        let fact = |devices| read(Some(devices), "sys/audit");
-        match disks.collect::<Option<Vec<_>>>() {
-            _ if !crate::may_share_a_disk(&devices) => fact(devices),
-            Some(disks) if disks.iter().any(|disk| *disk != disks[0]) => fact(devices),
-            Some(disks) => {
-                let value = AuditDevice::File(disks[0].path.clone());
-                fact(vec![Placed { value, ..devices[0].clone() }; devices.len()])
+/// Files in different folders fail together if they are on one disk.
+fn audit_devices(record: &Record) -> Fact<Vec<Placed<AuditDevice>>> {
+    let Some(all) = &record.audit else { return Fact::Unknown };
+    let devices = Vec::from_iter(all.iter().filter_map(device));
+    let disks = all.iter().map(|own| record.nodes.first()?.disk_of(own.file.as_ref()?));
+    let fact = |devices| read(Some(devices), "sys/audit");
+    match disks.collect::<Option<Vec<_>>>() {
+        _ if !crate::may_share_a_disk(&devices) => fact(devices),
+        Some(disks) if disks.iter().any(|disk| *disk != disks[0]) => fact(devices),
+        Some(disks) => {
+            let value = AuditDevice::File(disks[0].path.clone());
+            fact(vec![Placed { value, ..devices[0].clone() }; devices.len()])
+        }
+        None => fact(devices).doubted("nothing shows that the files are on different disks"),
+    }
+}
+
+/// Adds what counts only where the files are silent.
+pub fn complete(record: &Record, deployed: &mut Deployed) {
+    if deployed.configurations.is_empty() {
+        let guess = |reason| Fact::guessed(Configuration::Defaults, reason);
+        deployed.facts.configuration = match record.nodes.first() {
+            Some(NodeReport { store: Some(_), .. }) => read(Some(Configuration::Defaults), CONFIGURATION),
+            Some(NodeReport { options: Some(_), .. }) => {
+                guess("the server does not report the options of its storage")
             }
-            None => fact(devices).doubted("nothing shows that the files are on different disks"),
-        }
+            _ => guess("the configuration was not read"),
+        };
     }
-
-    /// Adds what counts only where the files are silent.
-    pub(crate) fn complete(&self, deployed: &mut Deployed) {
-        if deployed.configurations.is_empty() {
-            let guess = |reason| Fact::guessed(Configuration::Defaults, reason);
-            deployed.facts.configuration = match self.nodes.first() {
-                Some(NodeReport { store: Some(_), .. }) => read(Some(Configuration::Defaults), CONFIGURATION),
-                Some(NodeReport { options: Some(_), .. }) => {
-                    guess("the server does not report the options of its storage")
-                }
-                _ => guess("the configuration was not read"),
-            };
-        }
-        // A tunnel such as `kubectl port-forward` leads to one node, whatever the route of the clients is.
-        let is_local = ["://127.", "://localhost", "://[::1]"].iter().any(|host| self.address.contains(host));
-        if !is_local && let Some(Routing { leader: 1.., standby: 0, sealed: 0, failed: 0 }) = self.routing {
-            let guess = Fact::guessed(
-                Route::Leader,
-                format!("every connection to {} led to the leader", self.address),
-            );
-            deployed.facts.route = std::mem::take(&mut deployed.facts.route).or(guess);
-        }
-        let place = api_place("sys/storage/raft/autopilot/configuration");
-        deployed.operations.notes.reported_autopilot =
-            self.autopilot.clone().map(|value| Placed { value, place });
-        let leasing = self.roles.iter().filter(|role| role.has_leases);
-        if let Some((ttl, path)) = leasing.filter_map(|role| Some((role.token_ttl?, &role.path))).max() {
-            deployed.operations.notes.longest_token_ttl = Some(Placed { value: ttl, place: api_place(path) });
-            deployed.operations.notes.tunes_token_ttl = true;
-        }
+    // A tunnel such as `kubectl port-forward` leads to one node, whatever the route of the clients is.
+    let is_local = ["://127.", "://localhost", "://[::1]"].iter().any(|host| record.address.contains(host));
+    if !is_local && let Some(Routing { leader: 1.., standby: 0, sealed: 0, failed: 0 }) = record.routing {
+        let guess =
+            Fact::guessed(Route::Leader, format!("every connection to {} led to the leader", record.address));
+        deployed.facts.route = std::mem::take(&mut deployed.facts.route).or(guess);
+    }
+    let place = api_place("sys/storage/raft/autopilot/configuration");
+    deployed.operations.notes.reported_autopilot =
+        record.autopilot.clone().map(|value| Placed { value, place });
+    let leasing = record.roles.iter().filter(|role| role.has_leases);
+    if let Some((ttl, path)) = leasing.filter_map(|role| Some((role.token_ttl?, &role.path))).max() {
+        deployed.operations.details.token_ttls.longest = Some(Placed { value: ttl, place: api_place(path) });
+        deployed.operations.details.token_ttls.is_tuned = true;
     }
 }
 
@@ -120,16 +114,21 @@ fn device(device: &AuditRecord) -> Option<Placed<AuditDevice>> {
 }
 
 /// `of_files` was made without the record.
-pub fn disagreements(record: &Record, of_files: &Deployment) -> Vec<Finding> {
+pub fn disagreements(record: &Record, of_files: &Deployment) -> Vec<Disagreement> {
     let mut found = Vec::new();
-    for (running, written) in record.facts().sheet().into_iter().zip(of_files.facts.sheet()) {
+    for (running, written) in facts(record).sheet().into_iter().zip(of_files.facts.sheet()) {
         let (Some(value), Some(other), Some(place)) = (running.value, written.value, written.place) else {
             continue;
         };
         let is_of_series = running.fact == FactName::Version && value.starts_with(&format!("{other}."));
         if running.basis == Basis::Read && value != other && !is_of_series {
             let places = [place].into_iter().chain(running.place);
-            found.push(disagreement(running.fact.describe().label, &value, &other).at(places));
+            found.push(Disagreement {
+                name: running.fact.describe().label,
+                running: value,
+                written: other,
+                places: places.collect(),
+            });
         }
     }
     if of_files.facts.configuration.value() == Some(&Configuration::Files) {
@@ -141,21 +140,12 @@ pub fn disagreements(record: &Record, of_files: &Deployment) -> Vec<Finding> {
     found
 }
 
-fn disagreement(name: &str, running: &str, written: &str) -> Finding {
-    let what = format!(
-        "The files and the cluster disagree on `{name}`: the files have {written}, and the cluster has \
-         {running}."
-    );
-    Finding::of_harm(Code::ClusterDiffers, Harm::LessReserve, what)
-        .advising("Find out which is meant before the next rollout, which may apply the files.")
-}
-
 /// `sources` are the files of one node.
-fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Finding> {
+fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Disagreement> {
     let Some(options) = &node.options else { return Vec::new() };
     let sections =
         Section::ALL.into_iter().filter(|section| *section != Section::Raft || node.store.is_some());
-    let differing = |(section, name): (Section, &str)| {
+    let differing = |(section, name): (Section, &'static str)| {
         let written = written_values(section, name, sources);
         let running = options.get(name).and_then(quantity);
         let of_file = |value: &Option<Hcl>| quantity(value.as_ref()?.scalars().first()?);
@@ -165,7 +155,7 @@ fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Finding> {
         let (value, place) = written.first().filter(|_| !written.iter().any(may_be_same))?;
         let [running, written] = [running, of_file(value)]
             .map(|number| number.map_or("the default".to_owned(), |number| number.to_string()));
-        Some(disagreement(name, &running, &written).at([place.clone(), api_place(CONFIGURATION)]))
+        Some(Disagreement { name, running, written, places: vec![place.clone(), api_place(CONFIGURATION)] })
     };
     sections
         .flat_map(|section| section.names().map(move |name| (section, name)))

@@ -8,6 +8,7 @@ use crate::{AuditDevice, Code, Fact, Finding, Placed};
 use serde_json::{Value, json};
 use std::path::Path;
 use vaultquake_kubecheck::check::Risk;
+use vaultquake_rules::details::{Initialisation, Kept};
 
 pub fn is_resource(object: &Node) -> bool {
     kind(object) == "Vault"
@@ -48,12 +49,22 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
         host.process.is_guessed = true;
         host.process.may_lack_mlock = false;
     }
+    deployed.operations.notes.recovery.initialisations.extend(shares_in_secret(resource));
     deployed.facts.audit = audit(resource).or(deployed.facts.audit);
     if resource.at("spec.raftLeaderAddress").is_some() {
         deployed.facts.nodes =
             deployed.facts.nodes.doubted("other Kubernetes clusters may run further nodes");
     }
     Some(deployed)
+}
+
+/// A Secret is also the operator's default.
+fn shares_in_secret(resource: &Node) -> Option<Placed<Initialisation>> {
+    let mut stores = resource.at("spec.unsealConfig").into_iter().flat_map(Node::entries);
+    stores.all(|(key, _)| matches!(&**key, "kubernetes" | "options")).then(|| Placed {
+        value: Initialisation { has_spare_share: None, kept: Some(Kept::InKubernetesSecret) },
+        place: resource.place_of("spec.unsealConfig.kubernetes"),
+    })
 }
 
 fn labels(resource: &Node) -> Value {

@@ -5,9 +5,10 @@ use crate::address::Address;
 use crate::deployed::Deployed;
 use crate::platform::{self, DISKS, MACHINES};
 use crate::yaml_tree::Node;
-use crate::{Code, Finding, Harm};
+use crate::{Code, Harm};
 use vaultquake_kubecheck::check::Server;
 use vaultquake_kubecheck::resources;
+use vaultquake_rules::details::{Property, Sighting};
 
 /// An object that fills a Secret from a server: its kind, and the fields that name the Secret and its source.
 const WRITERS: [(&str, &str, &str); 5] = [
@@ -22,12 +23,13 @@ const ADDRESSES: [&str; 3] = ["spec.vault.server", "spec.provider.vault.server",
 
 pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node], deployed: &mut Deployed) {
     let Some(pod) = workload.at(POD) else { return };
-    deployed.findings.extend(machines(pod));
-    deployed.findings.extend(storage_class(workload, objects).into_iter().flat_map(disks));
+    let sightings = &mut deployed.operations.details.sightings;
+    sightings.extend(machines(pod));
+    sightings.extend(storage_class(workload, objects).into_iter().flat_map(disks));
     if let Some(image) = container.text("image").filter(|image| !is_unevaluated(image))
         && (image.ends_with(":latest") || !image.contains(':'))
     {
-        deployed.findings.push(platform::unpinned_version(&container.place_of("image")));
+        sightings.push(Sighting::new(Property::UnpinnedVersion, &container.place_of("image")));
     }
     let near = objects.iter().filter(|object| may_be_in(object, namespace(workload)));
     let renews = |own: &&Node| {
@@ -42,11 +44,11 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
             deployed.findings.iter_mut().filter(|finding| finding.code == Code::CertificateNotReloaded);
         stale.for_each(|finding| finding.harm = Harm::NeedsPerson);
     }
-    deployed.findings.extend(objects.iter().filter_map(|client| unrenewed_lease(client)));
-    deployed.findings.extend(near.filter_map(|writer| needs_itself(writer, pod, server, objects)));
+    sightings.extend(objects.iter().filter_map(|client| unrenewed_lease(client)));
+    sightings.extend(near.filter_map(|writer| needs_itself(writer, pod, server, objects)));
 }
 
-fn machines(pod: &Node) -> Vec<Finding> {
+fn machines(pod: &Node) -> Vec<Sighting> {
     let selected = pod.get("nodeSelector").into_iter().flat_map(Node::entries);
     let terms =
         pod.list("affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
@@ -57,7 +59,7 @@ fn machines(pod: &Node) -> Vec<Finding> {
     });
     let labels = selected.map(|(key, value)| (key.as_str(), value)).chain(required);
     labels
-        .filter_map(|(key, value)| platform::finding(&MACHINES, key, value.as_text()?, &value.place))
+        .filter_map(|(key, value)| platform::sighting(&MACHINES, key, value.as_text()?, &value.place))
         .collect()
 }
 
@@ -69,17 +71,12 @@ fn storage_class<'o>(workload: &Node, objects: &[&'o Node]) -> Option<&'o Node> 
     objects.iter().copied().find(|object| kind(object) == "StorageClass" && name(object) == class)
 }
 
-fn disks(class: &Node) -> impl Iterator<Item = Finding> {
+fn disks(class: &Node) -> impl Iterator<Item = Sighting> {
     let settings = class.get("parameters").into_iter().chain([class]).flat_map(Node::entries);
-    let deletes = (class.text("reclaimPolicy") != Some("Retain")).then(|| {
-        let what =
-            "The storage class deletes a volume with its claim, so deleting the namespace deletes the store.";
-        Finding::of_harm(Code::VolumesDeleted, Harm::LessReserve, what)
-            .at([class.place_of("reclaimPolicy")])
-            .advising("Set `persistentVolumeReclaimPolicy: Retain` on the existing volumes.")
-    });
+    let deletes = (class.text("reclaimPolicy") != Some("Retain"))
+        .then(|| Sighting::new(Property::ClassDeletesVolumes, &class.place_of("reclaimPolicy")));
     settings
-        .filter_map(|(key, value)| platform::finding(&DISKS, key, value.as_text()?, &value.place))
+        .filter_map(|(key, value)| platform::sighting(&DISKS, key, value.as_text()?, &value.place))
         .chain(deletes)
 }
 
@@ -88,7 +85,7 @@ fn uses_secret(node: &Node, secret: &str) -> bool {
         || node.children().any(|child| uses_secret(child, secret))
 }
 
-fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -> Option<Finding> {
+fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -> Option<Sighting> {
     let (_, target, source) = WRITERS.iter().find(|(own, ..)| *own == kind(writer))?;
     let secret =
         Some(writer.text(target).unwrap_or(name(writer))).filter(|secret| uses_secret(pod, secret))?;
@@ -107,18 +104,13 @@ fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -
     };
     let sources = objects.iter().filter(is_source);
     let urls = Vec::from_iter(sources.filter_map(|own| ADDRESSES.iter().find_map(|path| own.text(path))));
-    (!urls.is_empty() && urls.iter().all(is_own)).then(|| {
-        let what = format!(
-            "The servers need the Secret `{secret}`, which is filled from this cluster itself. Once it is \
-             lost or has expired, they cannot come back."
-        );
-        Finding::of_harm(Code::NeedsItself, Harm::NeedsPerson, what)
-            .at([writer.place.clone()])
-            .advising("Fill it from a source that works without this cluster.")
+    (!urls.is_empty() && urls.iter().all(is_own)).then(|| Sighting {
+        name: secret.to_owned(),
+        ..Sighting::new(Property::SecretFromOwnCluster, &writer.place)
     })
 }
 
-fn unrenewed_lease(client: &Node) -> Option<Finding> {
+fn unrenewed_lease(client: &Node) -> Option<Sighting> {
     let annotations = client.at("spec.template.metadata.annotations").filter(|_| kind(client) != "Job")?;
     let is_on = |name: &str| {
         let mut all = annotations.entries().iter();
@@ -129,14 +121,8 @@ fn unrenewed_lease(client: &Node) -> Option<Finding> {
     let is_dynamic = |path: &str| {
         path.contains("/creds/") && !["/data/", "secret/", "kv/"].iter().any(|part| path.contains(part))
     };
-    annotations.words().split_whitespace().any(is_dynamic).then(|| {
-        let what = format!(
-            "`{}` gets its dynamic credentials only when a pod starts, and no Agent renews them. It loses \
-             them when their lease ends.",
-            name(client)
-        );
-        Finding::of_harm(Code::LeaseNotRenewed, Harm::NeedsPerson, what)
-            .at([once.place.clone()])
-            .advising("Remove `agent-pre-populate-only`, and let the application read the file again.")
+    annotations.words().split_whitespace().any(is_dynamic).then(|| Sighting {
+        name: name(client).to_owned(),
+        ..Sighting::new(Property::UnrenewedCredentials, &once.place)
     })
 }

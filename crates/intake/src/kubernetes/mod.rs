@@ -24,7 +24,7 @@ pub(crate) use release::{NO_REPLICAS, of_release, runs_servers};
 
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
-use crate::{Code, Deployment, Harm, Unsealer};
+use crate::{Deployment, Harm, Unsealer};
 use vaultquake_kubecheck::check::harm_with_unsealer;
 
 /// One for each workload with servers, and for each resource of Bank-Vaults.
@@ -55,8 +55,5 @@ pub(crate) fn complete(deployment: &mut Deployment) {
         for finding in deployment.findings.iter_mut().filter(|finding| finding.harm == Harm::NeedsPerson) {
             finding.harm = harm_with_unsealer(finding.code).unwrap_or(finding.harm);
         }
-    }
-    if deployment.rules.is_none() {
-        deployment.findings.retain(|finding| finding.code != Code::OnlyLeaderScraped);
     }
 }

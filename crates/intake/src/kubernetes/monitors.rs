@@ -2,16 +2,17 @@
 //! ServiceMonitor of the charts selects only the leader.
 
 use super::objects::{is_empty, kind, may_be_in, name, namespace};
+use crate::Source;
 use crate::deployed::Deployed;
 use crate::scrape::typed;
 use crate::yaml_tree::Node;
-use crate::{Code, Finding, Harm, Source};
 use k8s_openapi::api::core::v1::Service;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use vaultquake_kubecheck::check::Server;
 use vaultquake_kubecheck::installation::active_selector;
 use vaultquake_kubecheck::resources::selects;
+use vaultquake_rules::details::Property;
 
 /// The annotation by which a Prometheus without an operator finds its targets.
 pub const SCRAPE: &str = "prometheus.io/scrape";
@@ -79,7 +80,8 @@ pub fn add(server: &Server, workload: &Node, objects: &[&Node], deployed: &mut D
         if is_annotated {
             return;
         }
-        deployed.findings.extend(selections.first().map(|selection| only_leader(selection.monitor)));
+        let place = selections.first().map(|selection| selection.monitor.place.clone());
+        deployed.operations.details.saw(Property::OnlyLeaderSelected, place);
     }
     let mut jobs = Vec::from_iter(selections.iter().flat_map(|selection| selection.jobs(workload)));
     if jobs.is_empty() {
@@ -159,14 +161,4 @@ impl Selection<'_> {
 fn relabelling(steps: &[Node]) -> Value {
     let option = |(key, node): &(String, Node)| (key.replace("Label", "_label"), node.to_json());
     steps.iter().map(|step| Value::from_iter(step.entries().iter().map(option))).collect()
-}
-
-fn only_leader(monitor: &Node) -> Finding {
-    let what = "The ServiceMonitor selects only the leader's service. A server that is sealed or stands by \
-                is no target, so neither `vault_core_unsealed == 0` nor `up == 0` fires for it.";
-    let advice = "Scrape all servers instead, with a PodMonitor or with a ServiceMonitor of the headless \
-                  service. Standbys answer only with `unauthenticated_metrics_access`, which shows the \
-                  metrics to all who reach that listener.";
-    let finding = Finding::of_harm(Code::OnlyLeaderScraped, Harm::Unnoticed, what);
-    finding.at([monitor.place.clone()]).advising(advice)
 }

@@ -10,6 +10,7 @@ use std::mem::take;
 use vaultquake_kubecheck::check::Risk;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
+use vaultquake_rules::details::Property;
 
 pub const NO_REPLICAS: &str = "no server runs with 0 replicas; give the files of a running deployment";
 /// The charts since this one have a schema for their values.
@@ -62,7 +63,11 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
             version.map_or(Fact::Unknown, |version| release.chart_version.clone().map(|_| version));
     }
     if release.values.at("server.image.tag").is_none() {
-        deployed.findings.retain(|finding| finding.code != Code::VersionNotPinned);
+        deployed
+            .operations
+            .details
+            .sightings
+            .retain(|sighting| sighting.property != Property::UnpinnedVersion);
     }
     let key = values.configuration_key();
     if values.refuses_configuration() {

@@ -477,7 +477,7 @@ fn findings_are_weighed_by_the_rules_and_by_a_stated_unsealer() {
     std::fs::write(folder.path().join("values.yaml"), values).unwrap();
     std::fs::write(folder.path().join("vaultquake.yaml"), "unseal: program").unwrap();
     let deployment = crate::survey(&[folder.path().into()], &[]).unwrap().deployments.remove(0);
-    let budget = deployment.findings.iter().find(|finding| finding.code == Code::NoBudget);
+    let budget = deployment.findings.iter().find(|finding| finding.code == crate::Code::NoBudget);
     assert_eq!(budget.unwrap().harm, Harm::Outage);
     let rules = deployment.rules.unwrap();
     assert_eq!(rules.labels["job"], "vault-active");

@@ -76,6 +76,9 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
         );
         deployed.unread.push(UnreadFile { path: object.place.file.clone(), why });
         deployed.findings.retain(|finding| finding.harm == Harm::LessReserve);
+        for sighting in &mut deployed.operations.details.sightings {
+            sighting.place.doubt("the rest of the pod does not change that");
+        }
         deployed.facts.route =
             take(&mut deployed.facts.route).doubted("a part of the pod could not be evaluated");
         deployed.configurations.iter_mut().flatten().for_each(|text| text.is_uncertain = true);

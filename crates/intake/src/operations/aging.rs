@@ -1,12 +1,15 @@
-//! Roles and tokens that work on the first day and fail later: the login of the backup, and stored certificates.
+//! The login of the backup, which can work on the first day and fail later.
 
-use crate::operation_notes::OperationNotes;
+use crate::operation_notes::{OperationNotes, Parent};
 use crate::shell::file_name;
-use crate::{Code, Finding, Harm, Operations, Role};
+use crate::{Operations, Placed, Role, Tree};
 use vaultquake_model::SealToken;
+use vaultquake_rules::details::TokenEnd;
+
+const RENEWALS: [&str; 4] = ["token renew", "token/renew", "renew_self", "\"token_file\""];
 
 /// Only if a file creates every login with the right to a snapshot, and all of them end.
-pub(super) fn backup_login(operations: &Operations) -> Option<Finding> {
+pub(super) fn backup_login(operations: &Operations, tree: &Tree) -> Option<Placed<TokenEnd>> {
     let OperationNotes { access, created_tokens, backups, .. } = &operations.notes;
     backups.first().filter(|_| !operations.notes.replaces_credentials)?;
     let takes_snapshots = |policy: &str| {
@@ -16,12 +19,13 @@ pub(super) fn backup_login(operations: &Operations) -> Option<Finding> {
     let tokens =
         created_tokens.iter().filter(|token| token.policies.iter().any(|name| takes_snapshots(name)));
     let of_tokens = tokens.filter(|_| !backups.iter().any(|job| job.logs_in)).map(|token| {
-        let limit = match token.kind? {
-            SealToken::Limited => "a token that ends at its maximum TTL",
-            SealToken::Periodic if operations.notes.mentions_renewal => return None,
-            SealToken::Periodic => "a periodic token that no file renews",
+        let value = match token.kind? {
+            _ if token.parent == Parent::Revoked => TokenEnd::WithParent,
+            SealToken::Limited => TokenEnd::MaximumTtl,
+            SealToken::Periodic if tree.mentions_any(&RENEWALS) => return None,
+            SealToken::Periodic => TokenEnd::NotRenewed,
         };
-        Some((limit.to_owned(), token.place.clone()))
+        Some(Placed { value, place: token.place.clone() })
     });
     let roles = access.objects.iter().filter(|(path, options)| {
         let policies = options.get("token_policies").or(options.get("policies")).and_then(Option::as_ref);
@@ -29,25 +33,11 @@ pub(super) fn backup_login(operations: &Operations) -> Option<Finding> {
     });
     let of_roles = roles.map(|(path, _)| {
         let role = operations.roles.iter().find(|role| role.name == file_name(path))?;
-        let limit = match role {
-            Role { secret_id_ttl: Some(ttl), .. } => format!("a secret id that expires after {ttl}"),
-            _ => format!("a secret id with {} uses", role.secret_id_num_uses.filter(|uses| *uses > 1)?),
+        let value = match role {
+            Role { secret_id_ttl: Some(ttl), .. } => TokenEnd::SecretIdTtl(*ttl),
+            _ => TokenEnd::SecretIdUses(role.secret_id_num_uses.filter(|uses| *uses > 1)?),
         };
-        Some((limit, role.place.clone()))
+        Some(Placed { value, place: role.place.clone() })
     });
-    let (limit, place) = of_tokens.chain(of_roles).collect::<Option<Vec<_>>>()?.pop()?;
-    let what =
-        format!("The right to take snapshots rests on {limit}. Unless it is replaced, backups then stop.");
-    let advice =
-        "Let the job log in with the identity of its machine or pod, and alert on the age of the backup.";
-    Some(Finding::of_harm(Code::BackupLosesAccess, Harm::LosesData, what).at([place]).advising(advice))
-}
-
-pub(super) fn stored_certificates(operations: &Operations) -> Option<Finding> {
-    let role =
-        operations.notes.access.storing_pki_role.clone().filter(|_| !operations.notes.mentions_tidy)?;
-    let what = "This PKI role stores each of its short-lived certificates, and no file tidies them, so the \
-                store grows without end.";
-    let advice = "Turn on `config/auto-tidy` with `tidy_cert_store`, at a quiet time.";
-    Some(Finding::of_harm(Code::CertificatesPileUp, Harm::LessReserve, what).at([role]).advising(advice))
+    of_tokens.chain(of_roles).collect::<Option<Vec<_>>>()?.pop()
 }

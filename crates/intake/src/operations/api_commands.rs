@@ -15,13 +15,13 @@ pub(super) fn read(
 ) -> Option<FileRole> {
     if doubt.is_none() {
         super::access::read_command(command, &mut operations.notes.access);
-        super::seal_token::read_command(command, operations);
+        super::seal_token::read_command(command, all, operations);
         super::certbot::read_command(command, operations);
     }
     let is_doubtful = command.certainty == Certainty::Doubtful;
     let doubt = doubt.or(is_doubtful.then_some("the files do not decide whether that command runs"));
     let is_for_people = ["userpass", "oidc", "ldap", "okta"].iter().any(|method| command.mentions(method));
-    operations.notes.tunes_token_ttl |= command.mentions("auth")
+    operations.details.token_ttls.is_tuned |= command.mentions("auth")
         && !is_for_people
         && (command.mentions("lease-ttl") || command.mentions("lease_ttl"));
     if let Some(arguments) = command.after(&["audit", "enable"]) {

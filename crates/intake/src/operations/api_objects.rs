@@ -39,14 +39,14 @@ pub(super) fn note_token_ttl<'t>(
     let keys =
         ["token_period", "period", "token_ttl", "ttl", "token_max_ttl", "max_ttl", "token_explicit_max_ttl"];
     let given = keys.into_iter().filter_map(&option).map(duration).collect::<Option<Vec<_>>>()?;
-    let notes = &mut operations.notes;
+    let details = &mut operations.details;
     match given.into_iter().filter(|ttl| !ttl.0.is_zero()).min() {
         _ if option("token_type").is_some_and(|kind| kind.ends_with("batch")) => {}
-        Some(value) if notes.longest_token_ttl.as_ref().is_none_or(|known| known.value < value) => {
-            notes.longest_token_ttl = Some(Placed { value, place });
+        Some(value) if details.token_ttls.longest.as_ref().is_none_or(|known| known.value < value) => {
+            details.token_ttls.longest = Some(Placed { value, place });
         }
         // People, who log in through a browser, are too few to pile leases up.
-        None if option("allowed_redirect_uris").is_none() => notes.roles_without_ttl.push(place),
+        None if option("allowed_redirect_uris").is_none() => details.token_ttls.roles_without.push(place),
         _ => {}
     }
     Some(FileRole::Roles)
@@ -63,7 +63,7 @@ pub(super) fn add_role<'t>(
     let known =
         operations.roles.iter().position(|role| role.name == name).map(|it| operations.roles.remove(it));
     if let Some(known) = known.as_ref().filter(|known| known.place != place) {
-        let without_ttl = &mut operations.notes.roles_without_ttl;
+        let without_ttl = &mut operations.details.token_ttls.roles_without;
         let has_none = without_ttl.contains(&known.place);
         without_ttl.retain(|own| *own != known.place && (has_none || *own != place));
     }

@@ -1,12 +1,12 @@
 //! The options that scripts and Terraform give autopilot, and what they mean for nodes that are away or replaced.
 
 use super::calendar::duration;
-use super::setting::Setting;
 use crate::operation_notes::Replacing;
 use crate::shell::{Command, option};
 use crate::terraform::Resource;
-use crate::{Code, Event, FileRole, Finding, Harm, Operations, Place, Placed, Source};
+use crate::{FileRole, Operations, Place, Placed, Source};
 use vaultquake_model::{Autopilot, Span};
+use vaultquake_rules::details::Membership;
 
 const DEAD_AFTER_DEFAULT: Span = Span::from_secs(86_400);
 /// The server refuses less.
@@ -70,36 +70,9 @@ fn set(
     Some(FileRole::Autopilot)
 }
 
-/// The marks of comments in the usual languages, and what ends each.
-const COMMENTS: [(&str, &str); 5] = [("#", "\n"), ("//", "\n"), ("/*", "*/"), ("{#", "#}"), ("<#", "#>")];
-
-/// A mark counts only at the start of a word and outside quotes, so `$#`, URLs and globs stay.
-fn without_comments(text: &str) -> String {
-    let (mut code, mut rest, mut quote) = (String::new(), text, None);
-    while let Some(letter) = rest.chars().next() {
-        let may_begin = quote.is_none() && !code.ends_with(|last: char| !last.is_whitespace() && last != ';');
-        if let Some((_, end)) = COMMENTS.iter().find(|(mark, _)| may_begin && rest.starts_with(mark)) {
-            rest = rest.split_once(end).or_else(|| rest.split_once('\n')).map_or("", |(_, after)| after);
-            code.push('\n');
-            continue;
-        }
-        match quote {
-            Some(open) if letter == open || letter == '\n' => quote = None,
-            None if matches!(letter, '"' | '\'') => quote = Some(letter),
-            _ => {}
-        }
-        code.push(letter);
-        rest = &rest[letter.len_utf8()..];
-    }
-    code
-}
-
 /// Programs in any language may remove voters, so a mention outside comments is enough to raise no alarm.
 pub(super) fn note_mentions(source: &Source, operations: &mut Operations) {
-    if !["remove", "cleanup"].iter().any(|word| source.text.contains(word)) {
-        return;
-    }
-    let code = without_comments(&source.text);
+    let code = source.code_if_it_has(&["remove", "cleanup"]);
     let has = |word: &str| code.contains(word) || code.contains(&word.replace('-', "_"));
     // Nobody tells a script which machine a group has replaced by itself.
     let needs_person = has("=${1:?") || has("remove-peer \"$1\"");
@@ -147,57 +120,14 @@ impl Operations {
     }
 }
 
-pub(super) fn finding(operations: &Operations, setting: &Setting) -> Option<Finding> {
-    match &operations.notes.replacing_group {
-        _ if setting.storage != "raft" || setting.nodes < QUORUM_MIN => None,
-        Some(group) => replaced_nodes_vote(group, operations, setting.nodes),
-        None => removes_stopped_node(operations, setting),
+pub(super) fn membership(operations: &Operations) -> Membership {
+    Membership {
+        group: operations.notes.replacing_group.clone(),
+        autopilot: operations.autopilot().map(|options| options.place.clone()),
+        min_quorum: operations.autopilot().and_then(|options| options.value.min_quorum),
+        cleans_up_after: operations.cleans_up_after(),
+        cleans_up_between_replacements: operations.cleanup_between_replacements().is_some(),
+        cleans_up_during_maintenance: operations.cleanup_during_maintenance().is_some(),
+        may_remove_voters: operations.may_remove_voters(),
     }
-}
-
-fn replaced_nodes_vote(group: &Placed<Replacing>, operations: &Operations, nodes: u8) -> Option<Finding> {
-    let options = operations.autopilot();
-    let kept_voters = options.and_then(|options| options.value.min_quorum).unwrap_or(0);
-    let cause = match operations.cleans_up_after() {
-        _ if operations.may_remove_voters() => return None,
-        Some(_) if kept_voters / 2 >= nodes - 1 => format!("`min_quorum` keeps {kept_voters} voters"),
-        Some(_) if operations.cleanup_between_replacements().is_some() => return None,
-        Some(wait) => format!("autopilot removes the old ones only after {wait}"),
-        None => "no file removes the old ones".to_owned(),
-    };
-    let (harm, effect) = match group.value {
-        Replacing::AllMachines => (
-            Harm::NeedsPerson,
-            "A new image or template costs the quorum, because the group replaces every machine",
-        ),
-        Replacing::FailedMachines => {
-            (Harm::LessReserve, "Each machine that the group replaces leaves a dead voter")
-        }
-    };
-    let what = format!("{effect}. New machines join as new voters, and {cause}.");
-    let advice = "Run `operator raft remove-peer` for each machine that is gone, and replace the next one \
-                  only when the new one votes.";
-    let places = [group.place.clone()].into_iter().chain(options.map(|options| options.place.clone()));
-    Some(
-        Finding::of_harm(Code::ReplacedNodesVote, harm, what)
-            .at(places)
-            .advising(advice)
-            .shown_by(Event::NodesReplaced),
-    )
-}
-
-fn removes_stopped_node(operations: &Operations, setting: &Setting) -> Option<Finding> {
-    let (Placed { value, place }, wait) = (operations.autopilot()?, operations.cleanup_during_maintenance()?);
-    let what = format!(
-        "Autopilot removes a node that is away for more than {wait}, and it must then be wiped to join \
-         again."
-    );
-    let advice =
-        "Set `min_quorum` to the number of nodes, so that one is removed only after another has joined.";
-    (value.min_quorum? < setting.nodes).then(|| {
-        Finding::of_harm(Code::AutopilotRemovesNode, Harm::LessReserve, what)
-            .at([place.clone()])
-            .advising(advice)
-            .shown_by(Event::NodeAway)
-    })
 }

@@ -2,10 +2,10 @@
 
 use super::backup_file::{Fate, fate};
 use super::backup_run;
+use crate::Placed;
 use crate::address::{Address, names_the_server};
 use crate::operation_notes::{BackupJob, Schedule, Subject};
 use crate::shell::{Certainty, Command, UNKNOWN, operands, option};
-use crate::{Fact, Placed};
 use std::path::PathBuf;
 
 pub(super) const ONLY_NAMED: &str = "the job is only named like a backup, and no file shows what it does";
@@ -49,8 +49,8 @@ pub(super) fn job(command: &Command, all: &[Command], schedule: Placed<Schedule>
         never_sent: (file.is_some() && backup_run::sends_nothing(command, all)).then(place),
         logs_in: all.iter().any(|own| own.mentions("/login") || own.mentions("-method")),
         upload: backup_run::upload(file, command, all),
-        opens: if subject == Subject::Named { Fact::Unknown } else { backup_run::opens(command, all) },
-        findings: backup_run::findings(command, all),
+        opens: if subject == Subject::Named { None } else { backup_run::opens(command, all) },
+        flaws: backup_run::flaws(command, all),
         ..BackupJob::new(subject, schedule, doubt)
     })
 }

@@ -1,17 +1,16 @@
 //! What the other commands of a job mean for its backup: where it goes, what encrypts it, and how long it is kept.
 
 use super::backup_file::copies;
+use crate::Placed;
 use crate::operation_notes::Upload;
-use crate::shell::{Certainty, Command, file_name, has_gap, option};
-use crate::{Code, Fact, Finding, Harm, Placed};
+use crate::shell::{Certainty, Command, UNKNOWN, file_name, has_gap, option};
 use std::path::Path;
+use vaultquake_rules::details::JobFlaws;
 
 const ENCRYPTERS: [&str; 8] = ["gpg", "age", "openssl", "sops", "restic", "borg", "kopia", "duplicity"];
 const LOCAL_PROGRAMS: &str = "vault bao cp mv rm ln ls find xargs mkdir chmod chown touch sync stat du date \
                               sort head tail awk cut wc cat jq grep gzip xz zstd tar gpg age sha256sum \
                               logger set umask trap sleep";
-/// A deletion on a Friday is noticed later than this.
-const BRIEF_DAYS: u32 = 3;
 
 /// The bucket and the object of the last address in a command.
 fn object(command: &Command) -> Option<(&str, &str)> {
@@ -46,7 +45,16 @@ pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Opt
         && matches!(first.program(), "aws" | "gsutil" | "gcloud" | "az")
         && endpoint.is_none()
         && first.words.iter().any(is_source);
+    let name_of_object = |command: &&Command| match object(command) {
+        Some((_, folder))
+            if folder.is_empty() || folder.ends_with('/') || command.has_any(&["sync", "rsync"]) =>
+        {
+            Path::new(folder).join(file.map_or(UNKNOWN, file_name)).display().to_string()
+        }
+        other => other.map_or(UNKNOWN, |(_, name)| name).to_owned(),
+    };
     let value = Upload {
+        objects: uploads.iter().map(name_of_object).collect(),
         doubt: (!is_certain).then_some("the files do not show what that command sends, or where it is kept"),
         bucket: object(first).map(|(bucket, _)| bucket.to_owned()).filter(|bucket| !has_gap(bucket)),
         overwrites: uploads.iter().all(has_fixed_name),
@@ -68,7 +76,7 @@ pub(super) fn sends_nothing(save: &Command, all: &[Command]) -> bool {
     !uses_mount(save) && save.later(all).iter().all(|command| is_local(command) && !uses_mount(command))
 }
 
-pub(super) fn opens(save: &Command, all: &[Command]) -> Fact<bool> {
+pub(super) fn opens(save: &Command, all: &[Command]) -> Option<Placed<bool>> {
     let encrypts =
         |command: &&Command| ENCRYPTERS.contains(&command.program()) && !command.has_any(&["dgst"]);
     let is_encrypted = save.later(all).iter().any(|command| encrypts(&command));
@@ -90,22 +98,15 @@ pub(super) fn opens(save: &Command, all: &[Command]) -> Fact<bool> {
         is_local(own) || matches!(own.program(), "aws" | "gsutil" | "gcloud" | "az" | "curl" | "scp")
     };
     match all.iter().find(fetches_key) {
-        Some(command) => Fact::Read(false, command.place.clone()),
-        None if is_encrypted || !save.later(all).iter().all(is_known) => Fact::Unknown,
-        None => Fact::Read(true, save.place.clone()),
+        Some(command) => Some(Placed { value: false, place: command.place.clone() }),
+        None if is_encrypted || !save.later(all).iter().all(is_known) => None,
+        None => Some(Placed { value: true, place: save.place.clone() }),
     }
 }
 
-pub(super) fn findings(save: &Command, all: &[Command]) -> Vec<Finding> {
+pub(super) fn flaws(save: &Command, all: &[Command]) -> JobFlaws {
     let logs_in = all.iter().any(|command| command.has_any(&["login"]) && !command.mentions("-token-only"));
     let lacks_token = save.lacks_exported_token && !logs_in && matches!(save.program(), "vault" | "bao");
-    let unexported = lacks_token.then(|| {
-        let what =
-            "The backup job sets a token without exporting it, so the command of the snapshot lacks it.";
-        Finding::of_harm(Code::BackupLosesAccess, Harm::LosesData, what)
-            .at([save.place.clone()])
-            .advising("Add `export` for the variable, and run the job once.")
-    });
     let is_copied = all.iter().any(copies);
     let pruning = all.iter().filter(|_| !is_copied).find_map(|command| {
         let days: u32 = option(&command.words, "-mtime")?.strip_prefix('+')?.parse().ok()?;
@@ -113,15 +114,16 @@ pub(super) fn findings(save: &Command, all: &[Command]) -> Vec<Finding> {
             command.has_any(&["-delete", "rm"]) && command.words.iter().any(|own| own.ends_with(".snap"));
         deletes.then(|| Placed { value: days.saturating_add(1), place: command.place.clone() })
     });
-    unexported
-        .into_iter()
-        .chain(unchecked(save, all))
-        .chain(pruning.as_ref().and_then(kept_briefly))
-        .collect()
+    JobFlaws {
+        unexported_token: lacks_token.then(|| save.place.clone()),
+        ignored_status: ignores_status(save, all).then(|| save.place.clone()),
+        deletes_after_days: pruning,
+        ..JobFlaws::default()
+    }
 }
 
 /// `curl` succeeds whatever the status is, unless it is told otherwise.
-fn unchecked(save: &Command, all: &[Command]) -> Option<Finding> {
+fn ignores_status(save: &Command, all: &[Command]) -> bool {
     let reads_status = |word: &String| match word.strip_prefix("--") {
         Some(name) => name.starts_with("fail") || name == "write-out",
         None => word.starts_with('-') && word.contains(['f', 'w']),
@@ -131,20 +133,5 @@ fn unchecked(save: &Command, all: &[Command]) -> Option<Finding> {
             .later(all)
             .iter()
             .any(|own| own.has_any(&["inspect", "tar", "gzip", "gunzip", "stat", "wc", "file"]));
-    (save.program() == "curl" && !is_checked).then(|| {
-        let what = "The backup job does not check the server's response, so it keeps an error or a redirect \
-                    as a snapshot, and succeeds.";
-        Finding::of_harm(Code::BackupUnchecked, Harm::LosesData, what)
-            .at([save.place.clone()])
-            .advising("Use `operator raft snapshot save`, which checks what it has received.")
-    })
-}
-
-pub(super) fn kept_briefly(days: &Placed<u32>) -> Option<Finding> {
-    let what = format!(
-        "Backups are deleted after {}, so damage that is noticed later cannot be undone.",
-        vaultquake_model::counted(days.value.into(), "day")
-    );
-    let finding = Finding::of_harm(Code::BackupKeptBriefly, Harm::LessReserve, what).at([days.place.clone()]);
-    (days.value <= BRIEF_DAYS).then(|| finding.advising("Keep one backup of each day for several weeks."))
+    save.program() == "curl" && !is_checked
 }

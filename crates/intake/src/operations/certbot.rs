@@ -4,11 +4,12 @@ use super::orders::{self, Outcome};
 use crate::server::Node;
 use crate::shell::{Command, Shell, option};
 use crate::upkeep::Order;
-use crate::{Code, Deployment, Event, Finding, Harm, Operations, Placed, Source, Tree};
+use crate::{Deployment, Operations, Place, Placed, Source, Tree};
 
 const HOOKS: [&str; 3] = ["--deploy-hook", "--renew-hook", "--post-hook"];
 /// certbot also takes hooks from its own folders and files.
-const OTHER_HOOKS: [&str; 4] = ["renewal-hooks", "_hook", "-hook =", "PathChanged"];
+const OTHER_HOOKS: [&str; 6] =
+    ["renewal-hooks", "renew_hook", "deploy_hook", "post_hook", "-hook =", "PathChanged"];
 
 pub(super) fn read_command(command: &Command, operations: &mut Operations) {
     let Some(arguments) = command.arguments_of(&["certbot"]) else { return };
@@ -18,8 +19,8 @@ pub(super) fn read_command(command: &Command, operations: &mut Operations) {
     operations.upkeep.renewals.push(Placed { value, place: command.place.clone() });
 }
 
-/// A hook that somebody once gave by hand stays in force, so the files cannot prove an outage.
-pub(super) fn finding(deployment: &Deployment, node: &Node, tree: &Tree) -> Option<Finding> {
+/// The places of the renewal and of the listener.
+pub(super) fn without_reload(deployment: &Deployment, node: &Node, tree: &Tree) -> Option<[Place; 2]> {
     let upkeep = &deployment.operations.upkeep;
     let renewal = upkeep.renewals.first()?;
     let listener = node.stanzas("listener").into_iter().find(|listener| {
@@ -36,12 +37,5 @@ pub(super) fn finding(deployment: &Deployment, node: &Node, tree: &Tree) -> Opti
         .iter()
         .map(|renewal| &renewal.value)
         .chain(upkeep.stanzas.iter().map(|stanza| &stanza.after));
-    let what = "No hook of certbot in your files reloads the server, so clients fail when its old \
-                certificate expires.";
-    (hooks.all(is_idle) && !tree.mentions_any(&OTHER_HOOKS)).then(|| {
-        Finding::of_harm(Code::CertificateNotReloaded, Harm::LessReserve, what)
-            .at([renewal.place.clone(), listener.place])
-            .advising("Send the server SIGHUP from a `--deploy-hook`.")
-            .shown_by(Event::CertificateEnds)
-    })
+    (hooks.all(is_idle) && !tree.mentions_any(&OTHER_HOOKS)).then(|| [renewal.place.clone(), listener.place])
 }

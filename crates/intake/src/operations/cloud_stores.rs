@@ -1,13 +1,14 @@
 //! Terraform's buckets, KMS keys and alarms, as far as they decide what a total loss leaves.
 
-use crate::operation_notes::{Bucket, KmsKey, RecoveryNotes};
+use crate::Placed;
+use crate::operation_notes::RecoveryNotes;
 use crate::terraform::{Resource, Stack, Value};
-use crate::{Fact, Placed};
+use vaultquake_rules::details::{Bucket, Expiry, GRACE_DAYS, KmsKey};
 
 const ALARMS: [&str; 5] =
     ["_metric_alarm", "_alert_policy", "_metric_alert", "_rules_alert", "datadog_monitor"];
-/// The default of AWS and of Google.
-pub(super) const GRACE_DAYS: u32 = 30;
+/// The options and variables by which a seal names its key, in lower case.
+const KEY_OPTIONS: [&str; 4] = ["kms_key_id", "seal_key_id", "crypto_key", "key_name"];
 
 pub(super) fn read(stack: &Stack, notes: &mut RecoveryNotes) {
     for resource in stack.resources.iter().filter(|resource| resource.doubt().is_none()) {
@@ -90,46 +91,54 @@ fn bucket(resource: &Resource, stack: &Stack) -> Option<Bucket> {
         is_named_for_backups: is_about_backups(&format!("{} {name:?}", resource.address))
             && values.get("provider").is_none(),
         name,
-        leaves_region: match leaves_region {
-            Some(false) | None if is_copied => {
-                Fact::guessed(true, format!("the bucket at {place} is copied"))
-            }
-            known => known.map_or(Fact::Unknown, |leaves| Fact::Read(leaves, place.clone())),
-        },
+        leaves_region,
+        is_copied,
         keeps_versions: of_aws("versioning").iter().any(is_versioned)
             || ["versioning.enabled", "blob_properties.versioning_enabled"]
                 .iter()
                 .any(|path| is_on(values, path) != Some(false)),
-        deletes_after_days: rules
-            .iter()
-            .filter_map(expiry)
-            .max_by_key(|days| days.value)
-            .filter(|_| !is_copied),
-        is_deletable: !is_copied
-            && is_on(values, "force_destroy") == Some(true)
+        expiries: rules.iter().filter_map(expiry).collect(),
+        is_deletable: is_on(values, "force_destroy") == Some(true)
             && prevents_destroy(resource) == Some(false),
         place: place.clone(),
     })
 }
 
-fn expiry(rule: &Value) -> Option<Placed<u32>> {
+fn expiry(rule: &Value) -> Option<Expiry> {
     let is = |path, wanted| rule.text_at(path).as_deref() == Some(wanted);
     let days = rule
         .get("expiration.days")
         .or(rule.get("condition.age").filter(|_| is("action.type", "Delete")))
         .or(rule.get("actions.base_blob.delete_after_days_since_modification_greater_than"))
         .filter(|_| !is("status", "Disabled") && !is("enabled", "false"))?;
-    Some(Placed { value: days.parsed().filter(|days| *days > 0)?, place: days.place.as_deref()?.clone() })
+    let days =
+        Placed { value: days.parsed().filter(|days| *days > 0)?, place: days.place.as_deref()?.clone() };
+    let conditions = ["filter", "filters", "condition"].map(|block| rule.all(block)).concat();
+    let mut keys = conditions.iter().filter_map(Value::entries).flat_map(|entries| entries.keys());
+    let is_modelled = rule.get("tags").is_none()
+        && keys.all(|key| ["prefix", "matches_prefix", "age", "blob_types"].contains(&&**key));
+    let prefix = match &["prefix", "filter.prefix", "condition.matches_prefix"]
+        .map(|path| rule.all(path))
+        .concat()[..]
+    {
+        [] => Some(String::new()),
+        [only] => only.text(),
+        _ => None,
+    };
+    Some(Expiry { prefix: prefix.filter(|_| is_modelled), days })
 }
 
 fn key(resource: &Resource, stack: &Stack) -> Option<KmsKey> {
     let values = &resource.values;
     let parent = |argument, kind| stack.follow(&values.get(argument)?, kind);
-    let mut name = values.text_at("name");
+    let (mut names, mut addresses) = (Vec::new(), vec![&resource.address]);
+    names.extend(["name", "key_id", "arn"].iter().filter_map(|key| values.text_at(key)));
     let (seal, leaves_region, has_other_protection, grace_days) = match resource.kind.as_str() {
         "aws_kms_key" => {
-            let alias = attached(resource, "aws_kms_alias", "target_key_id", stack).pop();
-            name = alias.and_then(|alias| alias.text_at("name"));
+            for alias in attached(resource, "aws_kms_alias", "target_key_id", stack) {
+                names.extend(alias.text_at("name"));
+                addresses.extend(&alias.references);
+            }
             let has_replica = !attached(resource, "aws_kms_replica_key", "primary_key_arn", stack).is_empty();
             let leaves = is_on(values, "multi_region").filter(|is_multi| *is_multi == has_replica);
             let denies = |other: &Resource| {
@@ -152,12 +161,19 @@ fn key(resource: &Resource, stack: &Stack) -> Option<KmsKey> {
         }
         _ => return None,
     };
-    let words = format!("{} {name:?} {:?}", resource.address, values.text_at("description"));
+    let words = format!("{} {names:?} {:?}", resource.address, values.text_at("description"));
+    let texts = stack.resources.iter().flat_map(|other| other.values.parts()).filter_map(Value::rendered);
+    let is_referred_to = texts.flat_map(|text| &text.attributes).any(|(before, address)| {
+        addresses.contains(&address)
+            && !before.contains('#')
+            && KEY_OPTIONS.iter().any(|option| before.to_lowercase().contains(option))
+    });
     Some(KmsKey {
         seal,
         address: resource.address.to_string(),
         is_named_for_seal: words.to_lowercase().replace("sealed", "").contains("seal"),
-        name,
+        names,
+        is_referred_to,
         place: resource.place.clone(),
         leaves_region,
         is_protected: match [prevents_destroy(resource), has_other_protection] {

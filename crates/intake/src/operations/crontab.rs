@@ -2,6 +2,7 @@
 
 use super::calendar::{self, Calendar, cron_schedule};
 use super::reader::{Reader, Trigger};
+use super::startable::{LACKS_BASH, needs_bash};
 use crate::Source;
 use crate::address::names_the_server;
 use crate::operation_notes::{BackupJob, Doubt, Schedule};
@@ -26,7 +27,13 @@ const NO_USER: Schedule = Schedule::Never {
     advice: "Put the name of a user between the schedule and the command.",
 };
 
+const BAD_FIELD: Schedule = Schedule::Never {
+    why: "Debian's cron refuses a schedule in this file, and then ignores all of it",
+    advice: "Write steps like `*/6`, `*` for `?`, and names with three letters. `crontab -n` checks that.",
+};
+
 struct Entry<'t> {
+    is_refused: bool,
     /// `None` for `@reboot`.
     calendar: Option<Calendar>,
     has_user: bool,
@@ -36,17 +43,19 @@ struct Entry<'t> {
 /// `path` is that on its machine if that is known.
 pub(super) fn read(source: &Source, path: &Path, reader: &mut Reader) {
     let folder = path.parent().map_or("", stem);
-    let is_skipped = path != source.file && folder.starts_with("cron.") && stem(path).contains('.');
+    let is_skipped = (path != source.file || folder != "cron.d")
+        && folder.starts_with("cron.")
+        && stem(path).contains('.');
     let doubt = is_skipped.then_some("the cron of Debian and Ubuntu skips a file with a dot in its name");
     reader.doubting(doubt, |reader| match folder.strip_prefix("cron.") {
         Some(period @ ("hourly" | "daily" | "weekly" | "monthly")) => {
             let mut run = reader.machine.clone();
             run.run(source);
+            run.scripts.extend([source.file.clone()]);
             reader.record(&run, Trigger::Scheduled(cron_schedule(&format!("@{period}"))), &source.place(1));
         }
-        _ if is_table(source, path) => {
-            reader.doubting(unfinished(source, path), |reader| table(source, path, reader))
-        }
+        _ if is_table(source, path) => reader
+            .doubting(unfinished(source, path).or(unparsed(source)), |reader| table(source, path, reader)),
         _ => {}
     });
 }
@@ -55,6 +64,15 @@ fn unfinished(source: &Source, path: &Path) -> Doubt {
     let last = source.text.rsplit('\n').next()?.trim();
     (!last.is_empty() && !last.starts_with(['#', '{']) && !path.starts_with(BUSYBOX_FOLDER))
         .then_some("the cron of Debian and Ubuntu ignores a file that does not end with a newline")
+}
+
+fn unparsed(source: &Source) -> Doubt {
+    let is_entry =
+        |line: &&str| line.starts_with(|first: char| first.is_ascii_digit() || "*@".contains(first));
+    let mut lines = source.text.lines().map(str::trim).filter(is_entry);
+    lines
+        .any(|line| !has_gap(line) && entry(line).is_none())
+        .then_some("cron ignores a whole file for one line that it refuses")
 }
 
 /// A line in a script or a manual is an example.
@@ -85,6 +103,7 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
             || line.contains('*') && !line.starts_with('#') && (has_gap(line) || names_the_server(line))
     };
     let has_successor = lines.clone().any(|(_, line)| may_replace(line));
+    let is_ignored = cuts && lines.clone().filter_map(|(_, line)| entry(line)).any(|entry| entry.is_refused);
     for (number, line) in lines.filter(|(_, line)| line.contains(['*', '@'])).take(ENTRIES_MAX) {
         let Some(entry) = entry(line.trim_start_matches('#')) else { continue };
         let place = source.place(number);
@@ -92,7 +111,11 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         let replaced =
             (has_successor && line.starts_with('#')).then_some("another line may have taken its place");
         let lacks_user = needs_user && !entry.has_user;
-        if let Some(never) = line.starts_with('#').then_some(COMMENTED_OUT).or(lacks_user.then_some(NO_USER))
+        if let Some(never) = line
+            .starts_with('#')
+            .then_some(COMMENTED_OUT)
+            .or(lacks_user.then_some(NO_USER))
+            .or(is_ignored.then_some(BAD_FIELD))
         {
             reader.doubting(replaced, |reader| {
                 reader.record(&run(entry.command), Trigger::Scheduled(never), &place)
@@ -104,7 +127,10 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         let first_job = reader.operations.notes.backups.len();
         let trigger =
             entry.calendar.map_or(Trigger::Once, |own| Trigger::Scheduled(calendar::schedule(&[own])));
-        reader.record(&run(kept.unwrap_or(entry.command)), trigger, &place);
+        let has_bash = source.text.lines().any(|line| line.starts_with("SHELL") && line.contains("bash"));
+        let doubt = (cuts && !has_bash && !entry.command.contains("bash") && needs_bash(entry.command))
+            .then_some(LACKS_BASH);
+        reader.doubting(doubt, |reader| reader.record(&run(kept.unwrap_or(entry.command)), trigger, &place));
         let jobs = first_job..reader.operations.notes.backups.len();
         running.extend(jobs.filter_map(|job| Some((job, entry.calendar?))).take(8));
         if kept.is_some() {
@@ -150,5 +176,17 @@ fn entry(line: &str) -> Option<Entry<'_>> {
         && !after.starts_with(['-', '>', '&', '|'])
         && !after.starts_with(|first: char| first.is_ascii_digit())
         && !matches!(first_word(after).0, "" | "operator" | "snapshot");
-    Some(Entry { calendar, has_user, command: if has_user { after } else { rest } })
+    let is_foreign = |part: &str| {
+        let has_bare_step =
+            part.split_once('/').is_some_and(|(range, _)| range != "*" && !range.contains('-'));
+        has_bare_step
+            || matches!(part, "?" | "@minutely" | "@quarterly")
+            || part.to_lowercase().ends_with("day")
+    };
+    Some(Entry {
+        is_refused: fields.split([' ', '\t', ',']).any(is_foreign),
+        calendar,
+        has_user,
+        command: if has_user { after } else { rest },
+    })
 }

@@ -11,7 +11,7 @@ use crate::address::names_the_server;
 use crate::operation_notes::{BackupJob, Schedule, Subject};
 use crate::shell::{Command, Shell, UNKNOWN, Unset, has_gap};
 use crate::yaml_tree::Node;
-use crate::{Code, FileRole, Finding, Harm, Operations, Place, Placed, Source, release};
+use crate::{FileRole, Operations, Place, Placed, Source, release};
 use std::path::Path;
 
 /// A CronJob, a Job or a workload that refers to the cluster.
@@ -82,7 +82,7 @@ fn workload(object: &Node, reader: &mut Reader) {
         let may_send = pod.list("containers").iter().any(|own| own.get("command").is_none() && has_several)
             || pod.list("volumes").iter().any(|own| own.get("csi").or(own.get("nfs")).is_some());
         job.never_sent.take_if(|_| may_send);
-        job.findings.extend(can_hang(object, pod));
+        job.flaws.no_deadline = can_hang(object, pod);
         if job.file.as_ref().is_some_and(|file| !is_kept(&file.value, pod)) {
             job.doubt = Some("the job writes to no lasting volume, and no command was seen to copy the file");
         }
@@ -97,15 +97,10 @@ fn workload(object: &Node, reader: &mut Reader) {
     }
 }
 
-fn can_hang(job: &Node, pod: &Node) -> Option<Finding> {
+fn can_hang(job: &Node, pod: &Node) -> Option<Place> {
     let deadline = job.at("spec.jobTemplate.spec.activeDeadlineSeconds").or(pod.get("activeDeadlineSeconds"));
-    (job.text("spec.concurrencyPolicy")? == "Forbid" && deadline.is_none()).then(|| {
-        let what =
-            "The backup job has no deadline and forbids a second run, so one stuck pod ends all backups.";
-        Finding::of_harm(Code::BackupCanHang, Harm::LessReserve, what)
-            .at([job.place_of("spec.concurrencyPolicy")])
-            .advising("Set the job's `activeDeadlineSeconds` to several times its usual length.")
-    })
+    (job.text("spec.concurrencyPolicy")? == "Forbid" && deadline.is_none())
+        .then(|| job.place_of("spec.concurrencyPolicy"))
 }
 
 fn volume<'p>(mount: &Node, pod: &'p Node) -> Option<&'p Node> {

@@ -1,7 +1,7 @@
 //! Turns the notes into facts, now that the store is known.
 
 use super::setting::Setting;
-use crate::address::names_the_server;
+use crate::address::{Address, names_the_server};
 use crate::operation_notes::{BackupJob, Schedule, Subject, read_unless};
 use crate::shell::has_gap;
 use crate::{AuditDevice, Backup, Deployment, Fact, Facts, Operations, Placed};
@@ -77,7 +77,7 @@ pub(super) fn jobs_for_store(operations: &Operations, setting: &Setting) -> Vec<
 }
 
 fn for_store(job: &BackupJob, setting: &Setting) -> Option<BackupJob> {
-    let holds_store = |folder| setting.store.as_ref().is_some_and(|store| store.starts_with(folder));
+    let holds_store = |folder| setting.options.store.as_ref().is_some_and(|store| store.starts_with(folder));
     let doubt = match &job.subject {
         Subject::Named => None,
         Subject::Storage(storage) if *storage == setting.storage => None,
@@ -105,5 +105,10 @@ fn for_store(job: &BackupJob, setting: &Setting) -> Option<BackupJob> {
         .flat_map(|label| label.split('-'))
         .any(is_other_environment);
     let elsewhere = is_elsewhere.then_some("the job's address may be that of another environment");
-    Some(BackupJob { doubt: job.doubt.or(doubt).or(elsewhere), ..job.clone() })
+    let mut job = BackupJob { doubt: job.doubt.or(doubt).or(elsewhere), ..job.clone() };
+    job.is_local = job.host.as_ref().is_none_or(|host| Address::of(&host.value).is_local());
+    job.flaws.asks_one_node = job.host.as_ref().is_some_and(|host| setting.is_one_node(&host.value));
+    job.flaws.has_fixed_file_name =
+        job.file.as_ref().is_some_and(|file| !has_gap(&file.value.to_string_lossy()));
+    Some(job)
 }

@@ -6,8 +6,9 @@ use crate::address::names_the_server;
 use crate::server::Node;
 use crate::shell::{UNKNOWN, file_name, has_gap, split, stem};
 use crate::upkeep::{RotationStanza, UnitControl};
-use crate::{Code, Deployment, Event, FileRole, Finding, Harm, Rotation, RotationEffect, Source, Unsealer};
+use crate::{Deployment, FileRole, Rotation, RotationEffect, Source};
 use vaultquake_model::{LogRotation, fits_glob};
+use vaultquake_rules::details::{AuditRotation, Property, Sighting};
 
 const SCRIPTS_BEFORE: [&str; 3] = ["firstaction", "prerotate", "preremove"];
 const SCRIPTS_AFTER: [&str; 2] = ["postrotate", "lastaction"];
@@ -19,8 +20,6 @@ const OPTIONS: &str = "addextension compress compresscmd compressext compressopt
                        extension hourly ifempty include mail mailfirst maillast maxage maxsize minage \
                        minsize missingok monthly notifempty olddir rotate sharedscripts shred \
                        shredcycles size start su uncompresscmd weekly yearly";
-const REOPEN: &str = "Let logrotate rename the file, with `delaycompress` and without `copytruncate`, and \
-                      send the server only SIGHUP in `postrotate`.";
 
 pub(super) fn read(source: &Source, reader: &mut Reader) {
     let stanzas = parse(source, reader);
@@ -29,6 +28,21 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
 
 fn is_option(word: &str) -> bool {
     OPTIONS.split(' ').any(|name| word == name || word.strip_prefix("no") == Some(name))
+}
+
+/// A comment after an argument is a part of it.
+fn is_refused(line: &str) -> bool {
+    let words = Vec::from_iter(line.split([' ', '\t', '=']).filter(|word| !word.is_empty()));
+    let is_number = |arguments: &[&str], units: &[char]| matches!(arguments, [only] if only.trim_end_matches(units).parse::<i64>().is_ok());
+    match &words[..] {
+        _ if has_gap(line) => false,
+        ["rotate" | "maxage" | "minage" | "start" | "shredcycles", arguments @ ..] => {
+            !is_number(arguments, &[])
+        }
+        ["size" | "minsize" | "maxsize", arguments @ ..] => !is_number(arguments, &['k', 'K', 'M', 'G']),
+        ["create" | "createolddir" | "su", arguments @ ..] => arguments.len() > 3 || line.contains('#'),
+        _ => false,
+    }
 }
 
 /// `None` if the text is no whole file of logrotate.
@@ -52,6 +66,7 @@ fn parse(source: &Source, reader: &Reader) -> Option<Vec<RotationStanza>> {
             before: Vec::new(),
             after: Vec::new(),
             doubt: reader.doubt,
+            refused: None,
             place: source.place(number),
         };
         loop {
@@ -62,8 +77,9 @@ fn parse(source: &Source, reader: &Reader) -> Option<Vec<RotationStanza>> {
                     stanza.place = source.place(number + 1);
                     &mut stanza.after
                 }
-                (_, line) => {
+                (number, line) => {
                     match words(line) {
+                        _ if is_refused(line) => stanza.refused = Some(source.place(number)),
                         words if is_option(words.first()?) => stanza.options.push(words),
                         _ => stanza.doubt = Some("one of its options is not understood"),
                     }
@@ -176,6 +192,14 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         if !is_of_audit && !may_end_server {
             continue;
         }
+        if let Some(refused) = stanza.refused.as_ref().filter(|_| stanza.doubt.is_none()) {
+            let sighting = Sighting::new(Property::RefusedRotation, refused);
+            let guess = (covers.is_none() || audit_files == [UNKNOWN])
+                .then_some("this stanza is that of the audit file");
+            deployment.operations.details.sightings.extend(is_of_audit.then(|| sighting.doubted(guess)));
+            deployment.take(&refused.file, FileRole::LogRotation);
+            continue;
+        }
         let effect = outcome.map(|outcome| stanza.effect(outcome));
         let doubt = stanza.doubt.or(match effect {
             None => Some("the files do not show what its script does to the server"),
@@ -199,61 +223,24 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
             deployment.leave(&place.file, &why);
         } else if let Some(effect) = effect {
             deployment.take(&place.file, FileRole::LogRotation);
-            let found = finding(effect, outcome == Some(Outcome::CannotReload), deployment);
-            rotations.push((Rotation { effect, per_month: stanza.per_month(), place }, found));
+            let lacks_reload = outcome == Some(Outcome::CannotReload);
+            rotations.push((Rotation { effect, per_month: stanza.per_month(), place }, lacks_reload));
         }
     }
     rotations.sort_by_key(|(rotation, _)| std::cmp::Reverse(rotation.effect));
     let drilled = rotations.first().map(|(rotation, _)| rotation.clone());
-    for (rotation, found) in rotations {
-        let shown_by =
-            drilled.as_ref().filter(|own| own.effect == rotation.effect).map(|_| Event::LogRotated);
-        deployment.findings.extend(found.map(|found| Finding { shown_by, ..found.at([rotation.place]) }));
+    for (Rotation { effect, place, .. }, lacks_reload) in rotations {
+        let is_drilled = drilled.as_ref().is_some_and(|drilled| drilled.effect == effect);
+        deployment.operations.details.rotations.push(AuditRotation {
+            effect,
+            lacks_reload,
+            is_drilled,
+            place,
+        });
     }
     if drilled.is_some() && upkeep.units.is_empty() {
         let assumed = "The server's unit is not among your files. Its reload is taken to send SIGHUP.";
         deployment.assumptions.push(assumed.to_owned());
     }
     deployment.operations.upkeep.rotation = drilled;
-}
-
-fn finding(effect: RotationEffect, lacks_reload: bool, deployment: &Deployment) -> Option<Finding> {
-    let cause = if lacks_reload { "The unit has no `ExecReload`" } else { "Nothing sends SIGHUP" };
-    let unopened = |end| {
-        format!("{cause}, so after a log rotation the server keeps writing to its old audit file, {end}.")
-    };
-    let (code, harm, what) = match effect {
-        RotationEffect::Reopens => return None,
-        RotationEffect::Restarts if deployment.facts.unseal.known() == Some(&Unsealer::People) => (
-            Code::RotationStopsServer,
-            Harm::NeedsPerson,
-            "Each log rotation restarts the servers, which stay sealed until people unseal them.".to_owned(),
-        ),
-        RotationEffect::Restarts => {
-            (Code::RotationStopsServer, Harm::Outage, "Each log rotation restarts the servers.".to_owned())
-        }
-        RotationEffect::Other(LogRotation::Stop) => (
-            Code::RotationStopsServer,
-            Harm::NeedsPerson,
-            "The log rotation stops every server, and systemd does not restart one after such a clean exit."
-                .to_owned(),
-        ),
-        RotationEffect::Other(LogRotation::CopyTruncate) => (
-            Code::RotationLosesEntries,
-            Harm::LessReserve,
-            "`copytruncate` loses the audit entries that are written between the copy and the truncation."
-                .to_owned(),
-        ),
-        RotationEffect::Other(LogRotation::Compress) => (
-            Code::AuditNotReopened,
-            Harm::LosesData,
-            unopened("and its entries are lost once logrotate removes that"),
-        ),
-        RotationEffect::Other(LogRotation::Rename) => {
-            (Code::AuditNotReopened, Harm::LessReserve, unopened("which is never rotated again"))
-        }
-    };
-    let is_of_unit = lacks_reload && code == Code::AuditNotReopened;
-    let advice = if is_of_unit { "Add `ExecReload=/bin/kill -HUP $MAINPID` to the unit." } else { REOPEN };
-    Some(Finding::of_harm(code, harm, what).advising(advice))
 }

@@ -15,6 +15,7 @@ mod calendar;
 mod certbot;
 mod cloud_stores;
 mod crontab;
+mod details;
 mod documents;
 mod facts;
 mod logrotate;
@@ -24,12 +25,12 @@ mod orders;
 mod postgres;
 mod reader;
 mod resources;
-mod rules;
 mod safeguards;
 mod seal_token;
 mod server_unit;
 mod setting;
 mod setup_commands;
+mod startable;
 mod systemd;
 #[cfg(test)]
 mod tests;
@@ -38,12 +39,13 @@ mod unit;
 mod unseal;
 
 pub(crate) use calendar::{TURNED_OFF, cron_schedule, duration};
+pub(crate) use details::add_details;
 pub(crate) use documents::read_document;
 pub(crate) use facts::{facts, facts_of};
 pub(crate) use reader::{Trigger, read_container};
 pub(crate) use resources::read_resources;
-pub(crate) use rules::findings;
 pub(crate) use safeguards::add_safeguards;
+pub(crate) use setting::Setting;
 pub(crate) use texts::read_all;
 pub(crate) use unit::{Mode, commands_of_units, mode};
 
@@ -54,6 +56,7 @@ pub(crate) fn add_upkeep(
     tree: &crate::Tree,
 ) {
     logrotate::complete(deployment, &nodes[0]);
-    deployment.findings.extend(certbot::finding(deployment, &nodes[0], tree));
+    let places = certbot::without_reload(deployment, &nodes[0], tree).into_iter().flatten();
+    deployment.operations.details.saw(vaultquake_rules::details::Property::RenewalWithoutReload, places);
     seal_token::complete(deployment, nodes, tree);
 }

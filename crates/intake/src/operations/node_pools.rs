@@ -1,10 +1,9 @@
 //! Terraform's node pools of Kubernetes that are named after the server.
 
-use crate::Fact;
 use crate::address::names_the_server;
-use crate::operation_notes::OperationNotes;
 use crate::platform::{self, MACHINES};
 use crate::terraform::{Resource, Stack, Value};
+use crate::{Fact, Operations};
 
 const POOLS: [&str; 3] =
     ["google_container_node_pool", "aws_eks_node_group", "azurerm_kubernetes_cluster_node_pool"];
@@ -12,12 +11,15 @@ const OF_MACHINE: &str =
     "node_config.spot node_config.preemptible node_config.machine_type capacity_type priority vm_size";
 
 /// Of several pools, each may hold only a part of the servers.
-pub(super) fn read(stack: &Stack, notes: &mut OperationNotes) {
+pub(super) fn read(stack: &Stack, Operations { notes, details, .. }: &mut Operations) {
     let is_own = |own: &&Resource| POOLS.contains(&&*own.kind) && names_the_server(&own.name);
     let [Resource { values, place, .. }] = Vec::from_iter(stack.resources.iter().filter(is_own))[..] else {
         return;
     };
-    notes.findings.extend(platform::of_arguments(&MACHINES, values, OF_MACHINE).into_iter().flatten());
+    let sightings = platform::of_arguments(&MACHINES, values, OF_MACHINE).into_iter().flatten();
+    details
+        .sightings
+        .extend(sightings.map(|sighting| sighting.doubted(Some("the servers run in this node pool"))));
     let zones = ["node_locations", "zones", "subnet_ids"].map(|path| values.all(path)).concat();
     if let Ok(count @ 1..) = u8::try_from(zones.len())
         && !zones.iter().any(Value::is_unknown)

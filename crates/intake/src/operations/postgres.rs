@@ -39,12 +39,16 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
     }
     for name in ["fsync", "full_page_writes"] {
         let off = options.get(name).filter(|option| is_off(option.value));
-        operations.notes.unsafe_options.extend(off.map(|it| Placed { value: name, place: it.place.clone() }));
+        operations
+            .notes
+            .database
+            .turned_off
+            .extend(off.map(|it| Placed { value: name, place: it.place.clone() }));
     }
     if let Some((value, option)) =
         options.get("max_connections").and_then(|it| Some((it.value.parse().ok()?, it)))
     {
-        operations.notes.max_connections = Some(Placed { value, place: option.place.clone() });
+        operations.notes.database.max_connections = Some(Placed { value, place: option.place.clone() });
     }
     let does_work =
         |command: &str| !matches!(command, "" | ":" | "true" | "/bin/true" | "/usr/bin/true" | "cd .");

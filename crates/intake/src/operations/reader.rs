@@ -115,7 +115,7 @@ impl<'r> Reader<'r> {
             }
         }
         if self.doubt.is_none() {
-            super::setup_commands::read(&run.commands, &mut self.operations.notes);
+            super::setup_commands::read(&run.commands, self.operations);
         }
         if let Some(Unsealing { command, doubt }) = unseal::find(&run.commands) {
             self.take(&command.place.file, FileRole::UnsealScript);
@@ -166,7 +166,7 @@ impl<'r> Reader<'r> {
             Trigger::ByHand => None,
             _ => command.repeats.then(|| pauses(&run.commands).map_or(Schedule::Unknown, Schedule::Every)),
         };
-        self.operations.notes.copies_backups |= matches!(schedule, Some(Schedule::Every(_)))
+        self.operations.details.backup.are_copied |= matches!(schedule, Some(Schedule::Every(_)))
             && backup_file::copies(command)
             && (command.mentions("snap") || command.mentions("backup"));
         let placed = Placed { value: schedule.unwrap_or(Schedule::Unknown), place: place.clone() };

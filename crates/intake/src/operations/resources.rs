@@ -75,7 +75,7 @@ fn read(stack: &Stack, reader: &mut Reader) {
                     &resource.values,
                     "max_versions delete_version_after deletion_allowed generate_lease",
                 );
-                reader.operations.notes.findings.extend(found.into_iter().flatten());
+                reader.operations.details.sightings.extend(found.into_iter().flatten());
             }
             let is_autopilot = resource.kind == "vault_raft_autopilot" && reader.doubt.is_none();
             let taken_for = if is_autopilot {
@@ -96,7 +96,7 @@ fn read(stack: &Stack, reader: &mut Reader) {
             Some("several tools enable devices, which may be the same ones");
     }
     if reader.doubt.is_none() {
-        super::node_pools::read(stack, &mut reader.operations.notes);
+        super::node_pools::read(stack, reader.operations);
         super::cloud_stores::read(stack, &mut reader.operations.notes.recovery);
     }
     database(stack, reader);
@@ -130,7 +130,7 @@ fn of_api(Resource { kind, name, values, place, .. }: &Resource, reader: &mut Re
         _ if kind.ends_with("_auth_backend_role") => note_token_ttl(option, place.clone(), operations),
         _ => {
             let ttl = values.get("tune.default_lease_ttl").or(values.get("tune.max_lease_ttl"));
-            operations.notes.tunes_token_ttl |= ttl.is_some();
+            operations.details.token_ttls.is_tuned |= ttl.is_some();
             None
         }
     }
@@ -171,6 +171,7 @@ fn database(stack: &Stack, reader: &mut Reader) {
         if names_the_server(&format!("{address} {}", values.text_at("name").unwrap_or_default()))
             && let Some(text) = parameters.iter().map(line).collect()
         {
+            reader.operations.notes.is_database_guessed = true;
             postgres::read(&Source::implied(place, text), reader);
         }
     }

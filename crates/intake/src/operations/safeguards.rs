@@ -1,247 +1,224 @@
-//! Joins the backup job, its bucket, the alerts and the key of the seal into the safeguards of a deployment.
+//! Links the backup job to its bucket and its alerts, and the seal to its key. A link that only a name suggests is a guess.
 
-use super::backup_run::kept_briefly;
-use super::cloud_stores::{GRACE_DAYS, is_about_backups};
-use super::facts::jobs_for_store;
+use super::cloud_stores::is_about_backups;
+use super::details::running_jobs;
 use super::setting::Setting;
-use crate::address::Address;
-use crate::operation_notes::{BackupJob, Bucket, KmsKey, Schedule, Upload, read_unless};
-use crate::{
-    Basis, Code, Deployment, Fact, FileRole, Finding, Harm, Place, Placed, SHAMIR, Safeguard, Safeguards,
-    Tree, rests_on, rules,
-};
-use std::mem::take;
-use vaultquake_model::counted;
+use crate::operation_notes::read_unless;
+use crate::running::api_place;
+use crate::shell::has_gap;
+use crate::{Deployment, Fact, FileRole, Placed, Safeguard, Source, Tree, rules};
+use vaultquake_rules::Uncertain;
+use vaultquake_rules::details::{BackupJob, Bucket, Kept, KmsKey, Upload};
 
 const CLOUD_SEALS: [&str; 5] = ["awskms", "gcpckms", "azurekeyvault", "ocikms", "alicloudkms"];
-/// With one of these in any file, a folder may be on another machine, or be copied there.
-const REMOTE_FOLDERS: &str = "nfs nfs4 efs cifs gcsfuse s3fs blobfuse blobfuse2 sshfs filestore azurefile \
-                              velero kasten k8up volsync volumesnapshot recurringjob";
+const REMOTE_MOUNTS: [&str; 11] = [
+    "nfs",
+    "nfs4",
+    "efs",
+    "cifs",
+    "gcsfuse",
+    "s3fs",
+    "blobfuse",
+    "blobfuse2",
+    "sshfs",
+    "filestore",
+    "azurefile",
+];
+const VOLUME_BACKUPS: [&str; 6] = ["velero", "kasten", "k8up", "volsync", "volumesnapshot", "recurringjob"];
 /// With one of these, something other than an alert rule may watch the job.
-const WATCHERS: &str = "ping healthchecks cronitor nosnch heartbeat mailto";
+const WATCHERS: [&str; 7] =
+    ["ping", "healthchecks", "cronitor", "nosnch", "heartbeat", "mailto", "onfailure"];
 
-struct Reading<'r> {
-    deployment: &'r Deployment,
-    tree: &'r Tree,
-    safeguards: Safeguards,
-    findings: Vec<Finding>,
-}
-
-/// Called when all other findings are known. What the user states overrides what is read.
-pub(crate) fn add_safeguards(deployment: &mut Deployment, tree: &Tree) {
-    let (safeguards, findings) = (take(&mut deployment.facts.safeguards), take(&mut deployment.findings));
-    let mut reading = Reading { deployment, tree, safeguards, findings };
-    let setting = Setting::of(deployment);
-    let mut jobs = jobs_for_store(&deployment.operations, &setting);
-    jobs.retain(|job| !matches!(job.schedule.value, Schedule::Never { .. }));
-    // One job can be read by several ways.
-    jobs.sort_by_key(|job| (job.schedule.place.clone(), job.doubt.is_some()));
-    jobs.dedup_by_key(|job| job.schedule.place.clone());
+/// Adds the safeguards that hold. The rules find those that are missing.
+pub(crate) fn add_safeguards(deployment: &mut Deployment, setting: &Setting, tree: &Tree) {
+    let jobs = running_jobs(&deployment.operations, setting);
     if let [job] = &jobs[..] {
-        reading.read_job(job, &setting);
+        deployment
+            .facts
+            .safeguards
+            .add(Safeguard::BackupOpens, job.opens.clone().filter(|opens| opens.value).into());
+        deployment.operations.details.backup.kept = kept(job, deployment, tree);
+        if let Some(Placed { value: upload, place }) =
+            job.upload.as_ref().filter(|upload| !stays(&upload.value))
+        {
+            deployment
+                .facts
+                .safeguards
+                .add(Safeguard::BackupOffNodes, read_unless(job.doubt.or(upload.doubt), true, place));
+            link_bucket(upload, deployment);
+        }
     }
-    jobs.first().into_iter().for_each(|job| reading.read_alerts(job));
-    reading.read_seal(&setting);
-    reading.read_shares();
-    reading.reconcile();
-    (deployment.facts.safeguards, deployment.findings) = (reading.safeguards, reading.findings);
+    jobs.first().into_iter().for_each(|job| link_alerts(job, deployment, tree));
+    link_key(deployment, setting);
+    read_shares(deployment);
 }
 
-fn has_word(text: &str, words: &str) -> bool {
-    let mut own = text.split(|letter: char| !letter.is_ascii_alphanumeric());
-    own.any(|own| words.split_whitespace().any(|word| word.eq_ignore_ascii_case(own)))
+fn has_word(text: &str, words: &[&str]) -> bool {
+    text.split(|letter: char| !letter.is_ascii_alphanumeric())
+        .any(|found| words.iter().any(|word| word.eq_ignore_ascii_case(found)))
+}
+
+fn uses(source: &Source, words: &[&str]) -> bool {
+    has_word(&source.code_if_it_has(words), words)
 }
 
 fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     items.next().filter(|_| items.next().is_none())
 }
 
-impl Reading<'_> {
-    fn lacks(&mut self, safeguard: Safeguard, place: &Place, harm: Harm, what: String) {
-        let usual = safeguard.finding();
-        if self.findings.iter().all(|known| known.code != usual.code) {
-            let finding = Finding::of_harm(usual.code, harm, what).at([place.clone()]);
-            self.findings.push(Finding { mend: usual.mend, ..finding });
-        }
-    }
+fn stays(upload: &Upload) -> bool {
+    upload.stays_in_cluster && upload.is_only
+}
 
-    /// Gives each safeguard that is missing a finding, and each such finding its fact.
-    fn reconcile(&mut self) {
-        let sheet = self.deployment.facts.sheet();
-        for safeguard in Safeguard::ALL {
-            let code = safeguard.describe().code;
-            let found = self.findings.iter().find(|finding| finding.code == code);
-            let place = found.and_then(|finding| finding.places().into_iter().next());
-            match (self.safeguards.get(safeguard).clone(), place) {
-                (Fact::Stated(true, _), _) => self.findings.retain(|finding| finding.code != code),
-                (Fact::Stated(false, place) | Fact::Read(false, place), None) => {
-                    self.findings.push(safeguard.finding().at([place]));
-                }
-                (_, Some(place)) => {
-                    let guess = sheet
-                        .iter()
-                        .find(|row| row.basis == Basis::Guessed && rests_on(code).contains(&row.fact));
-                    self.safeguards
-                        .add(safeguard, read_unless(guess.map(|_| "that rests on a guess"), false, &place));
-                }
-                _ => {}
-            }
-        }
+fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncertain<Placed<Kept>>> {
+    if let Some(Placed { value, place }) = job.upload.clone() {
+        return stays(&value)
+            .then(|| Uncertain::new(Placed { value: Kept::InKubernetesService, place }, None));
     }
-
-    fn read_job(&mut self, job: &BackupJob, setting: &Setting) {
-        self.safeguards.add(Safeguard::BackupOpens, job.opens.clone());
-        self.findings.extend(job.findings.iter().filter(|_| job.doubt.is_none()).cloned());
-        let notes = &self.deployment.operations.notes;
+    let place = job.never_sent.clone().filter(|_| !deployment.operations.details.backup.are_copied)?;
+    if job.is_in_container {
         let may_leave =
-            || notes.copies_backups || self.tree.sources().any(|own| has_word(&own.text, REMOTE_FOLDERS));
-        let is_on_node = !job.is_in_container
-            && self.deployment.files.iter().any(|file| file.taken_for == FileRole::BootScript)
-            && job.host.as_ref().is_none_or(|host| Address::of(&host.value).is_local());
-        let (place, kept) = match (&job.upload, &job.never_sent) {
-            (Some(upload), _) if upload.value.stays_in_cluster && upload.value.is_only => {
-                (&upload.place, "in a service of the same Kubernetes cluster")
-            }
-            (Some(upload), _) => {
-                self.safeguards.add(
-                    Safeguard::BackupOffNodes,
-                    read_unless(job.doubt.or(upload.value.doubt), true, &upload.place),
-                );
-                return self.read_bucket(upload).unwrap_or_default();
-            }
-            (None, Some(place)) if job.is_in_container && !may_leave() => {
-                (place, "inside the same Kubernetes cluster")
-            }
-            (None, Some(place)) if is_on_node && setting.store.is_some() && !may_leave() => {
-                (place, "on the node that makes them")
-            }
-            _ => return,
-        };
-        let what = format!("Backups stay {kept}, and no file copies them, so they are lost with it.");
-        self.lacks(Safeguard::BackupOffNodes, place, Harm::LosesData, what);
+            tree.sources().any(|source| uses(source, &REMOTE_MOUNTS) || uses(source, &VOLUME_BACKUPS));
+        let guess = may_leave.then_some("their volume is neither remote nor backed up");
+        return Some(Uncertain::new(Placed { value: Kept::InKubernetes, place }, guess));
     }
-
-    fn read_bucket(&mut self, Placed { value: upload, place }: &Placed<Upload>) -> Option<()> {
-        let buckets = self.deployment.operations.notes.recovery.buckets.iter().filter(|_| upload.is_only);
-        let fits = |own: &&Bucket| match (&own.name, &upload.bucket) {
-            (Some(name), Some(used)) => name == used,
-            _ => own.is_named_for_backups,
-        };
-        let bucket = only(buckets.filter(fits))?;
-        let mut leaves = bucket.leaves_region.clone();
-        if leaves.value() == Some(&true)
-            && (bucket.name.is_none() || upload.bucket.is_none() || upload.doubt.is_some())
+    deployment.files.iter().find(|file| job.is_local && file.taken_for == FileRole::BootScript)?;
+    let folders =
+        job.file.iter().flat_map(|file| file.value.ancestors().skip(1)).filter_map(|path| path.to_str());
+    let folders = Vec::from_iter(folders.filter(|folder| folder.len() > 1));
+    let names_folder = |code: &str| {
+        code.split([' ', '\t', '\n', '"', '\'', '='])
+            .any(|word| folders.contains(&word.trim_end_matches('/')))
+    };
+    let mut guess = None;
+    for source in tree.sources().filter(|source| uses(source, &REMOTE_MOUNTS)) {
+        let code = source.code_if_it_has(&REMOTE_MOUNTS);
+        if code.lines().any(|line| has_word(line, &REMOTE_MOUNTS) && names_folder(line)) {
+            return None;
+        } else if names_folder(&code)
+            || source.file == place.file
+            || folders.first().is_none_or(|folder| has_gap(folder))
         {
-            leaves = leaves.doubted("only its name says that the job writes there");
+            guess = Some("their folder is no remote mount");
         }
-        self.safeguards.add(Safeguard::BackupOffRegion, leaves);
-        if bucket.is_deletable {
-            let what = "The bucket of the backups has `force_destroy`, so destroying or renaming it deletes \
-                        them all.";
-            let finding = Finding::of_harm(Code::BackupDeletable, Harm::LosesData, what);
-            let advice = "Remove `force_destroy`, and set `prevent_destroy`.";
-            self.findings.push(finding.at([bucket.place.clone()]).advising(advice));
-        }
-        if !bucket.keeps_versions {
-            self.findings.extend(bucket.deletes_after_days.as_ref().and_then(kept_briefly));
-            self.findings.extend(upload.overwrites.then(|| {
-                let what = "Each backup overwrites the one before, and the bucket keeps no versions. An \
-                            unnoticed deletion leaves none to restore.";
-                Finding::of_harm(Code::BackupOverwritten, Harm::LosesData, what)
-                    .at([place.clone(), bucket.place.clone()])
-                    .advising("Put the time into the name of the object.")
-            }));
-        }
-        Some(())
     }
+    Some(Uncertain::new(Placed { value: Kept::OnNode, place }, guess))
+}
 
-    /// No drill makes the metric of such an alert, so that it works is a guess.
-    fn read_alerts(&mut self, job: &BackupJob) {
-        let is_about_it =
-            |text: &str| is_about_backups(text) || text.contains("kube_job") || text.contains("cronjob");
-        let of_rules = self.deployment.rules.iter().flat_map(rules::alerts).map(|alert| Placed {
-            value: is_about_it(&format!("{} {}", alert.value.name, alert.value.expr))
-                && (!alert.value.expr.contains("failed") || has_word(&alert.value.expr, "time absent")),
-            place: alert.place,
+fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
+    let buckets = deployment.operations.notes.recovery.buckets.iter().filter(|_| upload.is_only);
+    let named = only(buckets.clone().filter(|bucket| bucket.name.is_some() && bucket.name == upload.bucket));
+    let may_be_it =
+        |bucket: &&Bucket| bucket.is_named_for_backups && (bucket.name.is_none() || upload.bucket.is_none());
+    let bucket = named.or_else(|| only(buckets.filter(may_be_it)))?;
+    let guess = named.is_none().then_some("the backups go to this bucket");
+    let leaves_region = match bucket.leaves_region {
+        Some(true) => read_unless(
+            guess.or(upload.doubt).and(Some("only its name says that the job writes there")),
+            true,
+            &bucket.place,
+        ),
+        _ if bucket.is_copied => Fact::guessed(true, format!("the bucket at {} is copied", bucket.place)),
+        _ => Fact::Unknown,
+    };
+    deployment.facts.safeguards.add(Safeguard::BackupOffRegion, leaves_region);
+    let backup = &mut deployment.operations.details.backup;
+    backup.bucket = Some(Uncertain::new(bucket.clone(), guess));
+    // The object that is kept longest counts.
+    let expiries: Option<Vec<_>> = upload.objects.iter().map(|object| expiry(object, bucket)).collect();
+    let (days, is_certain) = expiries?.into_iter().max_by_key(|(days, _)| days.value)?;
+    backup.expiry =
+        Some(Uncertain::new(days.clone(), (!is_certain).then_some("that rule covers the backups")));
+    Some(())
+}
+
+/// The shortest expiry that may apply to an object, and whether it certainly does.
+fn expiry<'b>(object: &str, bucket: &'b Bucket) -> Option<(&'b Placed<u32>, bool)> {
+    let has_unknown_folder = object.rsplit_once('/').is_some_and(|(folder, _)| has_gap(folder));
+    let known = object.split(['$', '{']).next()?;
+    let rules = bucket.expiries.iter().filter_map(|rule| match &rule.prefix {
+        Some(prefix) if known.starts_with(prefix) => Some((&rule.days, true)),
+        Some(prefix) if !has_unknown_folder || !prefix.starts_with(known) => None,
+        _ => Some((&rule.days, false)),
+    });
+    rules.min_by_key(|(days, is_certain)| (days.value, !is_certain))
+}
+
+/// No drill makes the metric of such an alert, so that it works is a guess.
+fn link_alerts(job: &BackupJob, deployment: &mut Deployment, tree: &Tree) {
+    let is_about_it =
+        |text: &str| is_about_backups(text) || text.contains("kube_job") || text.contains("cronjob");
+    let of_rules =
+        deployment.rules.iter().flat_map(rules::alerts).map(|Placed { value: alert, place }| Placed {
+            value: is_about_it(&format!("{} {}", alert.name, alert.expr))
+                && (!alert.expr.contains("failed") || has_word(&alert.expr, &["time", "absent"])),
+            place,
         });
-        let alarms = self.deployment.operations.notes.recovery.alarms.iter().cloned();
-        let Some(best) = of_rules.chain(alarms).min_by_key(|alert| !alert.value) else { return };
-        let may_watch = self.tree.sources().any(|source| {
-            let is_read =
-                self.deployment.rules.iter().flat_map(|own| &own.sources).any(|own| own.file == source.file);
-            let is_of_job = source.file == job.schedule.place.file || source.text.contains("snapshot save");
-            is_of_job && (has_word(&source.text, WATCHERS) || source.text.contains("OnFailure="))
-                || !is_read
-                    && source.text.lines().any(|line| has_word(line, "alert expr") && is_about_it(line))
-        });
-        let fact = match best {
-            Placed { value: true, place } => Fact::Read(true, place).doubted("that alert was not tested"),
-            _ if may_watch => Fact::Unknown,
-            Placed { place, .. } => Fact::Read(false, place),
-        };
-        self.safeguards.add(Safeguard::BackupWatched, fact);
+    let alarms = deployment.operations.notes.recovery.alarms.iter().cloned();
+    let Some(best) = of_rules.chain(alarms).min_by_key(|alert| !alert.value) else { return };
+    let may_watch = |source: &Source| {
+        let is_read =
+            deployment.rules.iter().flat_map(|rules| &rules.sources).any(|read| read.file == source.file);
+        let is_of_job = source.file == job.schedule.place.file || source.mentions_any(&["snapshot save"]);
+        let is_alert = |line: &str| has_word(line, &["alert", "expr"]) && is_about_it(line);
+        is_of_job && uses(source, &WATCHERS)
+            || !is_read && source.code_if_it_has(&["alert", "expr"]).lines().any(is_alert)
+    };
+    if best.value {
+        deployment
+            .facts
+            .safeguards
+            .add(Safeguard::BackupWatched, Fact::Read(true, best.place).doubted("that alert was not tested"));
+    } else if !tree.sources().any(may_watch) {
+        // Only their names show what the alarms of a cloud watch.
+        let is_certain = deployment.rules.is_some() && deployment.facts.monitoring.is_known();
+        let guess = (!is_certain).then_some("the alerts that were found are all that you have");
+        deployment.operations.details.backup.unwatched = Some(Uncertain::new(best.place, guess));
     }
+}
 
-    fn read_seal(&mut self, setting: &Setting) -> Option<()> {
-        let deployment = self.deployment;
-        let seal = deployment.facts.seal.value().filter(|seal| CLOUD_SEALS.contains(&seal.as_str()))?;
-        self.safeguards.add(Safeguard::KeyOffNodes, deployment.facts.seal.clone().map(|_| true));
-        let keys = || deployment.operations.notes.recovery.keys.iter().filter(|key| key.seal == seal);
-        let named = only(keys().filter(|key| key.name.is_some() && key.name == setting.kms_key));
-        let key = named.or_else(|| only(keys().filter(|key| key.is_named_for_seal)))?;
-        let doubt = "Terraform does not show all that can happen to the key of the seal";
-        let fact = |holds: bool| read_unless(holds.then_some(doubt), holds, &key.place);
-        self.safeguards.add(Safeguard::KeyOffRegion, key.leaves_region.map(fact).unwrap_or_default());
-        if key.is_protected? {
-            self.safeguards.add(Safeguard::KeyProtected, fact(true));
-        } else {
-            self.lacks_protection(key);
+fn link_key(Deployment { facts, operations, .. }: &mut Deployment, setting: &Setting) -> Option<()> {
+    let seal = facts.seal.value().filter(|seal| CLOUD_SEALS.contains(&seal.as_str()))?;
+    facts.safeguards.add(Safeguard::KeyOffNodes, facts.seal.clone().map(|_| true));
+    let keys = operations.notes.recovery.keys.iter().filter(|key| key.seal == seal);
+    let wanted = setting.seal_key.as_deref().unwrap_or_default();
+    let has_name =
+        |key: &&KmsKey| key.names.iter().any(|name| name == wanted || wanted.ends_with(&format!(":{name}")));
+    let linked =
+        only(keys.clone().filter(has_name)).or_else(|| only(keys.clone().filter(|key| key.is_referred_to)));
+    let has_other_alias =
+        |key: &KmsKey| wanted.starts_with("alias/") && !has_gap(wanted) && !key.names.is_empty();
+    let key = linked.or_else(|| only(keys.filter(|key| key.is_named_for_seal && !has_other_alias(key))))?;
+    for (safeguard, holds) in
+        [(Safeguard::KeyOffRegion, key.leaves_region), (Safeguard::KeyProtected, key.is_protected)]
+    {
+        if holds == Some(true) {
+            let doubt = Some("Terraform does not show all that can happen to the key of the seal");
+            facts.safeguards.add(safeguard, read_unless(doubt, true, &key.place));
         }
-        Some(())
     }
+    operations.details.seal_key =
+        Some(Uncertain::new(key.clone(), linked.is_none().then_some("the seal uses this key")));
+    Some(())
+}
 
-    fn lacks_protection(&mut self, KmsKey { address, place, grace_days, .. }: &KmsKey) {
-        let when = match grace_days {
-            0 => "at once".to_owned(),
-            days => format!("after {}", counted((*days).into(), "day")),
-        };
-        let what = format!(
-            "Terraform may destroy the key `{address}`, which is then gone {when}. Without the key of the \
-             seal, neither the store nor any backup opens, not even with the recovery keys."
-        );
-        let harm = if *grace_days < GRACE_DAYS { Harm::LosesData } else { Harm::LessReserve };
-        self.lacks(Safeguard::KeyProtected, place, harm, what);
-    }
-
-    fn read_shares(&mut self) {
-        let deployment = self.deployment;
-        let are_unseal_keys = deployment.facts.seal.value().is_none_or(|seal| seal == SHAMIR);
-        let all = &deployment.operations.notes.recovery.initialisations;
-        if let Some(Placed { value, place }) =
-            all.first().filter(|first| all.iter().all(|own| own.value == first.value))
-        {
-            match value.kept {
-                Some(kept) if are_unseal_keys => {
-                    let what = format!(
-                        "The key shares are kept {kept}, and no file copies them. No backup opens without \
-                         them."
-                    );
-                    self.lacks(Safeguard::KeyOffNodes, place, Harm::LosesData, what);
-                }
-                Some(kept) => {
-                    let what =
-                        format!("All recovery keys are kept {kept}. Without them no root token can be made.");
-                    self.lacks(Safeguard::SpareShare, place, Harm::LessReserve, what);
-                }
-                None => {}
-            }
-            let fact = |has: bool| read_unless(has.then_some("no file shows who holds them"), has, place);
-            self.safeguards.add(Safeguard::SpareShare, value.has_spare_share.map(fact).unwrap_or_default());
-        }
-        let spare = self.safeguards.get(Safeguard::SpareShare).clone();
-        if let Some(place) = spare.place().filter(|_| spare.value() == Some(&false) && !are_unseal_keys) {
-            let what = "Every recovery key is needed. If one is lost, no root token can be made any more.";
-            self.lacks(Safeguard::SpareShare, place, Harm::LessReserve, what.to_owned());
-        }
+fn read_shares(Deployment { facts, operations, running, .. }: &mut Deployment) {
+    let (all, details) = (&operations.notes.recovery.initialisations, &mut operations.details);
+    details.initialisation =
+        all.first().filter(|first| all.iter().all(|other| other.value == first.value)).cloned();
+    let stated = facts.safeguards.get(Safeguard::SpareShare);
+    let of_sheet = stated.known().copied().zip(stated.place().cloned());
+    let of_cluster =
+        running.as_ref().and_then(|_| None::<bool>).map(|shares| (shares, api_place("sys/seal-status")));
+    let of_script = details
+        .initialisation
+        .as_ref()
+        .and_then(|init| Some((init.value.has_spare_share?, init.place.clone())));
+    details.has_spare_share =
+        of_sheet.or(of_cluster).or(of_script).map(|(value, place)| Placed { value, place });
+    if let Some(Placed { value: true, place }) = &details.has_spare_share {
+        facts
+            .safeguards
+            .add(Safeguard::SpareShare, read_unless(Some("no file shows who holds them"), true, place));
     }
 }

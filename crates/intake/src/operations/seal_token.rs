@@ -1,22 +1,32 @@
 //! The token of a transit seal: whether the servers get one, and whether it ends.
 
 use super::setting::Setting;
-use crate::operation_notes::CreatedToken;
+use crate::operation_notes::{CreatedToken, Parent};
 use crate::server::Node;
+use crate::server_host::KnownVariables;
 use crate::shell::{Command, has_gap, option};
-use crate::{Code, Deployment, Event, Finding, Harm, Operations, Place, Tree};
+use crate::{Deployment, FileRole, Operations, Place, Tree};
 use vaultquake_configcheck::Address;
 use vaultquake_input::Hcl;
 use vaultquake_model::{FileDifference, SealToken};
+use vaultquake_rules::Uncertain;
+use vaultquake_rules::details::{Property, Sighting, TokenEnd};
 
 /// Signs that a server may get variables from elsewhere than its unit.
-const OTHER_SOURCES: [&str; 5] =
-    ["service.d", "systemctl edit", "-environment", "PassEnvironment", "DefaultEnvironment"];
+const OTHER_SOURCES: [&str; 7] = [
+    "vault.service.d",
+    "bao.service.d",
+    "systemctl edit",
+    "set-environment",
+    "import-environment",
+    "PassEnvironment",
+    "DefaultEnvironment",
+];
 /// Signs that a job or an Agent may renew or replace the token.
 const OTHER_RENEWERS: [&str; 6] =
     ["token renew", "token/renew", "renew_self", "sink ", "\"sink", "\"vault_token\""];
 
-pub(super) fn read_command(command: &Command, operations: &mut Operations) {
+pub(super) fn read_command(command: &Command, all: &[Command], operations: &mut Operations) {
     let Some(words) = command.after(&["token", "create"]) else { return };
     let words = Vec::from_iter(words.iter().map(|word| word.replacen("--", "-", 1)));
     let policies = (1..=words.len()).filter_map(|end| option(&words[..end], "-policy"));
@@ -24,24 +34,35 @@ pub(super) fn read_command(command: &Command, operations: &mut Operations) {
     let is_open = words.iter().any(|word| word.starts_with("-role") || has_gap(word));
     let lasts =
         is_set("-period") && !is_set("-explicit-max-ttl") && option(&words, "-renewable") != Some("false");
+    let revokes_itself = |later: &Command| {
+        later.after(&["token", "revoke"]).is_some() && later.mentions("-self") && !later.mentions("orphan")
+    };
+    let parent = if words.iter().any(|word| matches!(&**word, "-orphan" | "-orphan=true")) {
+        Parent::None
+    } else if command.later(all).iter().take_while(|later| !later.has_any(&["login"])).any(revokes_itself) {
+        Parent::Revoked
+    } else {
+        Parent::Unknown
+    };
     operations.notes.created_tokens.push(CreatedToken {
+        parent,
         policies: policies.map(str::to_lowercase).collect(),
         kind: (!is_open).then_some(if lasts { SealToken::Periodic } else { SealToken::Limited }),
         place: command.place.clone(),
     });
 }
 
-/// The kind on which all scripts agree that create a token for the seal's key.
-fn created(deployment: &Deployment) -> Option<(SealToken, Place)> {
-    let (notes, key) = (&deployment.operations.notes, format!("/{}\"", Setting::of(deployment).transit_key?));
+/// The token for the seal's key, if all scripts that create one agree on its kind.
+fn created(deployment: &Deployment) -> Option<CreatedToken> {
+    let (notes, key) = (&deployment.operations.notes, format!("/{}\"", Setting::of(deployment).seal_key?));
     let unseals = |name| {
         let mut policies = notes.access.policies.get(name).into_iter().flatten();
         policies
             .any(|rules| ["decrypt", "+"].iter().any(|verb| rules.value.contains(&format!("/{verb}{key}"))))
     };
     let mut tokens = notes.created_tokens.iter().filter(|token| token.policies.iter().any(unseals));
-    let first = tokens.next()?;
-    tokens.all(|token| token.kind == first.kind).then_some((first.kind?, first.place.clone()))
+    let first = tokens.next().filter(|token| token.kind.is_some())?;
+    tokens.all(|token| (token.kind, token.parent) == (first.kind, first.parent)).then(|| first.clone())
 }
 
 pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree) {
@@ -63,43 +84,44 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
             || process.environment.keys().any(|name| name.ends_with("_TOKEN"));
         let unit = process.place.as_ref().and_then(|place| tree.get(&place.file));
         let has_conditions = unit.is_some_and(|unit| ["{%", "%{"].iter().any(|tag| unit.text.contains(tag)));
-        if has_token || !process.has_all_variables {
+        let places = Vec::from_iter(process.place.iter().chain([&seal.place]).cloned());
+        let sightings = places.iter().map(|place| Sighting::new(Property::SealWithoutToken, place));
+        if has_token || process.variables == KnownVariables::Some {
             let by_variable = process
                 .variable("TRANSIT_SEAL_DISABLE_RENEWAL")
                 .map(|value| matches!(&**value, "true" | "1"));
             unrenewed.extend(by_variable.unwrap_or(seal.body.is_on("disable_renewal")).then_some(seal.place));
+        } else if process.variables == KnownVariables::AsCommitted {
+            tokenless.extend(
+                sightings
+                    .map(|sighting| sighting.doubted(Some("nothing adds a token to the environment file"))),
+            );
         } else if process.is_guessed || has_conditions || tree.mentions_any(&OTHER_SOURCES) {
             let done = "The seal got a token, although neither its stanza nor the unit has one.";
             process.note_at(&seal.place, FileDifference::decisive(done, "whether your servers get one"));
         } else {
             process.environment.insert("VAULT_TOKEN".to_owned(), String::new());
-            tokenless.extend(process.place.clone().filter(|unit| !tokenless.contains(unit)));
-            tokenless.push(seal.place);
+            tokenless.extend(sightings);
         }
     }
-    if !tokenless.is_empty() {
-        let what = "Neither the seal's stanza nor the unit gives the server a token for its transit \
-                    seal, so it cannot start.";
-        let advice = "Put `VAULT_TOKEN` into a file that the unit names in `EnvironmentFile`. If a \
-                      drop-in does that, add it to these files.";
-        deployment.findings.push(
-            Finding::of_harm(Code::SealWithoutToken, Harm::DoesNotStart, what).at(tokenless).advising(advice),
-        );
-    }
+    deployment.operations.details.sightings.extend(tokenless);
     deployment.operations.upkeep.seal_token = judge_lifetime(deployment, unrenewed, tree);
 }
 
 /// Returns the token for a drill. `unrenewed` are the seals that do not renew theirs.
 fn judge_lifetime(deployment: &mut Deployment, unrenewed: Vec<Place>, tree: &Tree) -> Option<SealToken> {
-    let (kind, places, cause, advice) = match created(deployment) {
-        Some((SealToken::Limited, place)) => (
-            SealToken::Limited,
-            vec![place],
-            "The token of the seal ends at its maximum TTL, which is 32 days by default",
-            "Create it with `-orphan -period=768h` and no other limit, and restart the nodes with \
-             it one at a time.",
-        ),
-        created if unrenewed.is_empty() => return created.map(|(kind, _)| kind),
+    let created = created(deployment);
+    created.iter().for_each(|token| deployment.take(&token.place.file, FileRole::Roles));
+    let kind = created.as_ref().and_then(|token| token.kind);
+    let (end, places, guess) = match created {
+        Some(token) if kind == Some(SealToken::Limited) => (TokenEnd::MaximumTtl, vec![token.place], None),
+        Some(CreatedToken { parent: Parent::Revoked, place, .. }) => {
+            (TokenEnd::WithParent, vec![place], None)
+        }
+        Some(CreatedToken { parent: Parent::Unknown, place, .. }) if unrenewed.is_empty() => {
+            (TokenEnd::WithParent, vec![place], Some("that token expires or is revoked"))
+        }
+        _ if unrenewed.is_empty() => return kind,
         // One node can renew a token that all share.
         _ if unrenewed.len() < deployment.server.hosts.len() || tree.mentions_any(&OTHER_RENEWERS) => {
             let done = "The seal's token did not expire, although the server does not renew it.";
@@ -107,19 +129,8 @@ fn judge_lifetime(deployment: &mut Deployment, unrenewed: Vec<Place>, tree: &Tre
             deployment.server.hosts[0].process.note_at(&unrenewed[0], difference);
             return None;
         }
-        _ => (
-            SealToken::Periodic,
-            unrenewed,
-            "The token of the seal ends with its TTL, because `disable_renewal` is set and no file renews it",
-            "Make sure that the token is still valid and periodic. Then remove `disable_renewal`, \
-             and restart the nodes one at a time.",
-        ),
+        _ => (TokenEnd::NotRenewed, unrenewed, None),
     };
-    let found = Finding::of_harm(
-        Code::SealTokenExpires,
-        Harm::NeedsPerson,
-        format!("{cause}. After that no node can start."),
-    );
-    deployment.findings.push(found.at(places).advising(advice).shown_by(Event::SealTokenEnds));
-    Some(kind)
+    deployment.operations.details.seal_token_end = Some(Uncertain::new((end, places), guess));
+    kind.or(Some(SealToken::Periodic))
 }

@@ -4,16 +4,17 @@
 use super::calendar::duration;
 use super::unit::{Mode, Unit, mode};
 use crate::operation_notes::StartLimit;
-use crate::shell::{Shell, UNKNOWN, Unset, file_name, has_gap, split};
+use crate::server_host::KnownVariables;
+use crate::shell::{Certainty, Shell, UNKNOWN, Unset, file_name, has_gap, split};
 use crate::{Place, ServerProcess};
 use vaultquake_model::{FileDifference, RestartPolicy, Span, Supervisor};
 
 /// The beginnings of the names of directives.
-const FOLLOWED: &str = "Description Documentation Environment StartLimit RuntimeDirectory StateDirectory \
+pub(super) const FOLLOWED: &str = "Description Documentation Environment StartLimit RuntimeDirectory StateDirectory \
                         LogsDirectory CacheDirectory ConfigurationDirectory ReadWrite ReadOnly \
                         ProtectSystem ProtectHome PrivateTmp LimitMEMLOCK AmbientCapabilities Capabilit \
                         NoNewPrivileges WantedBy RequiredBy Alias";
-const HARMLESS: &str = "After Before Wants RequiresMountsFor OnFailure User Group SupplementaryGroups \
+pub(super) const HARMLESS: &str = "After Before Wants RequiresMountsFor OnFailure User Group SupplementaryGroups \
                         UMask SecureBits WorkingDirectory PIDFile NotifyAccess PermissionsStartOnly \
                         ExecReload Standard Syslog Log PrivateDevices DevicePolicy Protect \
                         RestrictNamespaces RestrictRealtime RestrictSUIDSGID LockPersonality \
@@ -42,8 +43,7 @@ pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place
         let done = "The environment file is not among your files.";
         process.note_at(&file.place, FileDifference::minor(done, "its variables"));
     }
-    process.has_all_variables =
-        !unit.is_drop_in && unit.get("Service.EnvironmentFile").is_none() && run.commands.len() == 1;
+    process.variables = known_variables(unit, run).unwrap_or_default();
     limit_mlock(unit, &mut process);
     for (key, option) in unit.directives() {
         let name = key.rsplit('.').next().unwrap_or(key);
@@ -70,6 +70,23 @@ pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place
         process.note(FileDifference::decisive(done, "whether they find it"));
     }
     process
+}
+
+fn known_variables(unit: &Unit, run: &Shell) -> Option<KnownVariables> {
+    let (files, mut text) = (unit.all("Service.EnvironmentFile"), String::new());
+    for file in &files {
+        let found = run.files.find(file.value.trim_start_matches('-'), &file.place.file);
+        text += &(found.filter(|found| found.certainty == Certainty::Sure)?.source.text + "\n");
+    }
+    let has_dropped_token =
+        text.lines().any(|line| line.trim().starts_with("export ") && line.contains("_TOKEN="));
+    let is_whole =
+        !unit.is_drop_in && run.commands.len() == 1 && !text.lines().any(|line| line.starts_with('$'));
+    is_whole.then_some(if files.is_empty() || has_dropped_token {
+        KnownVariables::All
+    } else {
+        KnownVariables::AsCommitted
+    })
 }
 
 /// `command` is that of the server.

@@ -2,46 +2,29 @@
 
 use super::backup::database;
 use crate::shell::has_gap;
-use crate::{Deployment, SHAMIR, Source};
-use std::path::{Path, PathBuf};
+use crate::{Deployment, Source};
+use std::path::PathBuf;
 use vaultquake_input::Hcl;
-use vaultquake_model::Span;
+use vaultquake_rules::details::ServerOptions;
 
-/// What the rules need to know beside the operations.
 #[derive(Default)]
-pub(super) struct Setting {
-    pub nodes: u8,
+pub(crate) struct Setting {
     /// The type of the storage.
     pub storage: String,
-    /// The folder of a store on the server's disk.
-    pub store: Option<PathBuf>,
-    pub max_parallel: Option<u32>,
+    pub options: ServerOptions,
     pub database: Option<String>,
     pub is_enterprise: bool,
-    /// Whether the seal needs another service.
-    pub has_seal: bool,
-    /// The `key_name` of a transit seal.
-    pub transit_key: Option<String>,
-    /// The name, alias or id by which a cloud's seal names its key.
-    pub kms_key: Option<String>,
-    pub default_lease_ttl_s: Option<f64>,
-    pub max_lease_ttl_s: Option<f64>,
+    /// The name, alias or id by which the seal names its key.
+    pub seal_key: Option<String>,
     /// The lines of the configuration that name single nodes.
     pub node_addresses: String,
-    /// The shortest outage after which a client exits.
-    pub client_exits_after: Option<Span>,
 }
 
 impl Setting {
-    pub fn of(deployment: &Deployment) -> Self {
-        let Deployment { server, facts, .. } = deployment;
-        let exits = deployment.clients.iter().filter_map(|client| client.exits_after.as_ref());
+    pub fn of(Deployment { server, facts, .. }: &Deployment) -> Self {
         let mut setting = Self {
-            nodes: facts.node_count(),
             storage: facts.storage_type().to_owned(),
             is_enterprise: facts.version.value().is_some_and(|version| version.contains("ent")),
-            has_seal: facts.seal.value().is_some_and(|seal| !matches!(&**seal, SHAMIR | "static")),
-            client_exits_after: exits.map(|exit| exit.value.0).min().map(Span),
             ..Self::default()
         };
         server.configurations.iter().flatten().for_each(|source| setting.read(source));
@@ -50,22 +33,21 @@ impl Setting {
 
     fn read(&mut self, source: &Source) {
         let of_node = |line: &&str| line.contains("cluster_addr") || line.contains("leader_api_addr");
-        self.node_addresses.extend(source.text.lines().filter(of_node));
+        self.node_addresses.extend(source.code_if_it_has(&["_addr"]).lines().filter(of_node));
         let Ok(config) = Hcl::parse(&source.text) else { return };
         let ttl = |key: &str| config.get(key).and_then(Hcl::seconds).filter(|seconds| *seconds > 0.0);
-        self.max_lease_ttl_s = ttl("max_lease_ttl").or(self.max_lease_ttl_s);
-        self.default_lease_ttl_s = ttl("default_lease_ttl").or(self.default_lease_ttl_s);
+        self.options.max_lease_ttl_s = ttl("max_lease_ttl").or(self.options.max_lease_ttl_s);
+        self.options.default_lease_ttl_s = ttl("default_lease_ttl").or(self.options.default_lease_ttl_s);
         for seal in config
             .entries()
             .into_iter()
             .filter(|entry| entry.name() == "seal")
             .flat_map(|entry| entry.blocks())
         {
-            if seal.body.get("disabled").is_none() {
-                self.kms_key = ["kms_key_id", "crypto_key", "key_name"]
+            if !seal.body.is_on("disabled") {
+                self.seal_key = ["kms_key_id", "crypto_key", "key_name"]
                     .iter()
                     .find_map(|key| seal.body.get(key)?.text());
-                self.transit_key = seal.body.get("key_name").and_then(Hcl::text);
             }
         }
         for block in config
@@ -78,19 +60,20 @@ impl Setting {
             let of_mysql = option("database").or((self.storage == "mysql").then(|| "vault".into()));
             self.database =
                 option("connection_url").map(|url| database(&url)).or(of_mysql).filter(|name| !has_gap(name));
-            self.store =
+            self.options.store =
                 option("path").filter(|_| matches!(&*self.storage, "raft" | "file")).map(PathBuf::from);
-            self.max_parallel = option("max_parallel").and_then(|number| number.parse().ok());
+            self.options.max_parallel = option("max_parallel").and_then(|number| number.parse().ok());
         }
     }
 
-    /// Whether a path is inside the store's folder, or else beside it in a folder such as `/opt/vault`.
-    pub fn is_inside_store(&self, path: &Path) -> Option<bool> {
-        let store = self.store.as_ref().filter(|store| store.is_absolute())?;
-        let is_own = |parent: &&Path| {
-            parent.components().count() > 2 && ["vault", "openbao"].iter().any(|name| parent.ends_with(name))
-        };
-        let is_beside = store.parent().filter(is_own).is_some_and(|parent| path.starts_with(parent));
-        (path.starts_with(store) || is_beside).then(|| path.starts_with(store))
+    /// Whether a host is called like `vault-0`, or is one that the configuration has for a node.
+    pub fn is_one_node(&self, host: &str) -> bool {
+        let label = host.split('.').next().unwrap_or_default();
+        let stem = label.trim_end_matches(|c: char| c.is_ascii_digit());
+        let is_numbered = stem != label
+            && ["vault", "bao", "node"].iter().any(|name| stem.trim_end_matches('-').ends_with(name));
+        let has_digit = label.contains(|c: char| c.is_ascii_digit());
+        is_numbered
+            || !host.starts_with("127.") && has_digit && self.node_addresses.contains(&format!("//{host}:"))
     }
 }

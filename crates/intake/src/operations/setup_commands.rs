@@ -1,16 +1,16 @@
 //! The commands of a setup whose harm comes much later: `operator init`, options of engines, and a token reviewer that expires.
 
 use super::backup_file::copies;
-use crate::operation_notes::{Initialisation, OperationNotes};
 use crate::platform::{self, ENGINES};
 use crate::shell::{Command, option};
-use crate::{Code, Finding, Harm, Placed};
+use crate::{Operations, Place, Placed};
+use vaultquake_rules::details::{Initialisation, Kept, Property};
 
 pub(super) fn initialises(command: &Command) -> bool {
     command.after(&["operator", "init"]).is_some() && !command.mentions("-status")
 }
 
-pub(super) fn read(all: &[Command], notes: &mut OperationNotes) {
+pub(super) fn read(all: &[Command], Operations { notes, details, .. }: &mut Operations) {
     // A restore replaces the keys, and a script for Compose is seldom that of production.
     let counts = |init: &&Command| {
         !init.mentions("compose") && !init.later(all).iter().any(|own| own.has_any(&["restore"]))
@@ -23,11 +23,11 @@ pub(super) fn read(all: &[Command], notes: &mut OperationNotes) {
         all.iter().filter(|own| own.arguments_of(&["vault", "bao"]).is_some() && own.has_any(&["write"]))
     {
         let options = write.words.iter().filter_map(|word| word.split_once('='));
-        notes
-            .findings
-            .extend(options.filter_map(|(key, value)| platform::finding(&ENGINES, key, value, &write.place)));
+        details.sightings.extend(
+            options.filter_map(|(key, value)| platform::sighting(&ENGINES, key, value, &write.place)),
+        );
     }
-    notes.findings.extend(expiring_reviewer(all));
+    details.saw(Property::ExpiringReviewerToken, expiring_reviewer(all));
 }
 
 fn has_spare_share(init: &Command) -> Option<bool> {
@@ -39,7 +39,7 @@ fn has_spare_share(init: &Command) -> Option<bool> {
     Some(shares > number(["-recovery-threshold", "-key-threshold", "-t"], 3)?)
 }
 
-fn kept(init: &Command, all: &[Command]) -> Option<&'static str> {
+fn kept(init: &Command, all: &[Command]) -> Option<Kept> {
     let later = init.later(all);
     let passes_on = |own: &Command| copies(own) || matches!(own.program(), "gpg" | "age" | "sops" | "op");
     let has_shares =
@@ -55,27 +55,22 @@ fn kept(init: &Command, all: &[Command]) -> Option<&'static str> {
     if init.mentions("pgp-keys") || uses_cloud || later.iter().any(passes_on) {
         None
     } else if stores(&["create", "secret"]) {
-        Some("in a Secret of the same Kubernetes cluster")
+        Some(Kept::InKubernetesSecret)
     } else if stores(&["kv", "put"]) {
-        Some("inside the cluster that they open")
+        Some(Kept::InTheClusterItself)
     } else {
         let is_of_node = ["/etc/vault", "/opt/vault", "/vault/", "/etc/openbao", "/opt/openbao", "/openbao/"];
         let file = init.output.as_ref()?;
-        is_of_node.iter().any(|folder| file.starts_with(folder)).then_some("in a file on a node")
+        is_of_node.iter().any(|folder| file.starts_with(folder)).then_some(Kept::OnNode)
     }
 }
 
-fn expiring_reviewer(all: &[Command]) -> Option<Finding> {
+fn expiring_reviewer(all: &[Command]) -> Option<Place> {
     let write =
         all.iter().find(|own| option(&own.words, "token_reviewer_jwt").is_some_and(|jwt| !jwt.is_empty()))?;
     let is_bound =
         |own: &Command| own.mentions("serviceaccount/token") || own.after(&["create", "token"]).is_some();
-    let what = "Kubernetes auth stores a `token_reviewer_jwt` that expires or ends with its pod. From then \
-                on no pod can log in.";
-    let advice = "If the servers run in that Kubernetes cluster, write the configuration without it. They \
-                  then use their own token, whose account needs `system:auth-delegator`.";
-    let finding = Finding::of_harm(Code::ReviewerTokenExpires, Harm::NeedsPerson, what).advising(advice);
     let mut earlier = all[..all.len() - write.later(all).len()].iter().rev();
     let source = earlier.find(|own| is_bound(own) || own.after(&["get", "secret"]).is_some())?;
-    is_bound(source).then(|| finding.at([write.place.clone()]))
+    is_bound(source).then(|| write.place.clone())
 }

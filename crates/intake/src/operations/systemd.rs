@@ -32,6 +32,18 @@ const BAD_SPECIFIER: Schedule = Schedule::Never {
     advice: "Write `%%` for each `%`, or move the command into a script.",
 };
 
+const SEVERAL_COMMANDS: Schedule = Schedule::Never {
+    why: "systemd refuses several `ExecStart` in a service of this type",
+    advice: "Set `Type=oneshot`, and check the unit with `systemd-analyze verify`.",
+};
+const NO_SHELL: Schedule = Schedule::Never {
+    why: "systemd passes the shell's syntax in its command on as arguments, and replaces `%s` by a path",
+    advice: "Move the command into a script.",
+};
+/// The beginnings of the directives of a job that are followed or cannot stop it, beside those of a server.
+const OF_JOBS: &str = "Exec Type Requires PartOf Condition Assert Nice IO CPU Timeout Restart RemainAfterExit Kill Limit \
+    LoadCredential SuccessExitStatus RestrictAddressFamilies On Persistent Unit AccuracySec RandomizedDelaySec FixedRandomDelay";
+
 pub(super) fn read(units: &[Unit], reader: &mut Reader) {
     for unit in units.iter().filter(|unit| timer_option(unit).is_some()) {
         reader.doubting(unit.doubt, |reader| timer(unit, units, reader));
@@ -74,6 +86,16 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
         STAYS_ACTIVE
     } else if service.command_lines().any(is_refused) {
         BAD_SPECIFIER
+    } else if service.all("Service.ExecStart").len() > 1
+        && !service.is_drop_in
+        && service.text("Service.Type").is_none_or(|kind| kind != "oneshot" && !has_gap(kind))
+    {
+        SEVERAL_COMMANDS
+    } else if service
+        .command_lines()
+        .any(|line| needs_shell(&line.value) && line.value.contains("snapshot save"))
+    {
+        NO_SHELL
     } else {
         schedule(timer, service.is_wanted())
     };
@@ -83,6 +105,9 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
         _ if timer.has_condition() || service.has_condition() => {
             Some("systemd skips the job unless a condition of its unit holds")
         }
+        _ if !is_modelled(timer) || !is_modelled(service) => {
+            Some("its unit has a directive whose effect is not modelled")
+        }
         _ => (!timer.is_wanted()).then_some("the timer has no `WantedBy`, so it cannot be enabled"),
     };
     let run = service.run(&reader.machine);
@@ -90,6 +115,30 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
     if reader.taken.iter().any(|file| file.path == timer.file) {
         reader.take(&service.file, FileRole::TimedUnit);
     }
+}
+
+fn needs_shell(command: &str) -> bool {
+    let unquoted = command.split(['"', '\'']).next().unwrap_or_default();
+    ["$(", "`", " && ", " | ", " > ", " >> ", " # "].iter().any(|syntax| unquoted.contains(syntax))
+        || ["date +%s", "date +%Y", "date -u +%Y"].iter().any(|format| command.contains(format))
+}
+
+fn is_modelled(unit: &Unit) -> bool {
+    let can_write = unit
+        .directives()
+        .any(|(key, _)| ["ReadWrite", "StateDirectory", "PrivateTmp"].iter().any(|name| key.contains(name)));
+    unit.directives().all(|(key, Placed { value, .. })| match key.rsplit('.').next().unwrap_or(key) {
+        "Description" => true,
+        "ProtectSystem" => value != "strict" || can_write,
+        name if name.starts_with("Exec") => !needs_shell(value) && !value.starts_with(['.', '~']),
+        name => {
+            let mut known = [OF_JOBS, server_unit::FOLLOWED, server_unit::HARMLESS]
+                .into_iter()
+                .flat_map(str::split_whitespace);
+            !value.contains(" #")
+                && (known.any(|start| name.starts_with(start)) || matches!(&**value, "no" | "false"))
+        }
+    })
 }
 
 fn schedule(timer: &Unit, is_started_at_boot: bool) -> Schedule {
@@ -216,8 +265,8 @@ fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
         }
         let known = operations.restarts_clients.take().into_iter();
         operations.restarts_clients = known.chain(restarts(unit)).min_by_key(|restarts| restarts.value);
-        operations.notes.client_start_limit =
-            start_limit(unit).or(operations.notes.client_start_limit.take());
+        operations.details.client_start_limit =
+            start_limit(unit).or(operations.details.client_start_limit.take());
     }
     reader.take(&unit.file, FileRole::ClientUnit);
 }

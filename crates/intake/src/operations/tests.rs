@@ -1,11 +1,11 @@
 //! Files as teams write them, and the facts and findings that follow.
 
-use super::rules::judge;
 use super::setting::Setting;
 use super::*;
 use crate::{Backup, Fact, Facts, Finding, Operations, Source, Tree, Unsealer};
 use proptest::prelude::*;
 use vaultquake_model::{Product, Span};
+use vaultquake_rules::details::ServerOptions;
 
 const SAVE: &str = "vault operator raft snapshot save";
 const JOB: (&str, &str) =
@@ -21,15 +21,8 @@ fn operations(files: &[(&str, &str)]) -> Operations {
 }
 
 fn setting(storage: &str) -> Setting {
-    Setting {
-        nodes: 3,
-        storage: storage.into(),
-        store: Some("/opt/vault/data".into()),
-        database: Some("vault".into()),
-        has_seal: storage != "consul",
-        client_exits_after: Some(Span::from_secs(20)),
-        ..Setting::default()
-    }
+    let options = ServerOptions { store: Some("/opt/vault/data".into()), ..Default::default() };
+    Setting { storage: storage.into(), options, database: Some("vault".into()), ..Setting::default() }
 }
 
 fn shown(files: &[(&str, &str)]) -> Facts {
@@ -37,8 +30,18 @@ fn shown(files: &[(&str, &str)]) -> Facts {
 }
 
 fn found(storage: &str, files: &[(&str, &str)]) -> Vec<Finding> {
-    let operations = operations(files);
-    judge(&facts::of(&operations, &setting(storage)), &operations, &setting(storage))
+    judge(Facts::default(), operations(files), &setting(storage))
+}
+
+fn judge(stated: Facts, mut operations: Operations, setting: &Setting) -> Vec<Finding> {
+    let mut facts = stated.or(facts::of(&operations, setting));
+    facts.nodes = Fact::guessed(3, "");
+    facts.storage = Fact::guessed(setting.storage.clone(), "");
+    facts.seal = Fact::guessed(if setting.storage == "consul" { "shamir" } else { "awskms" }.into(), "");
+    add_details(&facts, &mut operations, setting, &Tree::default());
+    let mut findings = Vec::new();
+    vaultquake_rules::check(&mut facts, &operations.details, None, &mut findings);
+    findings
 }
 
 fn codes(storage: &str, files: &[(&str, &str)]) -> String {
@@ -139,6 +142,7 @@ fn a_schedule_that_never_fires_is_no_backup_and_says_why() {
     for (timer, service, why) in [
         ("OnUnitActiveSec=1h", "", "the first one"),
         ("OnBootSec=1h", "", "only once"),
+        ("OnCalendar=daily", "\nExecStart=/bin/true", "several `ExecStart`"),
         ("OnCalendar=*-*-* */6:00", "", "does not accept"),
         ("OnCalendar=daily", "\nRemainAfterExit=yes", "stays active"),
         ("OnCalendar=daily", " %F", "refuses a `%`"),
@@ -222,7 +226,7 @@ fn stated_facts_decide_the_findings() {
         backup: Fact::Stated(Backup::None, place),
         ..Facts::default()
     };
-    let found = judge(&stated, &operations, &setting("consul"));
+    let found = judge(stated, operations, &setting("consul"));
     assert_eq!(Vec::from_iter(found.iter().map(|finding| finding.code.name())), ["no-backup"]);
 }
 
@@ -256,7 +260,6 @@ fn units_that_give_up_are_weaknesses() {
         ("vault agent", "Restart=no", "client-not-restarted"),
         ("vault agent", "Type=oneshot", ""),
         ("vault proxy", "Restart=always", ""),
-        ("vault proxy", "Restart=always\n[Unit]\nStartLimitIntervalSec=10min", "client-start-limit"),
         ("consul agent", "", ""),
     ] {
         let unit = format!("[Service]\nExecStart=/usr/bin/{command} -config=/etc/a\n{options}");
@@ -327,9 +330,10 @@ fn only_stored_tokens_with_a_long_ttl_pile_up() {
     let found = ["token_ttl=768h", "token_ttl=768h token_type=batch", "token_ttl=24h"].map(role);
     assert_eq!(found, ["long-token-ttl", "", ""]);
     assert_eq!(["policies=a", "token_max_ttl=2h", "token_ttl=$A"].map(role), ["long-token-ttl", "", ""]);
-    let capped = Setting { max_lease_ttl_s: Some(86_400.0), ..Setting::default() };
+    let mut capped = setting("raft");
+    capped.options.max_lease_ttl_s = Some(86_400.0);
     assert_eq!(
-        judge(&Facts::default(), &operations(&[("a.sh", "bao write auth/jwt/role/a ttl=768h")]), &capped),
+        judge(Facts::default(), operations(&[("a.sh", "bao write auth/jwt/role/a ttl=768h")]), &capped),
         []
     );
 }

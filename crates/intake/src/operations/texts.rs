@@ -2,7 +2,7 @@
 
 use super::reader::{Reader, Trigger};
 use super::unit::{self, Mode, Unit, mode};
-use super::{crontab, documents, postgres, systemd};
+use super::{crontab, documents, postgres, startable, systemd};
 use crate::operation_notes::{Destination, Doubt, fingerprint};
 use crate::shell::{Certainty, Shell, Text, is_script, stem};
 use crate::{Operations, Source, TakenFile, Tree, yaml_tree};
@@ -54,8 +54,9 @@ pub(crate) fn read_all(
     operations: &mut Operations,
 ) -> Vec<TakenFile> {
     if operations.notes.replacing_group.is_some() {
-        let programs = tree.sources().filter(|source| !has_extension(&source.file, "md mdx rst adoc html"));
-        programs.chain(installed).for_each(|source| super::autopilot::note_mentions(source, operations));
+        tree.sources()
+            .chain(installed)
+            .for_each(|source| super::autopilot::note_mentions(source, operations));
     }
     let mut machine = Shell::default();
     let mut items = Vec::new();
@@ -65,13 +66,14 @@ pub(crate) fn read_all(
             operations.notes.destinations.iter().filter(|destination| destination.fingerprint == own);
         let mut item = Item { source, path: source.file.clone(), is_installed: true, doubt: None };
         for Destination { path, doubt, .. } in destinations {
+            let doubt = doubt.or_else(|| startable::doubt(source, path, tree));
             let certainty = if doubt.is_some() { Certainty::Doubtful } else { Certainty::Sure };
             machine.files.put(&path.to_string_lossy(), Text { source: source.clone(), certainty });
             // Two timers with one schedule have the same text.
             if item.path != *path && item.path != source.file && has_extension(path, "timer") {
                 items.push(Item { path: item.path.clone(), ..item });
             }
-            item = Item { path: path.clone(), doubt: *doubt, ..item };
+            item = Item { path: path.clone(), doubt, ..item };
         }
         items.push(item);
     }
@@ -91,15 +93,13 @@ pub(crate) fn read_all(
     let mut reader = Reader::new(machine, operations);
     reader.loose.extend(loose.iter().map(|source| source.file.as_path()));
     let whole = items.iter().filter(|item| item.source.first_line == 1 && item.source.is_editable);
-    reader.doubted.extend(whole.filter_map(|item| Some((item.source.file.as_path(), item.doubt?))));
+    let doubt = |item: &Item| item.doubt.or_else(|| startable::doubt(item.source, &item.path, tree));
+    reader.doubted.extend(whole.filter_map(|item| Some((item.source.file.as_path(), doubt(item)?))));
     read_triggers(&items, &mut reader);
     for item in &items {
         read_contents(item, &mut reader);
     }
     super::resources::read_loose(loose, tree, &mut reader);
-    reader.operations.notes.mentions_tidy = tree.mentions_any(&["tidy"]);
-    reader.operations.notes.mentions_renewal =
-        tree.mentions_any(&["token renew", "token/renew", "renew_self", "\"token_file\""]);
     reader.taken
 }
 

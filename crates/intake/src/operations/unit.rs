@@ -111,7 +111,9 @@ impl Unit {
         for Placed { value, place } in self.all("Service.EnvironmentFile") {
             match run.files.find(value.trim_start_matches('-'), &place.file) {
                 Some(text) => {
-                    run.variables.load(&text.source.text);
+                    // systemd drops a line with `export`.
+                    let lines = text.source.text.lines().filter(|line| !line.trim().starts_with("export "));
+                    run.variables.load(&Vec::from_iter(lines).join("\n"));
                     let is_open = |line: &str| {
                         line.starts_with('$')
                             || text.certainty != Certainty::Sure && line.contains("SEAL_TYPE")

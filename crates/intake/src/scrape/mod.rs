@@ -15,9 +15,10 @@ use crate::address::{Address, names_the_server};
 use crate::client_path::ServerFiles;
 use crate::rules::{self, difference_at};
 use crate::yaml_tree::{self, Node};
-use crate::{Code, Deployment, FileRole, Finding, Harm, Rules, Scrape, Source, Tree};
+use crate::{Deployment, FileRole, Place, Rules, Scrape, Source, Tree};
 use serde_json::{Value, json};
 use vaultquake_model::{FileDifference, RuleExtras, prometheus_duration};
+use vaultquake_rules::details::Property;
 
 /// With a longer interval, one failed scrape lets a series go stale.
 const INTERVAL_MAX_MS: f64 = 120_000.0;
@@ -59,7 +60,10 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
         let written = job::for_drills(job, file, &mut rules);
         deployment.take(&job.place.file, FileRole::ScrapeConfiguration);
         rules.differences.extend(slow_intervals(job, file, &rules).into_iter().chain(undelivered(file)));
-        deployment.findings.extend(pages_nobody(file).filter(|_| configurations.len() == 1));
+        deployment
+            .operations
+            .details
+            .saw(Property::NoAlertmanager, pages_nobody(file).filter(|_| configurations.len() == 1));
         can_run &= written.is_some();
         let Some(written) = written else { continue };
         match jobs.iter().find(|known| known["job_name"] == written["job_name"]) {
@@ -140,13 +144,10 @@ fn slow_intervals(job: &Node, file: &Node, rules: &Rules) -> Option<FileDifferen
 }
 
 /// With `remote_write`, another system may evaluate the same rules.
-fn pages_nobody(file: &Node) -> Option<Finding> {
+fn pages_nobody(file: &Node) -> Option<Place> {
     let rule_files =
         file.get("rule_files").filter(|_| file.get("alerting").or(file.get("remote_write")).is_none())?;
-    let what = "Prometheus evaluates your alerts and names no Alertmanager, so it sends them to nobody.";
-    let finding =
-        Finding::of_harm(Code::FileDoesNotWork, Harm::Unnoticed, what).at([rule_files.place.clone()]);
-    Some(finding.advising("Name one under `alerting.alertmanagers`."))
+    Some(rule_files.place.clone())
 }
 
 fn undelivered(file: &Node) -> Option<FileDifference> {

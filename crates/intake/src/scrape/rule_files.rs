@@ -3,10 +3,11 @@
 use crate::rules::difference_at;
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
-use crate::{Code, Deployment, FileRole, Finding, Harm, Source, Tree};
+use crate::{Deployment, FileRole, Source, Tree};
 use regex_lite::Regex;
 use std::path::Path;
 use vaultquake_model::FileDifference;
+use vaultquake_rules::details::Property;
 
 /// Removes the files that no `rule_files` names. Returns the doubts about the others.
 pub fn keep_loaded(
@@ -47,10 +48,8 @@ pub fn keep_loaded(
         !named.is_empty()
     });
     if sources.is_empty() {
-        let what = "Prometheus loads none of the alerts about the cluster, so an outage pages nobody.";
-        let finding = Finding::of_harm(Code::FileDoesNotWork, Harm::Unnoticed, what);
         deployment.take(&place.file, FileRole::ScrapeConfiguration);
-        deployment.findings.push(finding.at([place]).advising("Name their file under `rule_files`."));
+        deployment.operations.details.saw(Property::NoRuleFileLoaded, [place]);
     }
     doubts
 }
@@ -80,7 +79,8 @@ fn may_be_in_folder(pattern: &Node, source: &Source) -> bool {
 /// Whether a mount, a task or a command names the file, and then a path that fits.
 fn is_installed_as(pattern: &Node, source: &Source, tree: &Tree) -> bool {
     let name = source.file.file_name().unwrap_or_default().to_string_lossy();
-    let others = tree.sources().filter(|other| other.file != pattern.place.file);
+    let others =
+        tree.sources().filter(|other| other.file != pattern.place.file && other.mentions_any(&[&name]));
     others.flat_map(|other| other.text.split(&*name).skip(1)).any(|rest| {
         let mut words = rest.lines().take(2).flat_map(|line| line.split([' ', ':', '"', '\'', '=']));
         words.find(|word| word.contains('/')).is_some_and(|path| has_name(&pattern.words(), path.as_ref()))

@@ -4,10 +4,12 @@ mod count;
 mod data;
 mod findings;
 mod node;
+mod peers;
 mod text;
 
 pub(crate) use count::count;
 pub(crate) use data::{of_data, of_facts, runnable_of_facts};
 pub(crate) use findings::findings;
 pub(crate) use node::Node;
+pub use peers::describe_nodes;
 pub(crate) use text::{ServerText, Shape, mentions_stanza, shape};

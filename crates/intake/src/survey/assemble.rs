@@ -11,11 +11,14 @@ use crate::deployed::Deployed;
 use crate::location::PRODUCTION;
 use crate::running::Record;
 use crate::server::{self, Node};
-use crate::{Code, FileRole, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
 use crate::{Deployment, Fact, Facts, Monitoring, PromisesFile, SHAMIR, Server, Tree, may_share_a_disk};
+use crate::{FileRole, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
 use std::collections::{BTreeSet, HashSet};
 use std::mem::{discriminant, take};
 use vaultquake_input::InputError;
+use vaultquake_rules::details::Property;
+
+const REDUNDANCY_ZONE: &str = "autopilot_redundancy_zone";
 
 /// `files` are those that no reference has led to, and that are nearer to this cluster than to any other.
 pub fn assemble(
@@ -26,21 +29,12 @@ pub fn assemble(
     tree: &Tree,
     record: Option<&Record>,
 ) -> Result<Deployment, InputError> {
-    let Some(record) = record else {
-        return with_facts(name, cluster, files, scopes, tree, Facts::default());
-    };
-    let of_files = with_facts(name.clone(), cluster.clone(), files.clone(), scopes, tree, Facts::default())?;
-    record.complete(&mut cluster.deployed);
-    let mut deployment = with_facts(name, cluster, files, scopes, tree, record.facts())?;
-    if record.dead_voters().next().is_some() {
-        // These count only the living ones.
-        deployment
-            .findings
-            .retain(|finding| !matches!(finding.code, Code::EvenVoters | Code::TooFewReplicas));
+    if let Some(record) = record {
+        let of_files = with_facts(name.clone(), cluster.clone(), files.clone(), scopes, tree, None)?;
+        cluster.deployed.operations.details.disagreements = from_cluster::disagreements(record, &of_files);
+        from_cluster::complete(record, &mut cluster.deployed);
     }
-    deployment.findings.splice(..0, from_cluster::findings(record));
-    deployment.findings.extend(from_cluster::disagreements(record, &of_files));
-    Ok(Deployment { running: Some(record.clone()), ..deployment })
+    with_facts(name, cluster, files, scopes, tree, record)
 }
 
 fn with_facts(
@@ -49,7 +43,7 @@ fn with_facts(
     mut files: Vec<&File>,
     scopes: &Scopes,
     tree: &Tree,
-    of_running: Facts,
+    record: Option<&Record>,
 ) -> Result<Deployment, InputError> {
     files.sort_by_key(|file| {
         std::cmp::Reverse((file.location.environment().is_some(), nearness(&file.location, &cluster.site)))
@@ -59,7 +53,7 @@ fn with_facts(
     files.splice(..0, own_sheets);
     let stated = files.iter().filter_map(|file| file.promises().cloned()).reduce(PromisesFile::or);
     let mut stated = stated.unwrap_or_default();
-    stated.facts = from_cluster::overrule(stated.facts, of_running);
+    stated.facts = from_cluster::overrule(stated.facts, record.map(from_cluster::facts).unwrap_or_default());
     if cluster.is_plain {
         add_environment(&mut cluster.deployed, &files);
     }
@@ -95,14 +89,14 @@ fn with_facts(
     facts.product = facts.product.or(hints::product(&site, &nodes[0]));
     deployment.facts = facts;
     complete_facts(&mut deployment, &nodes, &stated.facts, is_plain);
-    add_findings(&mut deployment, &nodes, variables);
     deployment.facts.safeguards.clone_from(&stated.facts.safeguards);
-    operations::add_safeguards(&mut deployment, tree);
-    deployment.findings.extend(client_path::ended_agent(&deployment, tree));
+    deployment.running = record.cloned();
+    add_details(&mut deployment, &nodes, tree);
     let loose = files.iter().filter(|_| is_plain).filter_map(|file| file.source());
     let beside = Vec::from_iter(installed.iter().chain(loose));
     deployment.server.hosts = hosts::hosts(&deployment, &nodes, found, &beside);
     operations::add_upkeep(&mut deployment, &nodes, tree);
+    add_findings(&mut deployment, &nodes, &variables);
     account_for(&mut deployment, &files, &others, &stated);
     Ok(deployment)
 }
@@ -206,19 +200,29 @@ fn complete_facts(deployment: &mut Deployment, nodes: &[Node], stated: &Facts, i
     }
 }
 
-fn add_findings(deployment: &mut Deployment, nodes: &[Node], variables: BTreeSet<String>) {
-    // The sheet or the running cluster may name a release that the files leave open.
-    if !deployment.facts.may_report_lost_leader() {
-        deployment.findings.retain(|finding| finding.code != Code::GroupReplacesLeaderless);
-    }
-    let mut found = server::findings(nodes, &deployment.facts, &variables, &mut deployment.assumptions);
+fn add_details(deployment: &mut Deployment, nodes: &[Node], tree: &Tree) {
+    let mut setting = operations::Setting::of(deployment);
+    server::describe_nodes(nodes, &mut setting.options, &mut deployment.assumptions);
+    client_path::complete(deployment, &mut setting.options);
+    operations::add_details(&deployment.facts, &mut deployment.operations, &setting, tree);
+    operations::add_safeguards(deployment, &setting, tree);
+    let ended_agent = client_path::ended_agent(deployment, tree);
+    let details = &mut deployment.operations.details;
+    details.saw(Property::AgentExitsAfterLogin, ended_agent.into_iter().flatten());
+    let zoned = nodes.iter().filter(|node| node.place_of(REDUNDANCY_ZONE).is_some());
+    details.redundancy_zones =
+        zoned.map(|node| node.storage_option(REDUNDANCY_ZONE).map(|zone| zone.value)).collect();
+}
+
+fn add_findings(deployment: &mut Deployment, nodes: &[Node], variables: &BTreeSet<String>) {
+    let mut found = server::findings(nodes, &deployment.facts, variables);
     // What deploys the server knows more about the same finding.
-    found.retain(|own| deployment.findings.iter().all(|other| other.code != own.code));
+    found.retain(|finding| deployment.findings.iter().all(|other| other.code != finding.code));
     deployment.findings.extend(found);
-    let of_operations = operations::findings(deployment);
-    deployment.findings.extend(of_operations);
-    client_path::complete(deployment);
     crate::kubernetes::complete(deployment);
+    deployment.run_rules();
+    // What the running cluster has told comes first.
+    deployment.findings.sort_by_key(|finding| finding.place.as_ref().is_none_or(|(_, line)| *line > 0));
     let mut seen = BTreeSet::new();
     deployment
         .findings

@@ -84,7 +84,10 @@ pub fn read(path: &Path, is_named: bool, edits: &[Edit]) -> Content {
     }
     let marks: [&[u8]; 3] = [&[0xef, 0xbb, 0xbf], &[0xff, 0xfe], &[0xfe, 0xff]];
     Content::Text {
-        source: Source::whole(path.to_owned(), &crate::fix::apply(path, &text, edits)),
+        source: Source {
+            has_crlf: bytes.split(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r")),
+            ..Source::whole(path.to_owned(), &crate::fix::apply(path, &text, edits))
+        },
         has_byte_order_mark: marks.iter().any(|mark| bytes.starts_with(mark)),
     }
 }

@@ -1,236 +1,137 @@
-//! A sound deployment on a cloud and one on Kubernetes, and the finding that each single edit adds.
+//! Further edits of the fixtures' bases, and the finding that each adds.
 
-use crate::{Deployment, Safeguard};
+use super::fixtures::Files;
+use crate::Safeguard;
 use std::collections::BTreeSet;
 
-const CLOUD: [(&str, &str); 4] = [
-    ("policies/save.hcl", r#"path "sys/storage/raft/snapshot" { capabilities = ["read"] }"#),
-    (
-        "main.tf",
-        r#"
-resource "aws_launch_template" "vault" {
-  instance_type = "m6i.large"
-  user_data     = file("boot.sh")
-  block_device_mappings {
-    ebs { volume_type = "gp3" }
-  }
-}
-resource "aws_autoscaling_group" "vault" {
-  min_size = 3
-  launch_template { id = aws_launch_template.vault.id }
-  instance_refresh {
-    preferences { min_healthy_percentage = 90 }
-  }
-}
-resource "aws_nat_gateway" "out" { count = 3 }
-resource "aws_kms_key" "unseal" {
-  multi_region = true
-  lifecycle { prevent_destroy = true }
-}
-resource "aws_s3_bucket" "a" { bucket = "kept" }
-resource "aws_s3_bucket_lifecycle_configuration" "a" {
-  bucket = aws_s3_bucket.a.id
-  rule {
-    expiration { days = 30 }
-  }
-}
-resource "aws_cloudwatch_metric_alarm" "a" { metric_name = "SnapshotAge" }
-"#,
-    ),
-    (
-        "boot.sh",
-        r#"#!/bin/bash
-apt-get install -y vault=1.21.4-1
-cat > /etc/vault.d/vault.hcl <<END
-storage "raft" { path = "/opt/vault/data" }
-listener "tcp" { address = "0.0.0.0:8200", tls_disable = true }
-seal "awskms" { kms_key_id = "alias/a" }
-END
-cat > /etc/cron.hourly/save <<'END'
-#!/bin/bash
-set -euo pipefail
-VAULT_TOKEN=$(cat /etc/token)
-export VAULT_TOKEN
-vault token renew
-file=/srv/$(date +%s).snap
-vault operator raft snapshot save $file
-aws s3 cp $file s3://kept/
-END
-systemctl enable --now vault
-"#,
-    ),
-    (
-        "setup.sh",
-        r#"#!/bin/bash
-vault operator init -recovery-shares=5
-for file in policies/*.hcl; do vault policy write "$(basename "$file" .hcl)" "$file"; done
-vault token create -policy=save -period=24h
-vault write pki/roles/web allowed_domains=example.com ttl=1h no_store=true
-vault write auth/kubernetes/config token_reviewer_jwt=$(kubectl get secret reviewer)
-"#,
-    ),
-];
-
-const KUBERNETES: [(&str, &str); 3] = [
-    ("main.tf", r#"resource "google_container_node_pool" "vault" { node_locations = ["a", "b", "c"] }"#),
-    (
-        "values.yaml",
-        "server:
-  image: { repository: hashicorp/vault, tag: 1.21.4 }
-  ha: { enabled: true, replicas: 3, raft: { enabled: true } }
-  nodeSelector: { karpenter.sh/capacity-type: on-demand }
-  dataStorage: { storageClass: fast }
-  volumes: [{ name: tls, secret: { secretName: tls } }]
-",
-    ),
-    (
-        "objects.yaml",
-        "apiVersion: storage.k8s.io/v1
-kind: StorageClass
-metadata: { name: fast }
-provisioner: ebs.csi.aws.com
-reclaimPolicy: Retain
----
-apiVersion: cert-manager.io/v1
-kind: Certificate
-metadata: { name: a }
-spec: { secretName: tls, issuerRef: { name: ca } }
----
-apiVersion: cert-manager.io/v1
-kind: Issuer
-metadata: { name: ca }
-spec: { vault: { server: 'http://other:8200' } }
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: shop }
-spec:
-  template:
-    metadata:
-      annotations: { vault.hashicorp.com/agent-pre-populate-only: 'true', a/agent-inject-secret-a: kv/shop }
----
-apiVersion: batch/v1
-kind: CronJob
-metadata: { name: save }
-spec:
-  schedule: '0 * * * *'
-  concurrencyPolicy: Replace
-  jobTemplate:
-    spec:
-      template:
-        spec:
-          volumes: [{ name: a, persistentVolumeClaim: { claimName: a } }]
-          containers:
-            - name: a
-              env: [{ name: VAULT_ADDR, value: 'http://vault-active:8200' }]
-              volumeMounts: [{ name: a, mountPath: /a }]
-              command: [sh, -c, 'vault operator raft snapshot save /a/$(date +%s); aws s3 sync /a s3://a']
-",
-    ),
-];
-
-fn read(files: &[(&str, &str)], old: &str, new: &str) -> Deployment {
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::create_dir(folder.path().join("policies")).unwrap();
-    for (name, text) in files {
-        std::fs::write(folder.path().join(name), text.replace(old, new)).unwrap();
-    }
-    crate::survey_with(&[folder.path().to_owned()], &[], None).unwrap().deployments.remove(0)
-}
-
-fn codes(deployment: &Deployment) -> BTreeSet<&'static str> {
-    deployment.findings.iter().map(|finding| finding.code.name()).collect()
+/// That of a question ends with a question mark.
+fn codes(files: &Files) -> BTreeSet<String> {
+    let findings = files.read().findings.into_iter();
+    findings
+        .map(|finding| finding.code.name().to_owned() + if finding.guesses.is_empty() { "" } else { "?" })
+        .collect()
 }
 
 /// Each edit is the old text, the new one, and the code that it adds.
-fn assert_adds(files: &[(&str, &str)], edits: &[[&str; 3]]) {
-    let sound = codes(&read(files, "", ""));
-    let added = |old, new| Vec::from_iter(&codes(&read(files, old, new)) - &sound).join(" ");
+fn assert_adds(files: &Files, edits: &[[&str; 3]]) {
+    let sound = codes(files);
+    let added = |old, new| Vec::from_iter(&codes(&files.edited(old, new)) - &sound).join(" ");
     let results = edits.iter().map(|[old, new, code]| (old, code, added(old, new)));
     let wrong = Vec::from_iter(results.filter(|(_, code, added)| added != *code));
-    assert!(wrong.is_empty(), "{wrong:#?}");
+    assert!(wrong.is_empty(), "{wrong:?}");
 }
 
 #[test]
 fn a_backup_token_of_unknown_kind_raises_no_alarm() {
-    let unrenewed = CLOUD.map(|(name, text)| (name, text.replace("vault token renew", "")));
-    let files = unrenewed.each_ref().map(|(name, text)| (*name, text.as_str()));
-    let alarms = |options| codes(&read(&files, "-period=24h", options)).contains("backup-loses-access");
-    assert_eq!(["-period=24h", "-role=backup"].map(alarms), [true, false]);
+    let files = Files::of("cloud").edited("vault token renew", "").edited("-period=24h", "-role=backup");
+    assert!(!codes(&files).contains("backup-loses-access"));
 }
 
 #[test]
 fn each_weakness_on_a_cloud_adds_its_finding() {
+    let upload = "aws s3 cp $file s3://kept/raft/";
     assert_adds(
-        &CLOUD,
+        &Files::of("cloud"),
         &[
-            ["m6i.large", "t3.small", "burstable-machines"],
             ["instance_type =", "spot_price =", "preemptible-machines"],
-            ["gp3", "st1", "unsuitable-disk"],
-            ["= 90", "= 30", "nodes-go-together"],
             ["= 90", "= 50", ""],
-            ["count = 3", "count = 1", "single-gateway"],
-            ["prevent_destroy = true", "", "key-unprotected"],
-            ["multi_region = true", "", "key-in-one-region"],
-            ["{ bucket = \"kept\" }", "{\nbucket = \"kept\"\nforce_destroy = true\n}", "backup-deletable"],
-            ["{ bucket = \"kept\" }", "{\nbucket = \"other\"\nforce_destroy = true\n}", ""],
             ["days = 30", "days = 1", "backup-kept-briefly"],
-            ["SnapshotAge", "Load", "backup-unwatched"],
-            ["=1.21.4-1", "", "version-not-pinned"],
+            ["prefix = \"scratch/\"", "object_size_greater_than = 9", "backup-kept-briefly?"],
             ["export VAULT_TOKEN", "", "backup-loses-access"],
             ["euo pipefail\nVAULT_TOKEN=$(cat /etc/token)\nexport", "a\nVAULT_TOKEN=a\necho", ""],
-            ["aws s3 cp", "echo", "backup-on-store-disk"],
-            ["s3://kept/", "s3://kept/latest.snap", "backup-overwritten"],
-            ["aws s3 cp", "vault write transit/encrypt/a; aws s3 cp", "backup-needs-cluster"],
-            ["-recovery-shares=5", "-recovery-shares=3", "no-spare-share"],
             ["-recovery-shares=5", "> /opt/vault/init.json", "no-spare-share"],
             ["-period=24h", "", "backup-loses-access"],
-            ["vault token renew", "", "backup-loses-access"],
+            ["-period=24h", "-period=24h; vault token revoke -self", "backup-loses-access"],
             [
                 "{ metric_name = \"SnapshotAge\" }",
                 "{\nmetric_name = \"Snapshots\"\ncomparison_operator = \"Less\"\n}",
-                "backup-unwatched",
-            ],
-            [
-                "vault operator raft snapshot save",
-                "curl -s http://a/v1/sys/storage/raft/snapshot -o",
-                "backup-unchecked",
+                "backup-unwatched?",
             ],
             ["vault operator raft snapshot save", "curl -sf http://a/v1/sys/storage/raft/snapshot -o", ""],
-            ["ttl=1h", "generate_lease=true", "leases-grow"],
-            ["allowed_domains=example.com", "max_versions=1", "secrets-unrecoverable"],
-            ["allowed_domains=example.com", "max_versions=10", ""],
-            ["aws s3 cp $file s3://kept/", "cp $file /mnt/nas/", ""],
-            ["cp $file s3://kept/", "sync /srv s3://kept/example.com", ""],
+            [upload, "cp $file /mnt/nas/", ""],
+            [upload, "# We do not use NFS.", "backup-on-store-disk"],
+            [&format!("{upload}\nEND"), "END\nmount -t nfs nas:/ /srv", ""],
+            [upload, "aws s3 sync /srv s3://kept/example.com", ""],
             ["-recovery-shares=5", "-recovery-shares=3; vault operator raft snapshot restore a", ""],
-            ["ttl=1h", "delete_version_after=720h", "secrets-expire"],
             ["ttl=1h", "delete_version_after=0s", ""],
-            ["no_store=true", "", "certificates-pile-up"],
-            ["get secret", "create token", "reviewer-token-expires"],
         ],
     );
 }
 
 #[test]
+fn a_bucket_or_a_key_that_only_its_name_suggests_gives_a_question() {
+    let cloud = Files::of("cloud");
+    let deletable = |code| [["force_destroy = false", "force_destroy = true", code]];
+    assert_adds(&cloud.edited("\"kept\"", "\"dumps\""), &deletable(""));
+    assert_adds(
+        &cloud.edited("\"kept\"", "\"dumps\"").edited("//kept", "//$(cat /etc/a)"),
+        &deletable("backup-deletable?"),
+    );
+    let unprotected = |code| [["prevent_destroy = true", "", code]];
+    let by_alias = cloud.edited("${key}", "alias/main");
+    assert_adds(&by_alias, &unprotected("key-unprotected?"));
+    for (name, code) in [("main", "key-unprotected"), ("invoices", "")] {
+        let alias = format!(
+            "resource \"aws_kms_alias\" \"a\" {{\nname = \"alias/{name}\"\ntarget_key_id = aws_kms_key.unseal.id\n}}"
+        );
+        assert_adds(&by_alias.clone().with("alias.tf", &alias), &unprotected(code));
+    }
+}
+
+#[test]
+fn a_job_that_may_not_start_is_a_guess() {
+    let is_read = |files: Files| files.read().facts.backup.is_known();
+    let cloud = Files::of("cloud");
+    assert!(
+        !is_read(cloud.edited("chmod +x", "ls"))
+            && !is_read(cloud.edited("bash\nset", "sh\nset"))
+            && is_read(cloud)
+    );
+    let script = "#!/bin/bash\nvault operator raft snapshot save /mnt/$(date +%s)\n";
+    let job = |line: &str, script: &str| {
+        is_read(Files::of("hosts").with("cron.d/backup", line).with("save.sh", script))
+    };
+    assert!(job("@daily root /opt/save.sh\n", script));
+    assert!(!job("@daily root /opt/save.sh\n", &script.replace('\n', "\r\n")));
+    assert!(!job("@daily root source /etc/a && /opt/save.sh\n", script));
+    assert!(!job("@daily root /opt/save.sh\n0 25 * * * root true\n", script));
+}
+
+#[test]
+fn what_depends_on_more_than_the_files_is_a_question() {
+    let hosts = Files::of("hosts");
+    let twice = |code| [["disable_mlock = true", "disable_mlock = true\ndisable_mlock = true", code]];
+    assert_adds(&hosts, &twice("set-twice"));
+    assert_adds(&hosts.edited("server: vault@1.21.4", ""), &twice("set-twice?"));
+    assert_adds(
+        &hosts.edited("vault token revoke -self", ""),
+        &[[" -orphan", "", "seal-token-expires?"], ["VAULT_TOKEN", "OTHER", "seal-without-token?"]],
+    );
+}
+
+#[test]
+fn the_spare_nodes_of_redundancy_zones_do_not_vote() {
+    let six =
+        Files::of("hosts").edited("nodes: 3", "nodes: 6").edited("node_id", "autopilot_redundancy_zone");
+    assert!(codes(&six).contains("even-voters"));
+    assert!(!codes(&six.edited("1.21.4", "1.21.4+ent")).contains("even-voters"));
+}
+
+#[test]
 fn each_weakness_on_kubernetes_adds_its_finding() {
     assert_adds(
-        &KUBERNETES,
+        &Files::of("kubernetes"),
         &[
-            ["on-demand", "spot", "preemptible-machines"],
             ["1.21.4", "latest", "version-not-pinned"],
             ["ebs.csi", "efs.csi", "unsuitable-disk"],
-            [", \"c\"", "", "zone-holds-majority"],
+            [", \"c\"", "", "zone-holds-majority?"],
             [
                 "  ha:",
                 "  persistentVolumeClaimRetentionPolicy: { whenScaled: Delete }\n  ha:",
                 "volumes-deleted",
             ],
             ["aws s3 sync", "ship", ""],
-            ["Retain", "Delete", "volumes-deleted"],
-            ["//other", "//vault", "needs-itself"],
             ["//other", "//vault.example.com", ""],
-            ["kv/shop", "database/creds/shop", "lease-not-renewed"],
-            ["Replace", "Forbid", "backup-can-hang"],
             ["aws s3 sync", "echo", "backup-on-store-disk"],
             ["s3://a", "s3://a --endpoint-url http://minio.a.svc", "backup-on-store-disk"],
         ],
@@ -239,46 +140,35 @@ fn each_weakness_on_kubernetes_adds_its_finding() {
 
 #[test]
 fn a_name_or_an_untested_alert_confirms_no_safeguard_and_the_sheet_overrides_the_files() {
-    let sound = read(&CLOUD, "", "");
+    let cloud = Files::of("cloud").edited("region = \"eu-north-1\"", "");
+    let safeguards = cloud.read().facts.safeguards;
     let holding =
-        Safeguard::ALL.into_iter().filter(|own| sound.facts.safeguards.get(*own).known() == Some(&true));
+        Safeguard::ALL.into_iter().filter(|safeguard| safeguards.get(*safeguard).known() == Some(&true));
     assert_eq!(
         Vec::from_iter(holding),
         [Safeguard::BackupOffNodes, Safeguard::BackupOpens, Safeguard::KeyOffNodes]
     );
     for upload in ["aws s3 cp /var/log/a", "aws --endpoint-url http://minio s3 cp $file", "rclone copy $file"]
     {
-        assert!(
-            !read(&CLOUD, "aws s3 cp $file", upload)
-                .facts
-                .safeguards
-                .get(Safeguard::BackupOffNodes)
-                .is_known()
-        );
+        let facts = cloud.edited("aws s3 cp $file", upload).read().facts;
+        assert!(!facts.safeguards.get(Safeguard::BackupOffNodes).is_known());
     }
-    let sheet = ("vaultquake.yaml", "safeguards: { backup_off_region: true, key_off_nodes: false }");
-    let stated = codes(&read(&[&CLOUD[..], &[sheet]].concat(), "", ""));
-    assert_eq!(&stated ^ &codes(&sound), ["backup-in-one-region", "key-on-nodes"].into());
+    let sheet = "safeguards: { backup_off_region: true, key_off_nodes: false }";
+    let changed = &codes(&cloud) ^ &codes(&cloud.with("vaultquake.yaml", sheet));
+    assert_eq!(Vec::from_iter(changed), ["backup-in-one-region", "key-on-nodes"]);
 }
 
 #[test]
 fn an_agent_that_ends_and_alerts_without_a_receiver_are_findings() {
-    let files = [
-        ("vaultquake.yaml", "storage: raft"),
-        ("a.hcl", "auto_auth {}\nexit_after_auth = false\ntemplate { source = \"a\" }"),
-        (
-            "a.service",
-            "[Service]\nRestart=on-failure\nExecStart=/bin/vault agent \
-             -config=/a.hcl\n[Install]\nWantedBy=a.target",
-        ),
-        ("rules.yml", "groups:\n- name: a\n  rules: [{ alert: VaultDown, expr: up == 0 }]"),
-        (
-            "prometheus.yml",
-            "alerting: { alertmanagers: [a] }\nrule_files: [rules.yml]\nscrape_configs:\n\
-             - { job_name: vault, static_configs: [{ targets: ['a:8200'] }] }",
-        ),
-    ];
-    assert_adds(&files, &[["= false", "= true", "client-exits"], ["alerting:", "#", "file-does-not-work"]]);
+    let files =
+        Files::of("hosts").edited("Restart=always", "Restart=on-failure\n[Install]\nWantedBy=a.target");
+    assert_adds(
+        &files,
+        &[
+            ["auto_auth", "exit_after_auth = true\nauto_auth", "client-exits"],
+            ["alerting:", "#", "file-does-not-work"],
+        ],
+    );
 }
 
 #[test]
@@ -291,8 +181,8 @@ resource "aws_instance" "vault" {
   availability_zone = ["a", "b", "c", "a", "b"][count.index]
   lifecycle { ignore_changes = [ami] }
 }"#;
-    let edits = [["[ami]", "[tags]", "nodes-go-together"], ["\"b\"]", "\"a\"]", "zone-holds-majority"]];
-    assert_adds(&[("main.tf", machines), CLOUD[2]], &edits);
+    let edits = [["[ami]", "[tags]", "nodes-go-together"], ["\"b\"]", "\"a\"]", "zone-holds-majority?"]];
+    assert_adds(&Files::of("group").with("main.tf", machines), &edits);
 }
 
 #[test]
@@ -302,5 +192,7 @@ printf '[Service]\\nExecStart=/bin/%s' $job > /etc/systemd/system/$job.service
 printf '[Timer]\\nOnCalendar=daily' > /etc/systemd/system/$job.timer
 done
 cat > /bin/save";
-    assert!(read(&CLOUD, "cat > /etc/cron.hourly/save", units).facts.backup.value().is_some());
+    assert!(
+        Files::of("cloud").edited("cat > /etc/cron.hourly/save", units).read().facts.backup.value().is_some()
+    );
 }

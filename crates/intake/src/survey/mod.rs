@@ -10,6 +10,8 @@ mod companions;
 mod content;
 mod data;
 #[cfg(test)]
+mod fixtures;
+#[cfg(test)]
 mod hazard_tests;
 mod hints;
 mod hosts;
@@ -18,6 +20,8 @@ mod machine_tests;
 mod nodes;
 mod recognise;
 mod refusal;
+#[cfg(test)]
+mod rule_tests;
 mod scopes;
 mod servers;
 mod share;

@@ -5,18 +5,9 @@ use crate::server::Node;
 use crate::template::{Variables, render};
 use crate::tree::normalised;
 use crate::{
-    Basis, Code, Configuration, Fact, Facts, FileRole, PromisesFile, SheetRow, Tree, UnreadFile, rests_on,
+    Basis, Code, Configuration, Fact, FactName, Facts, FileRole, PromisesFile, SheetRow, Tree, UnreadFile,
 };
 use vaultquake_input::InputError;
-
-/// These findings only repeat a fact, and are derived again from its stated value. A statement removes no other.
-const ABOUT_A_VALUE: [Code; 5] = [
-    Code::TooFewReplicas,
-    Code::EvenVoters,
-    Code::NoHighAvailability,
-    Code::UnsealedByHand,
-    Code::ServerNotRestarted,
-];
 
 /// Gives the cluster the stated configuration, and removes the findings that a statement corrects.
 pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Result<(), InputError> {
@@ -49,11 +40,12 @@ pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Resul
     if stated.facts.configuration.value() == Some(&Configuration::Files) {
         cluster.doubt = None;
     }
-    let corrected = Vec::from_iter(corrections(&stated.facts, &deployed.facts).map(|(own, _)| own.fact));
-    deployed.findings.retain(|finding| {
-        !ABOUT_A_VALUE.contains(&finding.code)
-            || !rests_on(finding.code).iter().any(|fact| corrected.contains(fact))
-    });
+    // This finding only repeats a fact, and its rule derives it again from the stated value.
+    if corrections(&stated.facts, &deployed.facts)
+        .any(|(row, _)| matches!(row.fact, FactName::Nodes | FactName::Storage))
+    {
+        deployed.findings.retain(|finding| finding.code != Code::TooFewReplicas);
+    }
     Ok(())
 }
 

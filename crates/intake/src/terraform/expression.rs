@@ -303,7 +303,8 @@ pub fn key_and_value(pair: [Value; 2]) -> Value {
 pub fn file_content(source: &Source) -> Value {
     let content = source.text.trim_start_matches('\u{feff}').to_owned();
     let lines = (source.first_line..).take(if source.is_editable { content.lines().count() } else { 0 });
-    let text = Text { lines: lines.collect(), content, indent: source.indent, doubt: None };
+    let text =
+        Text { attributes: Vec::new(), lines: lines.collect(), content, indent: source.indent, doubt: None };
     Value::from(Data::Text(text.into())).placed(source.place(1))
 }
 

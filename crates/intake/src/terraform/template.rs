@@ -100,6 +100,7 @@ impl Evaluator<'_> {
                 }
                 Element::Interpolation(interpolation) => {
                     let value = self.value(&interpolation.expr);
+                    note_attributes(&value, text);
                     for piece in value.embedded().split_inclusive('\n') {
                         push(piece, self.lines.line(element), text);
                     }
@@ -190,4 +191,14 @@ fn push(piece: &str, line: usize, text: &mut Text) {
         text.lines.push(line);
     }
     text.content += piece;
+}
+
+fn note_attributes(value: &Value, text: &mut Text) {
+    const BEFORE_MAX: usize = 80;
+    const ATTRIBUTES_MAX: usize = 256;
+    let before =
+        Vec::from_iter(text.content.chars().rev().take(BEFORE_MAX).take_while(|letter| *letter != '\n'));
+    let direct = value.references.iter().map(|address| (before.iter().rev().collect(), address.clone()));
+    let nested = value.rendered().into_iter().flat_map(|inner| inner.attributes.iter().cloned());
+    text.attributes.extend(direct.chain(nested).take(ATTRIBUTES_MAX - text.attributes.len()));
 }

@@ -16,6 +16,8 @@ pub struct Text {
     /// lines.
     pub lines: Vec<usize>,
     pub indent: usize,
+    /// The address of each resource of which it has an attribute, after what precedes that in its line.
+    pub attributes: Vec<(String, Rc<str>)>,
     /// Why a part of it may be wrong.
     pub doubt: Option<Rc<str>>,
 }

@@ -44,6 +44,11 @@ pub fn deployed(server: &Server, found: &Found, files: &Files) -> Deployed {
             deployed.findings.retain(|finding| finding.code != code);
             deployed.unread.push(UnreadFile { path: object.node.place.file.clone(), why });
         }
+        for sighting in &mut deployed.operations.details.sightings {
+            if !certain.operations.details.sightings.contains(sighting) {
+                sighting.place.doubt("that object is applied to this cluster");
+            }
+        }
         doubt(&mut deployed, certain, reason);
     }
     if let Some(base) = base {

@@ -4,13 +4,12 @@ use super::applying::{Protection, is, is_ignored, reimages};
 use super::boot;
 use super::machines::{Machines, template};
 use super::settings::Settings;
+use crate::Source;
 use crate::deployed::Deployed;
 use crate::operation_notes::EditWarning;
+use crate::platform::{DISKS, MACHINES};
 use crate::terraform::{REMOTE_MODULE, Resource, Stack};
-use crate::{Code, Source};
-
-/// The advice for these changes the type of a machine or of its disk.
-const OF_HARDWARE: [Code; 3] = [Code::PreemptibleMachines, Code::BurstableMachines, Code::UnsuitableDisk];
+use vaultquake_rules::details::Property;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Effect {
@@ -72,8 +71,8 @@ impl Effect {
         }
     }
 
-    fn of_hardware(machines: &Machines, code: Code, stack: &Stack) -> Self {
-        let (kind, is_of_size) = (&machines.resource.kind, code == Code::BurstableMachines);
+    fn of_hardware(machines: &Machines, property: Property, stack: &Stack) -> Self {
+        let (kind, is_of_size) = (&machines.resource.kind, property == Property::BurstableMachine);
         if !machines.is_group() {
             return if is_of_size && kind == "aws_instance" { Self::Restarts } else { Self::Unknown };
         }
@@ -116,10 +115,11 @@ impl Effect {
 }
 
 pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: &mut Deployed) {
-    for finding in deployed.findings.iter_mut().filter(|finding| OF_HARDWARE.contains(&finding.code)) {
-        let warning =
-            Effect::of_hardware(cluster[0], finding.code, stack).warning("this edit", cluster, settings);
-        finding.mend.advice = Some(format!("{} {warning}", finding.mend));
+    for sighting in &mut deployed.operations.details.sightings {
+        if MACHINES.iter().chain(&DISKS).any(|(property, _)| *property == sighting.property) {
+            let effect = Effect::of_hardware(cluster[0], sighting.property, stack);
+            sighting.effect_of_edit = effect.warning("this edit", cluster, settings);
+        }
     }
     let scripts = Vec::from_iter(cluster.iter().map(|machines| boot_scripts(machines, stack)));
     for (machines, own) in cluster.iter().zip(&scripts) {

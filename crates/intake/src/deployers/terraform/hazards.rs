@@ -3,10 +3,11 @@
 use super::applying::{Protection, is, is_ignored, reimages, user_data_argument};
 use super::machines::{Machines, leaves_disk, template};
 use super::settings::Settings;
+use crate::Place;
 use crate::deployed::Deployed;
 use crate::platform::{self, DISKS, MACHINES, of_arguments};
 use crate::terraform::{Resource, Stack, Value};
-use crate::{Code, Finding, Harm, Place};
+use vaultquake_rules::details::{MassReplacement, Property, Replacer, Sighting, StoreFate};
 
 const OF_MACHINE: &str = "instance_type machine_type size sku priority spot_price scheduling.preemptible \
                           scheduling.provisioning_model instance_market_options.market_type";
@@ -14,9 +15,6 @@ const OF_MACHINE: &str = "instance_type machine_type size sku priority spot_pric
 const OF_DISK: &str = "root_block_device.volume_type boot_disk.initialize_params.type \
                        os_disk.storage_account_type block_device_mappings.ebs.volume_type disk.disk_type \
                        ebs_block_device.volume_type data_disk.storage_account_type";
-const STOP_ROLLING: &str = "Set `roll_instances_when_required = false` in the provider's \
-                            `features.virtual_machine_scale_set`, which leaves running machines as they are.";
-const IN_TURN: &str = "Replace them one at a time, each after the one before votes.";
 /// The resources that are a disk of their own.
 const VOLUMES: [&str; 3] = ["aws_ebs_volume", "google_compute_disk", "azurerm_managed_disk"];
 
@@ -38,7 +36,6 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
     {
         let keeps_store = !volumes.is_empty() || resource.values.get("stateful_disk").is_some();
         found.push(spot_majority(&resource.values, nodes.into()));
-        found.push(reimaged(resource, nodes, stack));
         let together = go_together(cluster, nodes.into(), keeps_store, stack);
         if together.is_some() && Protection::of(resource, stack) == Protection::WithNewestProvider {
             deployed.assumptions.push(format!(
@@ -48,40 +45,40 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
                 resource.place
             ));
         } else {
-            found.push(together);
+            deployed.operations.details.mass_replacement = reimaged(resource, nodes, stack).or(together);
         }
     }
-    found.push(single_gateway(stack, deployed));
-    for finding in found.into_iter().flatten() {
-        if deployed.findings.iter().all(|known| known.code != finding.code) {
-            deployed.findings.push(finding);
-        }
-    }
+    found.push(single_gateway(stack));
+    deployed.operations.details.sightings.extend(found.into_iter().flatten());
 }
 
 fn number(values: &Value, path: &str) -> Option<u32> {
     values.get(path).filter(|value| value.any_doubt().is_none())?.parsed::<u16>().map(u32::from)
 }
 
-fn spot_majority(group: &Value, nodes: u32) -> Option<Finding> {
+fn spot_majority(group: &Value, nodes: u32) -> Option<Sighting> {
     let shares = group.get("mixed_instances_policy.instances_distribution")?;
     let base = shares.get("on_demand_base_capacity").map_or(Some(0), |base| number(&base, ""))?.min(nodes);
     let regular =
         base + ((nodes - base) * number(&shares, "on_demand_percentage_above_base_capacity")?).div_ceil(100);
-    platform::finding(&MACHINES, "type", "spot", shares.place.as_deref()?).filter(|_| 2 * regular <= nodes)
+    platform::sighting(&MACHINES, "type", "spot", shares.place.as_deref()?).filter(|_| 2 * regular <= nodes)
 }
 
-fn unpinned(script: &Value, place: &Place) -> Option<Finding> {
+fn unpinned(script: &Value, place: &Place) -> Option<Sighting> {
     let source = script.source(place)?;
     let installs = |line: &str| {
-        let has = |words: &[&str]| line.split_whitespace().any(|word| words.contains(&word));
+        let has = |words: &[&str]| {
+            line.split_whitespace()
+                .take_while(|word| !word.starts_with('#'))
+                .any(|word| words.contains(&word))
+        };
         has(&["apt", "apt-get", "yum", "dnf"])
             && has(&["install"])
             && has(&["vault", "openbao"])
-            && !has(&["#", "&&"])
+            && !has(&["&&"])
     };
-    let line = source.text.lines().position(installs).filter(|_| !source.text.contains("Pin-Priority"))?;
-    Some(platform::unpinned_version(&source.place(line + 1)))
+    let line = source.text.lines().position(installs).filter(|_| !source.mentions_any(&["Pin-Priority"]))?;
+    Some(Sighting::new(Property::UnpinnedVersion, &source.place(line + 1)))
 }
 
 /// How many machines one change takes away at once, and by which argument.
@@ -131,62 +128,53 @@ fn changing_argument(resource: &Resource, cause: &'static str) -> &'static str {
     if cause == "user_data_replace_on_change" { user_data_argument(resource) } else { cause }
 }
 
-fn go_together(cluster: &[&Machines], nodes: u32, keeps_store: bool, stack: &Stack) -> Option<Finding> {
+fn go_together(
+    cluster: &[&Machines],
+    nodes: u32,
+    keeps_store: bool,
+    stack: &Stack,
+) -> Option<MassReplacement> {
     let (count, path) = at_once(cluster, nodes, stack).filter(|(count, _)| 2 * count >= nodes)?;
     let resource = cluster[0].resource;
-    let (harm, effect) = if keeps_store || resource.values.get("data_disk").is_some() {
-        (Harm::Outage, "which costs the quorum")
+    let store = if keeps_store || resource.values.get("data_disk").is_some() {
+        StoreFate::Kept
     } else if leaves_disk(&resource.values, stack) {
-        (Harm::NeedsPerson, "and the store stays on their old disks until a person attaches those")
-    } else if count == nodes {
-        (Harm::LosesData, "and the store is deleted with their disks")
+        StoreFate::LeftOnOldDisk
     } else {
-        (Harm::NeedsPerson, "and without their disks the quorum does not come back")
+        StoreFate::Deleted
     };
-    let key = path.rsplit('.').next()?;
-    let mut what =
-        format!("Through `{key}`, one change takes {count} of the {nodes} machines away at once, {effect}.");
-    if Protection::of(resource, stack) == Protection::Lifted {
-        what += " Your version of the provider turns `disable_api_termination` off to do so.";
-    }
-    let advice = if path == "upgrade_mode" {
-        format!(
-            "{STOP_ROLLING} Only then is `Manual` safe. A change of `upgrade_mode` can replace the whole \
-             scale set, so move the nodes to a new one. {IN_TURN}"
-        )
-    } else if cluster[0].is_group() {
-        format!("Let no change replace or remove machines by itself. {IN_TURN}")
-    } else {
-        let argument = changing_argument(resource, path);
-        format!("Add `{argument}` to `ignore_changes`, which leaves running machines as they are. {IN_TURN}")
+    let by = match path {
+        "upgrade_mode" => Replacer::AutomaticUpgrade,
+        _ if cluster[0].is_group() => Replacer::Group,
+        _ => Replacer::Terraform {
+            changed: changing_argument(resource, path),
+            lifts_protection: Protection::of(resource, stack) == Protection::Lifted,
+        },
     };
     let place = resource.values.get(path)?.place.as_deref().unwrap_or(&resource.place).clone();
-    Some(Finding::of_harm(Code::NodesGoTogether, harm, what).at([place]).advising(advice))
+    Some(MassReplacement { by, argument: path.rsplit('.').next()?, machines: count, store, place })
 }
 
-fn reimaged(scale_set: &Resource, nodes: u8, stack: &Stack) -> Option<Finding> {
+fn reimaged(scale_set: &Resource, nodes: u8, stack: &Stack) -> Option<MassReplacement> {
     let values = &scale_set.values;
     let count = number(values, "instances").unwrap_or(nodes.into());
     if !reimages(scale_set, stack)? || 2 * count < u32::from(nodes) {
         return None;
     }
-    let cause = ["custom_data", "user_data", "source_image_id", "source_image_reference", "sku"]
+    let argument = ["custom_data", "user_data", "source_image_id", "source_image_reference", "sku"]
         .into_iter()
         .find(|argument| values.get(argument).is_some() && !is_ignored(scale_set, argument))?;
-    let (harm, effect) = if values.get("data_disk").is_some() {
-        (Harm::Outage, "That can cost the quorum.")
-    } else {
-        (Harm::LosesData, "The store is deleted with their OS disks.")
-    };
-    let what = format!(
-        "After a change of `{cause}`, the provider by default reimages every machine of the scale set in \
-         turn, and waits for no health check. {effect}"
-    );
-    let finding = Finding::of_harm(Code::NodesGoTogether, harm, what).at([scale_set.place.clone()]);
-    Some(finding.advising(format!("{STOP_ROLLING} {IN_TURN}")))
+    let store = if values.get("data_disk").is_some() { StoreFate::Kept } else { StoreFate::Deleted };
+    Some(MassReplacement {
+        by: Replacer::Reimaging,
+        argument,
+        machines: count,
+        store,
+        place: scale_set.place.clone(),
+    })
 }
 
-fn single_gateway(stack: &Stack, deployed: &Deployed) -> Option<Finding> {
+fn single_gateway(stack: &Stack) -> Option<Sighting> {
     let is_gateway = |own: &&Resource| {
         own.kind == "aws_nat_gateway" || own.values.text_at("single_nat_gateway").as_deref() == Some("true")
     };
@@ -197,10 +185,6 @@ fn single_gateway(stack: &Stack, deployed: &Deployed) -> Option<Finding> {
             && own.values.text_at("vpc_endpoint_type").as_deref() == Some("Interface")
             || own.values.get("endpoints").is_some()
     };
-    let needs_kms = deployed.configurations.iter().flatten().any(|text| text.source.text.contains("awskms"));
-    let what = "The only NAT gateway is in one zone. While that is down, no server behind it reaches the KMS \
-                to unseal.";
-    let finding = Finding::of_harm(Code::SingleGateway, Harm::LessReserve, what).at([gateway.place.clone()]);
-    (needs_kms && gateway.doubt().is_none() && !stack.resources.iter().any(may_reach_kms))
-        .then(|| finding.advising("Give each zone a gateway, or add a VPC endpoint for the KMS."))
+    (gateway.doubt().is_none() && !stack.resources.iter().any(may_reach_kms))
+        .then(|| Sighting::new(Property::KmsBehindOneGateway, &gateway.place))
 }

@@ -9,8 +9,9 @@ use crate::balancer::HealthRequest;
 use crate::deployed::Deployed;
 use crate::operation_notes::Replacing;
 use crate::terraform::{Resource, SHOW_COMMAND, Value};
-use crate::{CheckProtocol, Code, Fact, Finding, HealthCheck, Placed, UnreadFile};
-use vaultquake_configcheck::Harm;
+use crate::{CheckProtocol, Fact, HealthCheck, Placed, UnreadFile};
+use vaultquake_rules::Uncertain;
+use vaultquake_rules::details::{GroupCheck, NodeState, StoreFate};
 
 const PERFORMANCE_STANDBY: u16 = 473;
 
@@ -19,15 +20,12 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
     if let Some(value) = under_new_names(group).filter(|_| loses_store) {
         deployed.operations.notes.replacing_group = Some(Placed { value, place: group.place.clone() });
     }
-    let deletes_store = loses_store && !leaves_disk(&group.values, links.stack);
-    let worst = |harm| if deletes_store { Harm::LosesData } else { harm };
-    let loss = if deletes_store { " A store on the machine's own disk is deleted with it." } else { "" };
-    let advice = if group.kind.starts_with("aws_") {
-        "Set `health_check_type = \"EC2\"`, and leave the balancer's check as it is."
-    } else {
-        "Give the group a check of its own, of `/v1/sys/health?standbyok=true&perfstandbyok=true&\
-         sealedcode=200&uninitcode=200&haunhealthycode=200`, and leave the balancer's check as it is."
+    let store = match (loses_store, leaves_disk(&group.values, links.stack)) {
+        (false, _) => StoreFate::Kept,
+        (_, true) => StoreFate::LeftOnOldDisk,
+        _ => StoreFate::Deleted,
     };
+    let does_harm = loses_store || settings.is_unsealed_by_people;
     for backend in deciding_checks(group, links) {
         let Some(check) = backend.check().filter(|_| backend.checks_one_of(&settings.ports)) else {
             continue;
@@ -38,34 +36,26 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
         let suits_enterprise = check.path.contains("perf") || !fails(check, Some(vec![PERFORMANCE_STANDBY]));
         let spares_standbys =
             deployed.facts.nodes.value() == Some(&1) || suits_enterprise && is_enterprise == Some(true);
-        let (code, harm, effect) = if !spares_standbys && fails(check, request.of_standby()) {
+        let state = if !spares_standbys && fails(check, request.of_standby()) {
             if suits_enterprise && is_enterprise.is_none() {
                 basis = basis.doubted("the performance standbys of Vault Enterprise may pass");
             }
-            let effect = "every standby fails, so it keeps replacing all nodes but the leader";
-            (Code::GroupReplacesStandbys, worst(Harm::DoesNotStart), effect)
+            NodeState::Standby
         } else if !fails(check, request.of_sealed()) {
             deployed.assumptions.push(format!(
                 "The group at {} replaces machines by a health check, so nodes that are sealed or have no \
                  leader must pass that one for as long as it does.",
                 group.place
             ));
-            let does_harm = loses_store || settings.is_unsealed_by_people;
             if !(does_harm
                 && deployed.facts.may_report_lost_leader()
                 && fails(check, request.of_leaderless()))
             {
                 continue;
             }
-            let effect = "a standby without a leader fails with 474 since Vault 1.19, so it replaces the \
-                          survivors of a lost quorum";
-            (Code::GroupReplacesLeaderless, worst(Harm::NeedsPerson), effect)
-        } else if settings.is_unsealed_by_people {
-            let effect = "a sealed node fails, so it replaces each node that waits for its key shares";
-            (Code::GroupReplacesSealed, worst(Harm::NeedsPerson), effect)
-        } else if loses_store {
-            let effect = "a sealed node fails, so it replaces the nodes if they ever stay sealed";
-            (Code::GroupReplacesSealed, worst(Harm::NeedsPerson), effect)
+            NodeState::WithoutLeader
+        } else if does_harm {
+            NodeState::Sealed
         } else {
             continue;
         };
@@ -76,12 +66,10 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
             );
             deployed.unread.push(UnreadFile { path: group.place.file.clone(), why });
         }
-        // Only a guess on the sheet makes a question of a finding.
-        if basis.is_known() || matches!(deployed.facts.nodes, Fact::Guessed(..)) {
-            let what = format!("The group judges its machines by a health check that {effect}.{loss}");
-            let places = [&group.place].into_iter().chain(basis.place()).cloned();
-            deployed.findings.push(Finding::of_harm(code, harm, what).at(places).advising(advice));
-        }
+        let places = [&group.place].into_iter().chain(basis.place()).cloned().collect();
+        let check = GroupCheck { store, is_on_aws: group.kind.starts_with("aws_"), places };
+        let guess = (!basis.is_known()).then_some("the group replaces machines by that check");
+        deployed.operations.details.group_checks.push((state, Uncertain::new(check, guess)));
     }
 }
 

@@ -293,8 +293,10 @@ fn a_check_that_may_not_decide_where_requests_go_is_a_guess() {
 }
 
 fn findings(deployed: &Deployed) -> String {
-    Vec::from_iter(deployed.findings.iter().map(|own| format!("{} {:?}", own.code.name(), own.harm)))
-        .join(", ")
+    let mut all = Vec::new();
+    vaultquake_rules::check(&mut deployed.facts.clone(), &deployed.operations.details, None, &mut all);
+    let of_groups = all.iter().filter(|finding| finding.code.name().starts_with("group-"));
+    Vec::from_iter(of_groups.map(|finding| format!("{} {:?}", finding.code.name(), finding.harm))).join(", ")
 }
 
 #[test]
@@ -319,10 +321,15 @@ fn a_group_must_not_replace_sound_nodes() {
     let group = GROUP.replace("var.nodes;", "var.nodes; health_check_type = \"ELB\";");
     let targets =
         TARGETS.replace("sys/health", "sys/health?perfstandbyok=true&sealedcode=200&haunhealthycode=200");
-    let count = |version| only(&[&group.replace("1.19.0", version), &targets, ATTACHMENT]).findings.len();
+    let count = |version| {
+        only(&[&group.replace("1.19.0", version), &targets, ATTACHMENT]).operations.details.group_checks.len()
+    };
     assert_eq!([count("1.19.0"), count("1.19.0+ent")], [1, 0]);
     let undecided = with("data.a.b.c", "", "");
-    assert!(undecided.findings.is_empty() && undecided.unread[0].why.contains("may replace"));
+    assert!(
+        !undecided.operations.details.group_checks[0].1.is_certain()
+            && undecided.unread[0].why.contains("may replace")
+    );
 }
 
 #[test]

@@ -1,0 +1,61 @@
+//! Turns the notes into the details that rules read, now that the facts are settled.
+
+use super::facts::jobs_for_store;
+use super::setting::Setting;
+use super::{aging, autopilot};
+use crate::shell::has_gap;
+use crate::{AuditDevice, Backup, Fact, FactName, Facts, Operations, Placed, Tree, guess_about};
+use vaultquake_rules::Uncertain;
+use vaultquake_rules::details::{BackupJob, Property, Schedule};
+
+pub(crate) fn add_details(facts: &Facts, operations: &mut Operations, setting: &Setting, tree: &Tree) {
+    add_jobs(facts, operations, setting);
+    operations.details.backup.login_end = aging::backup_login(operations, tree);
+    operations.details.membership = autopilot::membership(operations);
+    let Operations { notes, details, .. } = operations;
+    let guess = guess_about(FactName::Configuration, &facts.sheet());
+    details.options = Uncertain::new(setting.options.clone(), guess.as_deref());
+    details.restarts_clients.clone_from(&operations.restarts_clients);
+    let unit = notes.server_units.iter().find(|unit| {
+        unit.doubt.is_none()
+            && !matches!(&facts.restarts, Fact::Read(_, place) if *place != unit.restarts.place)
+    });
+    details.server_start_limit = unit.and_then(|unit| unit.start_limit.clone());
+    details.has_unknown_audit_folder = facts.audit.value().into_iter().flatten().any(|device| {
+matches!(&device.value, AuditDevice::File(folder) if folder.is_relative() || has_gap(&folder.to_string_lossy()))
+});
+    let is_tidied = || tree.mentions_any(&["/tidy", "auto-tidy", "auto_tidy", "tidy_cert_store", ".tidy("]);
+    details
+        .saw(Property::UntidiedCertificates, notes.access.storing_pki_role.clone().filter(|_| !is_tidied()));
+    let mut database = notes.database.clone();
+    if let Some(Placed { value: false, place }) = operations.synchronous_commit.clone() {
+        database.turned_off.push(Placed { value: "synchronous_commit", place });
+    }
+    details.database =
+        Uncertain::new(database, notes.is_database_guessed.then_some("the servers use this database"));
+}
+
+fn add_jobs(facts: &Facts, operations: &mut Operations, setting: &Setting) {
+    let (all, running) = (jobs_for_store(operations, setting), running_jobs(operations, setting));
+    let (backup, guess) = (&mut operations.details.backup, guess_about(FactName::Backup, &facts.sheet()));
+    backup.stopped = all.iter().find(|job| is_stopped(job)).map(|job| job.schedule.clone());
+    let counts = |job: &BackupJob| matches!((job.schedule.value, facts.backup.value()), (Schedule::Every(gap), Some(Backup::Every(most))) if gap <= *most);
+    backup.most_frequent = Uncertain::new(all.into_iter().filter(counts).collect(), guess.as_deref());
+    backup.jobs = Vec::from_iter(running.into_iter().map(|job| {
+        let of_job = job.doubt.filter(|_| !facts.backup.is_known()).and(Some("this job backs the store up"));
+        Uncertain::new(job, guess.as_deref().or(of_job))
+    }));
+}
+
+fn is_stopped(job: &BackupJob) -> bool {
+    matches!(job.schedule.value, Schedule::Never { .. })
+}
+
+pub(super) fn running_jobs(operations: &Operations, setting: &Setting) -> Vec<BackupJob> {
+    let mut jobs = jobs_for_store(operations, setting);
+    jobs.retain(|job| !is_stopped(job));
+    // One job can be read by several ways.
+    jobs.sort_by_key(|job| (job.schedule.place.clone(), job.doubt.is_some()));
+    jobs.dedup_by_key(|job| job.schedule.place.clone());
+    jobs
+}

@@ -1,8 +1,0 @@
-//! The record of a running cluster, which the crate `collect` makes.
-
-mod history;
-pub mod options;
-mod record;
-
-pub use history::{History, Incident, LeaseGrowth};
-pub use record::*;

@@ -1,0 +1,17 @@
+//! The rule `backup-deletable`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::LosesData,
+    summary: "The bucket of the backups has `force_destroy`, so destroying or renaming it deletes them all.",
+    explanation: "The `terraform destroy` that removes the cluster then removes its backups too.",
+    example: "force_destroy = true",
+    advice: "Remove `force_destroy`, and set `prevent_destroy`.",
+    checks: &[Check::One(check)],
+};
+
+fn check(context: &Context) -> Option<Finding> {
+    let bucket = context.backup_bucket()?;
+    (bucket.is_deletable && !bucket.is_copied).then(|| context.finding(&bucket.place))
+}

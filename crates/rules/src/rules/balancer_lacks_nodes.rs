@@ -1,0 +1,22 @@
+//! The rule `balancer-lacks-nodes`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::Outage,
+    summary: "The balancer does not list every node.",
+    explanation: "It has no way to a leader among the others.",
+    example: "server vault-1 vault-1:8200 check\nserver vault-2 vault-2:8200 check   # of three nodes",
+    advice: "List every node.",
+    checks: &[Check::One(check)],
+};
+
+fn check(context: &Context) -> Option<Finding> {
+    let balancer = context.balancer().filter(|balancer| balancer.failure.is_none())?;
+    let (name, listed, nodes) =
+        (Wording::of(balancer).name, balancer.listed_nodes?, usize::from(context.nodes()));
+    let what =
+        format!("{name} lists {listed} of the {nodes} nodes, so it has no way to a leader among the others.");
+    (listed < nodes)
+        .then(|| context.report_at(what, balancer.servers_place.clone()).shown_by(Event::LeaderLost))
+}

@@ -1,0 +1,12 @@
+//! The rule `entities-grow`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::Outage,
+    summary: "Logins keep creating entities.",
+    explanation: "Entities do not expire, and each new leader has to load them all.",
+    example: "user_claim=job_id",
+    advice: "Let the auth method name its aliases by something that stays the same.",
+    checks: &[Check::External(&[])],
+};

@@ -1,0 +1,21 @@
+//! The rule `fsync-off`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::LosesData,
+    summary: "With `fsync` off, a power loss can corrupt the database, and so the whole store.",
+    explanation: "PostgreSQL then never waits for its disk.",
+    example: "fsync = off",
+    advice: "Set `fsync = on`.",
+    checks: &[Check::One(check)],
+};
+
+fn check(context: &Context) -> Option<Finding> {
+    if_off(context, "fsync")
+}
+
+pub fn if_off(context: &Context, option: &str) -> Option<Finding> {
+    let off = context.read(&context.details.database).turned_off.iter().find(|off| off.value == option)?;
+    (context.storage() == "postgresql").then(|| context.finding(&off.place))
+}

@@ -1,0 +1,21 @@
+//! The rule `key-on-nodes`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::LosesData,
+    summary: "The keys that unseal are kept with the nodes, and no backup opens without them.",
+    explanation: "Whatever destroys the cluster then makes its backups useless too.",
+    example: "vault operator init > /opt/vault/init.json",
+    advice: "Keep the keys in another place too, apart from the backups.",
+    checks: &[Check::One(check)],
+};
+
+fn check(context: &Context) -> Option<Finding> {
+    let init = context.details.initialisation.as_ref().filter(|_| !context.has_auto_unseal())?;
+    let what = format!(
+        "The key shares are kept {}, and no file copies them. No backup opens without them.",
+        init.value.kept?.phrase()
+    );
+    Some(context.report(what, &init.place))
+}

@@ -1,0 +1,12 @@
+//! The rule `lost-writes`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::LosesData,
+    summary: "A drill lost writes that the cluster had acknowledged.",
+    explanation: "After each drill, every acknowledged write is read back.",
+    example: "synchronous_commit = off",
+    advice: "Open the drill's report, which lists the writes, and fix the causes that the risk names.",
+    checks: &[Check::External(&[FactName::Product, FactName::Storage])],
+};

@@ -1,0 +1,12 @@
+//! The rule `no-memory-request`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::LessReserve,
+    summary: "The server requests no memory.",
+    explanation: "It is killed first when its machine lacks memory.",
+    example: "resources: {}",
+    advice: "Request the memory that the leader uses.",
+    checks: &[Check::External(&[FactName::Configuration])],
+};

@@ -1,0 +1,23 @@
+//! The rule `non-voters`.
+
+use super::*;
+
+pub const RULE: Rule = Rule {
+    harm: Harm::LessReserve,
+    summary: "A member does not vote.",
+    explanation: "It cannot take over, and does not count for the quorum.",
+    example: "{ id: d, votes: false }",
+    advice: "Unless that is meant, see `operator raft autopilot state` for why it is not promoted.",
+    checks: &[Check::One(check)],
+};
+
+fn check(context: &Context) -> Option<Finding> {
+    let record = context.record?;
+    let names =
+        Vec::from_iter(record.members.iter().filter(|member| !member.votes).map(|member| &*member.id));
+    let place = api_place(record.listed_by.as_ref().filter(|_| !names.is_empty())?);
+    Some(context.report(
+        format!("Not every member votes, and one that does not cannot take over: {}.", names.join(", ")),
+        &place,
+    ))
+}
