@@ -100,7 +100,11 @@ fn of_openbao(texts: &[&str]) -> Deployed {
 }
 
 fn codes(texts: &[&str]) -> String {
-    Vec::from_iter(chart(texts).findings.iter().map(|finding| finding.code.name())).join(" ")
+    let deployed = chart(texts);
+    let properties =
+        deployed.operations.details.sightings.iter().map(|sighting| format!("{:?}", sighting.property));
+    Vec::from_iter(deployed.findings.iter().map(|finding| finding.code.name().to_owned()).chain(properties))
+        .join(" ")
 }
 
 #[test]
@@ -416,7 +420,7 @@ fn hidden_values_may_change_the_backup() {
 #[test]
 fn the_monitor_of_the_chart_sees_only_the_leader() {
     let monitor = "serverTelemetry: { serviceMonitor: { enabled: true } }";
-    assert_eq!(codes(&[VALUES, monitor]), "only-leader-scraped");
+    assert_eq!(codes(&[VALUES, monitor]), "OnlyLeaderSelected");
     for of_all in [
         "serverTelemetry: { serviceMonitor: { matchLabels: { vault-internal: 'true' } } }",
         "kind: PodMonitor\nspec: { selector: { matchLabels: { component: server } } }",
