@@ -14,6 +14,7 @@ const RANKS: &str = "an_agent_that_exits_ranks_first_and_gets_a_patch_without_a_
 const SHEET_ALONE: &str = "a_sheet_alone_is_on_track_only_behind_a_health_check";
 const WITH_FIX: &str = "a_patched_deployment_is_on_track_and_undoing_the_patch_is_worse";
 const TUTORIAL: &str = "the_commands_of_the_tutorial_work";
+const EXAMPLE: &str = "the_commands_of_the_assess_tutorial_work";
 
 pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
@@ -21,10 +22,11 @@ pub fn run_all(group: &mut Group) {
         group.trial(RANKS, installed, |()| ranks()),
         group.trial(SHEET_ALONE, installed, |()| sheet_alone()),
         group.trial(WITH_FIX, installed, |()| fixes()),
-        group.trial(TUTORIAL, installed, |()| crate::tutorial::its_commands_work()),
+        group.trial(TUTORIAL, installed, |()| crate::tutorial::commands_work("tutorial")),
+        group.trial(EXAMPLE, installed, |()| crate::tutorial::commands_work("assess-example")),
     ];
     // A neighbour's drills would excuse the Agent's exit, which `RANKS` has to see several times.
-    group.run_or_share(group.only_weekly(trials, &[WITH_FIX, TUTORIAL]), &[SHEET_ALONE]);
+    group.run_or_share(group.only_weekly(trials, &[WITH_FIX, TUTORIAL, EXAMPLE]), &[SHEET_ALONE]);
 }
 
 /// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all nodes.

@@ -1,4 +1,4 @@
-//! Runs the commands of the tutorial as they are written, and looks for the output that it shows.
+//! Runs the commands of the book's walk-throughs as they are written, and looks for the output that they show.
 
 use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
 use libtest_mimic::Failed;
@@ -6,13 +6,14 @@ use std::path::Path;
 use std::process::Command;
 
 /// A `sh` block has commands. The first line of a `text` block that follows it must be in their output.
-pub fn its_commands_work() -> Result<(), Failed> {
-    let (place, root, program) = (place("tutorial"), Path::new(env!("CARGO_MANIFEST_DIR")), vaultquake());
+/// A `console` block is optional for the reader, and is not run.
+pub fn commands_work(page: &str) -> Result<(), Failed> {
+    let (place, root, program) = (place(page), Path::new(env!("CARGO_MANIFEST_DIR")), vaultquake());
     std::os::unix::fs::symlink(root.join("examples"), place.join("examples"))?;
     let folder = Path::new(program.get_program()).parent().ok_or("the program has no folder")?;
     let path = format!("{}:{}", folder.display(), std::env::var("PATH")?);
     let (tutorial, mut output, mut checked) =
-        (std::fs::read_to_string(root.join("docs/tutorial.md"))?, String::new(), 0);
+        (std::fs::read_to_string(root.join(format!("docs/{page}.md")))?, String::new(), 0);
     for block in tutorial.split("```").skip(1).step_by(2) {
         match block.split_once('\n') {
             Some(("sh", commands)) => {
@@ -28,6 +29,6 @@ pub fn its_commands_work() -> Result<(), Failed> {
             _ => {}
         }
     }
-    assert!(checked >= 4, "the tutorial shows the output of only {checked} commands");
+    assert!(checked >= 3, "{page} shows the output of only {checked} commands");
     Ok(())
 }

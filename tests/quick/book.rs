@@ -56,3 +56,11 @@ fn the_summary_lists_every_page() {
         [] as [PathBuf; 0]
     );
 }
+
+/// An end-to-end test runs the tutorial, and so covers the README's scenario too.
+#[test]
+fn the_scenario_of_the_readme_is_that_of_the_tutorial() {
+    let readme = fs::read_to_string("README.md").unwrap();
+    let scenario = readme.split("```").find_map(|block| block.strip_prefix("yaml\n")).unwrap();
+    assert!(fs::read_to_string("docs/tutorial.md").unwrap().contains(scenario));
+}
