@@ -152,7 +152,7 @@ runs:
         fi
         wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)
         wanted+=(-o -name 'suite*.json' -o -name assessment.json -o -name assessment.sarif -o -name fixes.patch -o -path './*/drills/*')
-        wanted+=(-o -name slo.json -o -name nights.json)
+        wanted+=(-o -name slo.json -o -name nights.json -o -name restore.json -o -name migration.json)
         [ "$EVIDENCE" != true ] || wanted=(-true)
         mkdir ../reports
         find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t ../reports {} +
