@@ -189,7 +189,7 @@ fn assesses(vault: &Path, prometheus: &Path) -> Result<(), Failed> {
     assert_eq!(record["roles"][0]["token_ttl"], "2h", "{record:#}");
     assert_eq!(
         [&record["history"]["restarts"], &record["history"]["incidents"][0]["event"]],
-        [&json!(0), &json!("leader-lost")]
+        [&Value::Null, &json!("leader-lost")]
     );
     let assess = "assess a.yaml vaultquake.yaml --accept accept.yaml --server vault=./vault";
     let before = team.json(assess, 1);

@@ -43,8 +43,9 @@ pub fn record(
             path.display()
         )));
     }
-    let [user, token] = ["PROMETHEUS_USER", "PROMETHEUS_TOKEN"].map(|name| std::env::var(name).ok());
-    let prometheus = options.prometheus.as_ref().map(|url| Prometheus::new(url, user, token));
+    let [user, token, tenant] =
+        ["PROMETHEUS_USER", "PROMETHEUS_TOKEN", "PROMETHEUS_TENANT"].map(|name| std::env::var(name).ok());
+    let prometheus = options.prometheus.as_ref().map(|url| Prometheus::new(url, user, token, tenant));
     let prometheus = prometheus.transpose().context("--prometheus").map_err(usage)?;
     let runtime = runtime().map_err(CommandError::setup)?;
     let mut record = saved.pop().map_or_else(|| runtime.block_on(read_cluster(options, console)), Ok)?;

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use std::path::PathBuf;
 use vaultquake_intake::running::options::{Options, Section, quantity};
-use vaultquake_intake::running::{AuditRecord, Disk, NodeReport, Record, Size};
+use vaultquake_intake::running::{AuditRecord, Disk, NodeReport, Record, Shares, Size};
 use vaultquake_model::{Autopilot, Product, Span};
 
 /// These are always full, or hold nothing of a server.
@@ -32,7 +32,9 @@ pub fn identity(health: &Value, seal: &Value, config: &Value) -> Record {
     // Older versions report the type of the recovery seal.
     let hides_seal = seal["recovery_seal"] == true && seal["type"] == "shamir";
     let configured = items(&config["seals"]).iter().find(|seal| seal["disabled"] != true);
+    let count = |key: &str| u8::try_from(seal[key].as_u64()?).ok().filter(|count| *count > 0);
     Record {
+        shares: count("n").zip(count("t")).map(|(total, threshold)| Shares { total, threshold }),
         name: text(&health["cluster_name"]).unwrap_or_else(|| "cluster".to_owned()),
         product: Product::from_health(health).map(|product| product.name().to_owned()),
         version: text(&health["version"]),
@@ -137,6 +139,13 @@ mod tests {
             ["performance_multiplier", "tls_disable"]
         );
         assert!(!format!("{report:?}").contains("CANARY"));
+    }
+
+    #[test]
+    fn the_status_of_the_seal_tells_the_shares() {
+        let shares = |seal| identity(&Value::Null, &seal, &Value::Null).shares;
+        assert_eq!(shares(json!({ "n": 5, "t": 3 })), Some(Shares { total: 5, threshold: 3 }));
+        assert_eq!(shares(json!({ "n": 0, "t": 0 })), None);
     }
 
     #[test]

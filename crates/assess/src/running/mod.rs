@@ -36,6 +36,7 @@ pub fn judge(
     let growth = Growth::of(record, earlier);
     state_size(variant, record, &growth, statements);
     growth.state(variant, record, statements);
+    statements.risks.extend(past::unscraped(record));
     Some(RunningCluster {
         summary: summary(record),
         takeover: variant.takeover.get().cloned(),

@@ -3,13 +3,35 @@
 use crate::assessment::{Forecast, Past, PastIncident, Risk, Standing, Topic};
 use crate::rates::MONTH_S;
 use crate::statements::Statements;
-use crate::words::{availability, duration};
-use vaultquake_intake::running::{History, Incident, api_place};
+use crate::words::{availability, duration, listed};
+use vaultquake_intake::running::{History, Incident, Record, api_place};
 use vaultquake_intake::{Code, Harm};
 use vaultquake_model::counted;
 
 /// Election timers are random between one and two timeouts, so an outage can be this much longer than that of a drill.
 const SCATTER: f64 = 2.0;
+const SCRAPE_LAG_MAX_S: i64 = 600;
+
+/// The risk that Prometheus gets no metrics from a node that runs.
+pub fn unscraped(record: &Record) -> Option<Risk> {
+    let leader =
+        record.nodes.first().map(|report| &report.node).filter(|name| {
+            record.has_leader == Some(true) && record.voters().any(|voter| voter.id == **name)
+        });
+    let misses_leader = record.history.as_ref().is_some_and(|history| {
+        !history.sees_all_nodes
+            && record.collected_at.as_second() - history.until.as_second() > SCRAPE_LAG_MAX_S
+    });
+    let mut nodes = Vec::from_iter(record.unscraped.iter().filter(|node| Some(*node) != leader).cloned());
+    let leader = leader.filter(|name| record.unscraped.contains(name) || misses_leader && nodes.is_empty());
+    nodes.extend(leader.map(|name| format!("{name}, which is the leader")));
+    nodes.first()?;
+    let what = format!("Prometheus gets no metrics from {}.", listed(nodes, "and"));
+    Some(Risk::new(Code::MetricsNotExported, Harm::Unnoticed, what).at([api_place("--prometheus")]).advising(
+        "Make every node a target. Prometheus shows on its page of targets why a scrape fails; a node \
+         exports nothing while its `prometheus_retention_time` is 0.",
+    ))
+}
 
 pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements) -> Past {
     let (before, observed_s) = (statements.counts(), history.observed.0.as_secs_f64().max(1.0));
@@ -18,18 +40,19 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
     if doubtful_s > 0.0 && history.outage_s() + doubtful_s > forecast.budget_s * months {
         let time = duration(doubtful_s);
         statements.undecided.push(format!(
-            "For {time} Prometheus saw no leader, and then another one. If those were outages, the SLO was \
-             missed."
+            "For {time} Prometheus saw no leader, but a node that it did not scrape may have led. If none \
+             did, the SLO was missed."
         ));
     }
-    if !history.sees_all_nodes {
+    let Some((restarts, seals)) = history.restarts.zip(history.seals).filter(|_| history.sees_all_nodes)
+    else {
         let text = format!(
             "In {time} of scrapes Prometheus saw {changes} of leader. The availability is not known, \
              because it does not see each node itself."
         );
         statements.state(Topic::Past, Standing::Undecided, before, text, None);
         return Past::default();
-    }
+    };
     let incidents =
         Vec::from_iter(history.incidents.iter().map(|incident| compared(incident, history, forecast)));
     let sum =
@@ -41,9 +64,12 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
     let mut text = format!(
         "In {time} of scrapes there was a leader {} of the time, with {changes} of leader, {} and {}.",
         availability(reached),
-        counted(history.restarts.into(), "restart"),
-        counted(history.seals.into(), "sealed node"),
+        counted(restarts.into(), "restart"),
+        counted(seals.into(), "sealed node"),
     );
+    if doubtful_s > 0.0 {
+        text += &format!(" For another {} the scrapes do not show whether a node led.", duration(doubtful_s));
+    }
     let has_forecast = !forecast.events.is_empty();
     if has_forecast {
         text += &format!(" For these events the forecast gives {}.", availability(expected));

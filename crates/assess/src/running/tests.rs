@@ -87,5 +87,22 @@ fn a_past_that_is_worse_than_the_forecast_counts() {
         check(&running(record("unknown:", &history)), &[], standing, words);
         let blind = record("unknown:", &history.replace("doubtful: 0s", "doubtful: 1h"));
         check(&running(blind), &[], standing.max(Standing::Undecided), words);
+        if outage == "2h" {
+            let hung = record("unknown:", &history.replace("leader-lost", "leader-hung"));
+            check(&running(hung), &[], Standing::Undecided, "For another 2 h");
+        }
     }
+}
+
+#[test]
+fn a_node_without_metrics_is_a_risk() {
+    let risk = past::unscraped(&record("unknown:", "unscraped: [a, b]\nunknown:")).unwrap();
+    assert_eq!(risk.what, "Prometheus gets no metrics from b and a, which is the leader.");
+    assert!(past::unscraped(&record("", "")).is_none());
+}
+
+#[test]
+fn an_empty_value_is_refused_in_the_users_words() {
+    let error = Record::parse("a".as_ref(), &Record::EXAMPLE.replace("name: prod", "name:")).unwrap_err();
+    assert!(error.to_string().contains("needs a value"), "{error}");
 }

@@ -1,7 +1,7 @@
 //! Turns the states of the nodes into incidents.
 //!
-//! A failed scrape can be the fault of Prometheus. So a time without a leader is an outage only if something else shows it:
-//! another process took over, or the leader itself said that it had stopped leading.
+//! A node that is not scraped may lead. So a time without a visible leader is an outage only if it is as short as an election,
+//! if every node says that it does not lead, or if so many have stopped that no quorum is left.
 
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +12,15 @@ use vaultquake_model::Span;
 /// Every node is sealed for a moment after its start.
 const UNSEALED_WITHIN_S: i64 = 60;
 /// The kernel derives the start of a process from the clock, so it wavers.
-const START_WAVERS_S: u64 = 2;
+pub const START_WAVERS_S: u64 = 2;
+
+#[derive(Clone, Copy)]
+pub struct Voters {
+    /// It is 0 if the members are not known.
+    pub living: usize,
+    /// So many unsealed nodes can elect a leader.
+    pub quorum: usize,
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
@@ -59,13 +67,13 @@ struct Process {
 struct Period {
     from: i64,
     until: i64,
-    has_targets: bool,
+    targets: usize,
     responding: BTreeMap<Process, Role>,
 }
 
 impl Period {
     fn with_role(&self, role: Role) -> impl Iterator<Item = Process> {
-        self.responding.iter().filter(move |(_, own)| **own == role).map(|(process, _)| *process)
+        self.responding.iter().filter(move |(_, shown)| **shown == role).map(|(process, _)| *process)
     }
 }
 
@@ -93,7 +101,7 @@ fn periods(changes: &[Change], until: i64) -> Vec<Period> {
         periods.push(Period {
             from: moment[0].at,
             until,
-            has_targets: !targets.is_empty(),
+            targets: targets.len(),
             responding: responding.clone(),
         });
     }
@@ -112,29 +120,40 @@ fn periods(changes: &[Change], until: i64) -> Vec<Period> {
 }
 
 /// `changes` are sorted by time. It covers the time from the first leader to the last, and is `None` without any.
-pub fn history(changes: &[Change], until: i64, step: i64, nodes: usize) -> Option<History> {
+pub fn history(changes: &[Change], until: i64, step: i64, voters: Voters) -> Option<History> {
     let periods = periods(changes, until);
     let is_led = |period: &Period| period.with_role(Role::Leader).next().is_some();
     let periods = &periods[periods.iter().position(is_led)?..=periods.iter().rposition(is_led)?];
     let last = periods.last()?;
-    let mut ends = BTreeMap::from_iter(
+    let last_seen = BTreeMap::from_iter(
         periods.iter().flat_map(|period| period.responding.keys().map(|process| (*process, period.until))),
     );
-    let needed = if nodes == 0 { 2 } else { nodes };
+    let needed = if voters.living == 0 { 2 } else { voters.living };
     // The cluster may have had fewer nodes before, and may lack one now.
     let complete_s = length(periods.iter().filter(|period| period.responding.len() >= needed));
-    let sees_all_nodes = ends.keys().all(|process| process.started > 0)
+    let sees_all_nodes = last_seen.keys().all(|process| process.started > 0)
         && (last.responding.len() >= needed || 2 * complete_s > length(periods));
+    let mut ends = last_seen.clone();
     ends.retain(|process, _| sees_all_nodes && !last.responding.contains_key(process));
-    let restarts = ends.len() as u32;
+    let restarts = sees_all_nodes.then_some(ends.len() as u32);
 
+    let may_hide_leader = |period: &Period| {
+        let runs_unseen = last_seen.iter().any(|(process, seen)| {
+            let runs = process.started + UNSEALED_WITHIN_S + step < period.until && period.until < *seen;
+            runs && !period.responding.contains_key(process)
+        });
+        period.responding.len() < period.targets.max(voters.living)
+            && (runs_unseen || period.with_role(Role::Standby).count() >= voters.quorum)
+    };
     let Failovers { mut incidents, unobserved_s, mut doubtful_s } =
-        changes_of_leader(periods, &mut ends, step)?;
+        changes_of_leader(periods, &mut ends, step, may_hide_leader)?;
     let leader_changes = incidents.len() as u32;
     if !sees_all_nodes {
-        doubtful_s += incidents.iter().map(|own| own.outage.0.as_secs() as i64).sum::<i64>();
-        incidents =
-            incidents.iter().map(|own| incident(own.at.as_second(), Some(Event::LeaderLost), 0)).collect();
+        doubtful_s += incidents.iter().map(|change| change.outage.0.as_secs() as i64).sum::<i64>();
+        incidents = incidents
+            .iter()
+            .map(|change| incident(change.at.as_second(), Some(Event::LeaderLost), 0))
+            .collect();
     }
     let seals = if sees_all_nodes { seals(periods) } else { Vec::new() };
     incidents.extend(ends.values().map(|end| incident(*end, Some(Event::FollowerLost), 0)));
@@ -149,7 +168,7 @@ pub fn history(changes: &[Change], until: i64, step: i64, nodes: usize) -> Optio
         sees_all_nodes,
         leader_changes,
         restarts,
-        seals: seals.len() as u32,
+        seals: sees_all_nodes.then_some(seals.len() as u32),
         leases: None,
         incidents,
     })
@@ -171,7 +190,12 @@ struct Failovers {
 }
 
 /// `ends` loses the processes whose end an incident explains.
-fn changes_of_leader(periods: &[Period], ends: &mut BTreeMap<Process, i64>, step: i64) -> Option<Failovers> {
+fn changes_of_leader(
+    periods: &[Period],
+    ends: &mut BTreeMap<Process, i64>,
+    step: i64,
+    may_hide_leader: impl Fn(&Period) -> bool,
+) -> Option<Failovers> {
     let mut found = Failovers::default();
     let (mut leader, mut last_led) = (periods[0].with_role(Role::Leader).next()?, 0);
     for (index, period) in periods.iter().enumerate().skip(1) {
@@ -185,10 +209,14 @@ fn changes_of_leader(periods: &[Period], ends: &mut BTreeMap<Process, i64>, step
             let has_ended =
                 |process: &Process| ends.get(process).is_some_and(|end| *end <= period.from + step);
             // The nodes are scraped at different moments.
-            let recent =
-                periods[..=last_led].iter().rev().take_while(|own| own.until >= before.until - 2 * step);
-            let members = BTreeSet::from_iter(recent.flat_map(|own| own.responding.keys().copied()));
+            let recent = periods[..=last_led]
+                .iter()
+                .rev()
+                .take_while(|period| period.until >= before.until - 2 * step);
+            let members = BTreeSet::from_iter(recent.flat_map(|period| period.responding.keys().copied()));
             let all_ended = members.iter().all(has_ended);
+            let election_s = History::ELECTION_MAX_S + step;
+            let is_hidden = length(gap.iter().filter(|period| may_hide_leader(period))) > election_s;
             let event = if all_ended && members.len() > 1 {
                 ends.retain(|process, _| !members.contains(process));
                 Some(Event::AllRestart)
@@ -196,10 +224,11 @@ fn changes_of_leader(periods: &[Period], ends: &mut BTreeMap<Process, i64>, step
                 ends.remove(&leader);
                 Some(Event::LeaderLost)
             } else {
-                (!responds(&periods[last_led + 1])).then_some(Event::LeaderHung)
+                (!responds(&periods[last_led + 1]) && length(gap) <= election_s).then_some(Event::LeaderHung)
             };
-            outage_s =
-                length(gap.iter().filter(|own| !own.responding.is_empty() || all_ended && own.has_targets));
+            let seen =
+                gap.iter().filter(|period| !period.responding.is_empty() || all_ended && period.targets > 0);
+            outage_s = length(seen.filter(|period| !(is_hidden && may_hide_leader(period))));
             found.incidents.push(incident(before.until, event, outage_s));
             found.doubtful_s += length(gap) - outage_s;
         }
@@ -250,11 +279,16 @@ mod tests {
             }
         }
         changes.sort_by_key(|change| change.at);
-        history(&changes, changes.last()?.at + 30, 30, nodes.len())
+        history(
+            &changes,
+            changes.last()?.at + 30,
+            30,
+            Voters { living: nodes.len(), quorum: nodes.len() / 2 + 1 },
+        )
     }
 
     fn incidents(nodes: [&str; 2]) -> Vec<(Option<Event>, u64)> {
-        read(&nodes).unwrap().incidents.iter().map(|own| (own.event, own.outage.0.as_secs())).collect()
+        read(&nodes).unwrap().incidents.iter().map(|found| (found.event, found.outage.0.as_secs())).collect()
     }
 
     #[test]
@@ -275,6 +309,29 @@ mod tests {
             assert_eq!((history.outage_s(), history.observed), (0.0, Span::from_secs(60)), "{nodes:?}");
             assert_eq!(history.doubtful.0.is_zero(), nodes[0] == "l---l");
         }
+    }
+
+    #[test]
+    fn a_node_that_is_not_scraped_may_lead() {
+        for (nodes, outage_s) in [
+            (["llsssssss", "sssssssll", "s-------s"], 0),
+            (["ll-----ss", "sssssssll", "sssssssss"], 0),
+            (["ll-----Ss", "sssssssll", "sssssssss"], 0),
+            (["ll-----ss", "ss-----ll", "sssssssss"], 0),
+            (["llsssssll", "sssssssss", "s       s"], 0),
+            (["llsssssll", "sssssssss", "sssssssss"], 150),
+            (["ll-----Ss", "ss-----Ss", "sssssssll"], 150),
+            (["llxxxxxll", "ssxxxxxss", "s-------S"], 150),
+        ] {
+            let history = read(&nodes).unwrap();
+            let times = (history.outage_s() as u64, history.doubtful.0.as_secs());
+            assert_eq!(
+                (times, history.count(LeaderHung)),
+                ((outage_s, 150 - outage_s), Some(0)),
+                "{nodes:?}"
+            );
+        }
+        assert_eq!(read(&["llLl", "ssss", "----"]).unwrap().restarts, None);
     }
 
     #[test]

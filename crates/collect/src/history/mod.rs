@@ -5,15 +5,16 @@
 
 mod api;
 mod incidents;
+mod scope;
 
 pub use api::Prometheus;
 
-use api::{Labels, Series};
-use incidents::{Change, Scrape};
-use serde_json::Value;
+use api::Series;
+use incidents::Voters;
+use scope::Scope;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
-use vaultquake_intake::running::{LeaseGrowth, Record, Unknown};
+use vaultquake_intake::running::{History, LeaseGrowth, Member, Record, Unknown};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Span, bail};
 
@@ -26,30 +27,36 @@ const ALL_WITHIN: Duration = Duration::from_secs(30);
 /// Whole weeks, because leases rise and fall with the working days.
 const GROWTH_S: i64 = 14 * DAY_S;
 const LAG_MAX_S: i64 = 600;
-/// Series that differ in one of these are of different clusters, or show one twice.
-const SEPARATING: [&str; 4] = ["job", "namespace", "cluster", "exported_cluster"];
 const GROWTH_POINTS: i64 = 200;
-
-/// The targets that are the nodes of one cluster.
-struct Scope {
-    /// As they stand between braces.
-    matchers: String,
-    instances: BTreeSet<String>,
-}
+const LEADER_POINTS: i64 = 2_000;
+const LEADER_STEP_MIN_S: i64 = 120;
+/// A node that was scraped within this time may only be restarting.
+const UNSCRAPED_AFTER_S: i64 = 300;
+const OUTAGES_CHECKED_MAX: usize = 20;
+/// Raft's index can still rise when an outage begins, and already when it ends.
+const RISES_IN_OUTAGE_MAX: usize = 2;
 
 /// `selector` has the user's label matchers, such as `job="vault"`.
 pub async fn add_history(record: &mut Record, prometheus: &Prometheus, selector: Option<&str>) -> Result<()> {
     let now = record.collected_at.as_second();
-    let scope = Scope::find(prometheus, &record.name, selector, now).await?;
-    let up = format!("up{{{}}}", scope.matchers);
-    let hours =
-        prometheus.range(&format!("count(count_over_time({up}[1h]))"), now - HISTORY_S, now, 3600).await?;
-    let hours = Vec::from_iter(hours.iter().flat_map(Series::points).map(|(end, _)| end));
-    let (Some(first), Some(&last)) = (hours.first().map(|end| end - 3600), hours.last()) else {
-        bail!("it has no series {up}; name the labels of the nodes' targets with --selector");
+    let mut scope =
+        Scope::find(prometheus, &record.name, selector.unwrap_or_default(), now - HISTORY_S, now).await?;
+    let (first, newest, scrapes) = loop {
+        let (first, newest, scrapes) = extent(prometheus, &scope.of_targets("up"), now).await?;
+        let step = ((newest - first) / LEADER_POINTS).max(LEADER_STEP_MIN_S);
+        if !scope.exclude_rival(&prometheus.range(&scope.leaders(), first, newest, step).await?)? {
+            break (first, newest, scrapes);
+        }
     };
-    let interval =
-        scrape_interval(&prometheus.last_hour(&up, last).await?).ok_or("it has too few samples")?;
+    let [failing, scraped] = [0.0, 1.0].map(|up| {
+        let shows =
+            |series: &&Series| series.points().any(|(at, value)| value == up && now - at < UNSCRAPED_AFTER_S);
+        let targets = scrapes.iter().filter(shows).filter(|series| up == 0.0 || scope.node(series).is_some());
+        BTreeSet::from_iter(targets.filter_map(|series| Some(series.metric.get("instance")?.as_str())))
+    });
+    record.unscraped = unscraped(record, &scraped, &failing);
+    let interval = scrape_interval(&scrapes).ok_or("it has too few samples")?;
+    let last = now.min(newest + interval);
     let step = interval.max((last - first) / (STEPS_PER_QUERY * QUERIES_MAX) + 1);
 
     let (began, until, mut changes) = (Instant::now(), last / step * step, Vec::new());
@@ -67,118 +74,90 @@ pub async fn add_history(record: &mut Record, prometheus: &Prometheus, selector:
     }
     changes.extend(scope.changes(&prometheus.range(&scope.state(""), from, from, step).await?));
     changes.sort_by_key(|change| change.at);
-    let mut history = incidents::history(&changes, until, step, record.living_voters()).ok_or(
-        "it has never seen a leader; it needs the metrics `core_active` and `core_unsealed` of every node",
-    )?;
-    if now - history.until.as_second() > LAG_MAX_S {
-        let (path, why) =
-            (format!("the time since {}", history.until), "Prometheus has seen no leader".to_owned());
-        record.unknown.push(Unknown { path, why, can_be_known: true });
+    let quorum = if record.is_raft() { record.voters().count() / 2 + 1 } else { 1 };
+    record.history =
+        incidents::history(&changes, until, step, Voters { living: record.living_voters(), quorum });
+    let mut note = |path: &str, why: &str| {
+        record.unknown.push(Unknown { path: path.to_owned(), why: why.to_owned(), can_be_known: true });
+    };
+    if let Some(history) = &mut record.history {
+        if now - history.until.as_second() > LAG_MAX_S {
+            note(&format!("the time since {}", history.until), "Prometheus has seen no leader");
+        }
+        doubt_outages_with_writes(history, prometheus, &scope, step).await?;
+        let since = history.from.as_second().max(until - GROWTH_S);
+        let leases = prometheus
+            .range(&scope.leases(), since, until, step.max((until - since) / GROWTH_POINTS))
+            .await?;
+        let leases = leases.iter().filter(|series| scope.node(series).is_some());
+        history.leases = growth(&Vec::from_iter(leases.flat_map(Series::points)));
+    } else if record.unscraped.is_empty() {
+        bail!(
+            "it has never seen a leader; it needs the metrics `core_active` and `core_unsealed` of every node"
+        );
+    } else {
+        note("the past", "Prometheus has seen no leader");
     }
-    let since = history.from.as_second().max(until - GROWTH_S);
-    let leases =
-        prometheus.range(&scope.leases(), since, until, step.max((until - since) / GROWTH_POINTS)).await?;
-    let own = leases.iter().filter(|series| scope.node(series).is_some());
-    history.leases = growth(&Vec::from_iter(own.flat_map(Series::points)));
-    record.history = Some(history);
+    if prometheus.was_partial() {
+        note("a part of the history", "Prometheus has warned that its response may be incomplete");
+    }
     Ok(())
 }
 
-/// A prefix and the name of the host can precede the name.
-fn gauge(name: &str, matchers: &str) -> String {
-    format!("{{__name__=~\".+_{name}\",{matchers}}}")
+/// A time before the first scrape, the time of the last, and the scrapes of the last hour.
+async fn extent(prometheus: &Prometheus, up: &str, now: i64) -> Result<(i64, i64, Vec<Series>)> {
+    let times =
+        |series: &[Series]| BTreeSet::from_iter(series.iter().flat_map(Series::points).map(|(at, _)| at));
+    let hours = times(
+        &prometheus.range(&format!("count(count_over_time({up}[1h]))"), now - HISTORY_S, now, 3600).await?,
+    );
+    for end in [&now].into_iter().chain(hours.last()) {
+        let scrapes = prometheus.last_hour(up, *end).await?;
+        if let Some(&newest) = times(&scrapes).last().filter(|_| scrape_interval(&scrapes).is_some()) {
+            return Ok((hours.first().unwrap_or(&now) - 3600, newest, scrapes));
+        }
+    }
+    bail!("it has too few samples of {up}; name the labels of the nodes' targets with --selector")
 }
 
-impl Scope {
-    async fn find(prometheus: &Prometheus, name: &str, selector: Option<&str>, now: i64) -> Result<Self> {
-        let selector = selector.map(|text| text.trim().trim_start_matches('{').trim_end_matches('}'));
-        let all = prometheus
-            .labels(&gauge("core_unsealed", selector.unwrap_or_default()), now - HISTORY_S, now)
-            .await?;
-        Self::choose(all, name, selector)
+/// The value of [`Record::unscraped`]. A target may be both scraped and failing.
+fn unscraped(record: &Record, scraped: &BTreeSet<&str>, failing: &BTreeSet<&str>) -> Vec<String> {
+    let is_at = |member: &Member, target: &str| {
+        target.strip_prefix(&member.id).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', ':']))
+    };
+    let running = record.members.iter().filter(|member| member.is_alive == Some(true));
+    let is_named = |target: &&str| record.members.iter().any(|member| is_at(member, target));
+    if !scraped.is_empty() && scraped.iter().all(is_named) {
+        let missing = running.filter(|member| !scraped.iter().any(|target| is_at(member, target)));
+        return missing.map(|member| member.id.clone()).collect();
     }
+    let lacks_one = scraped.len() < running.count();
+    failing.difference(scraped).filter(|_| lacks_one).map(|target| (*target).to_owned()).collect()
+}
 
-    fn choose(mut series: Vec<Labels>, name: &str, selector: Option<&str>) -> Result<Self> {
-        let values = |series: &[Labels], label| {
-            BTreeSet::from_iter(series.iter().filter_map(|labels| labels.get(label).cloned()))
+/// A standby that keeps applying Raft's log has a leader, whether or not Prometheus sees one.
+async fn doubt_outages_with_writes(
+    history: &mut History,
+    prometheus: &Prometheus,
+    scope: &Scope,
+    step: i64,
+) -> Result<()> {
+    let outages = history.incidents.iter().map(|incident| incident.outage.0.as_secs() as i64).zip(0..);
+    let long = BTreeSet::<(i64, usize)>::from_iter(
+        outages.filter(|(length, _)| *length > History::ELECTION_MAX_S + step),
+    );
+    let query = scope.gauge("raft_storage_stats_applied_index", "");
+    for (length, index) in long.into_iter().rev().take(OUTAGES_CHECKED_MAX) {
+        let from = history.incidents[index].at.as_second();
+        let applied = prometheus.range(&query, from, from + length, step.max(length / 10)).await?;
+        let rises = |series: &Series| {
+            series.points().zip(series.points().skip(1)).filter(|(one, next)| next.1 > one.1).count()
         };
-        // A target label `cluster` pushes the server's own aside.
-        let is_own = |labels: &Labels| {
-            labels.get("exported_cluster").or(labels.get("cluster")).is_some_and(|own| own == name)
-        };
-        let jobs = values(&series, "job");
-        if selector.is_none() || series.iter().any(is_own) {
-            series.retain(is_own);
+        if applied.iter().any(|series| scope.node(series).is_some() && rises(series) > RISES_IN_OUTAGE_MAX) {
+            history.doubt(index);
         }
-        let matcher = |label| Some(format!("{label}={}", Value::from(values(&series, label).pop_first()?)));
-        let Some(job) = matcher("job") else {
-            match jobs.first() {
-                Some(job) => bail!(
-                    "no series has the name of this cluster; name its targets, as in --selector \
-                     'job={job:?}'"
-                ),
-                None => bail!(
-                    "it has no metric that ends in `core_unsealed`; check --selector, and that it scrapes \
-                     the nodes"
-                ),
-            }
-        };
-        if let Some(label) = SEPARATING.into_iter().find(|label| values(&series, label).len() > 1) {
-            bail!(
-                "these metrics have several values of `{label}`; choose one in --selector, such as '{}'",
-                matcher(label).unwrap_or_default()
-            );
-        }
-        // The server's own label is not on the other series of its target.
-        let has_target_label = series.iter().any(|labels| labels.contains_key("exported_cluster"));
-        let matchers = [job]
-            .into_iter()
-            .chain(matcher("namespace"))
-            .chain(matcher("cluster").filter(|_| has_target_label));
-        let matchers = matchers.chain(selector.map(str::to_owned));
-        Ok(Self { matchers: Vec::from_iter(matchers).join(","), instances: values(&series, "instance") })
     }
-
-    fn up(&self, offset: &str) -> String {
-        format!("max by (instance) (up{{{}}}{offset})", self.matchers)
-    }
-
-    /// The number that [`Scrape::unpack`] reads. A node can have a stale 0 beside a 1, and a sealed one drops its gauges.
-    fn state(&self, offset: &str) -> String {
-        let (up, matchers) = (self.up(offset), &self.matchers);
-        let [unsealed, active, started] = [
-            gauge("core_unsealed", matchers),
-            gauge("core_active", matchers),
-            format!("process_start_time_seconds{{{matchers}}}"),
-        ]
-        .map(|series| format!("(max by (instance) ({series}{offset}) or 0 * {up})"));
-        format!("({up} * (1 + 2 * {unsealed} + 4 * {active} + 8 * round({started})))")
-    }
-
-    fn changed(&self, step: i64) -> String {
-        let offset = format!(" offset {step}s");
-        let (state, before, up, was_up) =
-            (self.state(""), self.state(&offset), self.up(""), self.up(&offset));
-        format!("({state} or 0 * {was_up} - 1) != ({before} or 0 * {up} - 1)")
-    }
-
-    /// A former leader repeats its last value for a while.
-    fn leases(&self) -> String {
-        let [leases, active] = ["expire_num_leases", "core_active"].map(|name| gauge(name, &self.matchers));
-        format!("max by (instance) ({leases}) and max by (instance) ({active}) == 1")
-    }
-
-    fn node(&self, series: &Series) -> Option<usize> {
-        self.instances.iter().position(|own| Some(own) == series.metric.get("instance"))
-    }
-
-    fn changes(&self, series: &[Series]) -> Vec<Change> {
-        let own = series.iter().filter_map(|series| Some((self.node(series)?, series)));
-        own.flat_map(|(node, series)| {
-            series.points().map(move |(at, state)| Change { at, node, scrape: Scrape::unpack(state as i64) })
-        })
-        .collect()
-    }
+    Ok(())
 }
 
 fn median(mut values: Vec<f64>) -> Option<f64> {
@@ -187,9 +166,9 @@ fn median(mut values: Vec<f64>) -> Option<f64> {
 }
 
 fn scrape_interval(series: &[Series]) -> Option<i64> {
-    let pauses = series
-        .iter()
-        .flat_map(|own| own.points().zip(own.points().skip(1)).map(|(one, next)| (next.0 - one.0) as f64));
+    let pauses = series.iter().flat_map(|target| {
+        target.points().zip(target.points().skip(1)).map(|(one, next)| (next.0 - one.0) as f64)
+    });
     Some(median(pauses.collect())? as i64)
 }
 
@@ -209,19 +188,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_nodes_of_another_cluster_are_never_taken() {
-        let series = |instance, cluster| {
-            Labels::from(
-                [("job", "vault"), ("instance", instance), ("cluster", cluster)]
-                    .map(|(name, value)| (name.into(), value.into())),
-            )
+    fn a_running_node_without_metrics_is_named() {
+        let mut record = Record::parse("a".as_ref(), Record::EXAMPLE).unwrap();
+        let named = |record: &Record, scraped: [&str; 2], failing| {
+            unscraped(record, &scraped.into(), &[failing].into())
         };
-        let chosen = |name| {
-            Scope::choose(vec![series("a", "prod"), series("b", "test")], name, None)
-                .map(|scope| scope.instances)
-        };
-        assert_eq!(Vec::from_iter(chosen("prod").unwrap()), ["a"]);
-        assert!(chosen("other").unwrap_err().to_string().contains("--selector 'job=\"vault\"'"));
+        assert_eq!(named(&record, ["a.test:8200", "b:8200"], "c.test:8200"), ["c"]);
+        assert_eq!(named(&record, ["10.0.0.1", "10.0.0.2"], "10.0.0.3"), ["10.0.0.3"]);
+        record.members[2].is_alive = Some(false);
+        assert!(named(&record, ["10.0.0.1", "10.0.0.2"], "10.0.0.3").is_empty());
     }
 
     #[test]

@@ -12,7 +12,7 @@ pub struct History {
     pub until: Timestamp,
     /// Without the times in which the scrapes show nothing.
     pub observed: Span,
-    /// The part of those times after which another process led. It may have been an outage.
+    /// The part of those times that was either an outage, or the term of a leader that was not scraped.
     pub doubtful: Span,
     /// Each outage is known to within this time.
     pub resolution: Span,
@@ -20,9 +20,9 @@ pub struct History {
     pub sees_all_nodes: bool,
     pub leader_changes: u32,
     /// The processes that ended, whether or not another one followed.
-    pub restarts: u32,
+    pub restarts: Option<u32>,
     /// Without the first minute after a start.
-    pub seals: u32,
+    pub seals: Option<u32>,
     pub leases: Option<LeaseGrowth>,
     pub incidents: Vec<Incident>,
 }
@@ -45,6 +45,27 @@ pub struct Incident {
 }
 
 impl History {
+    /// Standbys that have a quorum elect a leader within this time.
+    pub const ELECTION_MAX_S: i64 = 60;
+
+    /// Turns the outage of one incident into doubtful time.
+    pub fn doubt(&mut self, index: usize) {
+        let outage = std::mem::take(&mut self.incidents[index].outage).0;
+        self.incidents[index].event.take_if(|event| *event == Event::LeaderHung);
+        self.doubtful.0 += outage;
+        self.observed.0 = self.observed.0.saturating_sub(outage);
+    }
+
+    /// Older records call a leader hung for as long as it was not scraped.
+    pub(super) fn doubt_long_hangs(&mut self) {
+        let longest = Span::from_secs(Self::ELECTION_MAX_S.unsigned_abs() + self.resolution.0.as_secs());
+        let is_long_hang =
+            |incident: &Incident| incident.event == Some(Event::LeaderHung) && incident.outage > longest;
+        while let Some(index) = self.incidents.iter().position(is_long_hang) {
+            self.doubt(index);
+        }
+    }
+
     pub fn outage_s(&self) -> f64 {
         self.incidents.iter().fold(0.0, |sum, incident| sum + incident.outage.0.as_secs_f64())
     }

@@ -27,6 +27,7 @@ pub struct Record {
     pub version: Option<String>,
     pub storage: Option<String>,
     pub seal: Option<String>,
+    pub shares: Option<Shares>,
     pub has_leader: Option<bool>,
     /// The path that has listed the members.
     pub listed_by: Option<String>,
@@ -41,7 +42,18 @@ pub struct Record {
     pub certificates: Vec<Certificate>,
     pub roles: Vec<RoleRecord>,
     pub history: Option<History>,
+    /// The running members of which Prometheus gets no metrics, or its failing targets if they have other names.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unscraped: Vec<String>,
     pub unknown: Vec<Unknown>,
+}
+
+/// The shares of the unseal key, or with auto-unseal those of the recovery key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Shares {
+    pub total: u8,
+    pub threshold: u8,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -153,14 +165,17 @@ impl Record {
     }
 
     pub fn parse(path: &Path, text: &str) -> Result<Self, InputError> {
-        serde_saphyr::from_str(text).map_err(|error| {
+        let mut record: Self = serde_saphyr::from_str(text).map_err(|error| {
             let (line, why) = line_and_message(error);
+            let why = if why.contains("deserialize null") { "this key needs a value" } else { &why };
             InputError::at(
                 path,
                 line as usize,
                 format!("{why}; correct it, or collect again with `assess --cluster`"),
             )
-        })
+        })?;
+        record.history.iter_mut().for_each(History::doubt_long_hangs);
+        Ok(record)
     }
 
     pub fn to_yaml(&self) -> Result<String> {
