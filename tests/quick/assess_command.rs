@@ -26,7 +26,7 @@ fn server() -> String {
 #[test]
 fn the_plan_says_what_each_file_is_and_starts_nothing() {
     let empty = tempfile::tempdir().unwrap();
-    let plan = plan(empty.path(), &[EXAMPLE]);
+    let plan = plan(empty.path(), &[EXAMPLE, "-v"]);
     for (kind, file) in [
         ("server configuration", "server.hcl"),
         ("load balancer", "haproxy.cfg"),
@@ -40,6 +40,19 @@ fn the_plan_says_what_each_file_is_and_starts_nothing() {
     assert!(plan.contains("3 nodes of openbao@2.7.2") && plan.contains("kms-away,"), "{plan}");
     assert!(plan.contains("A snapshot with its keys would add"), "{plan}");
     assert_eq!(fs::read_dir(empty.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn the_plan_answers_first_and_asks_three_questions() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("vaultquake.yaml"), "storage: raft\nbackup_every: never\n").unwrap();
+    let [brief, whole] = [&["."][..], &[".", "-v"]].map(|arguments| plan(folder.path(), arguments));
+    let parts =
+        ["[no-backup]", "Yes All nodes", "Unknown The loss of", "Facts", "Open questions", "more with -v"];
+    assert!(parts.map(|part| brief.find(part).expect(part)).is_sorted(), "{brief}");
+    let asked = |plan: &str| plan.split_once("Open questions").unwrap().1.matches("? ").count();
+    let all = plan_as("json", folder.path(), &[])["questions"].as_array().unwrap().len();
+    assert_eq!([asked(&brief), asked(&whole)], [3, all]);
 }
 
 #[test]

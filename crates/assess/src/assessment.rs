@@ -217,6 +217,9 @@ pub struct TotalLoss {
     pub standing: Standing,
     pub headline: String,
     pub losses: Vec<Loss>,
+    /// What is known to bear on the losses, as clauses.
+    #[serde(skip)]
+    pub known: Vec<String>,
     /// What was tried after the key of a seal had been deleted. Empty if that drill did not run.
     pub without_seal_key: Vec<Opening>,
 }

@@ -80,6 +80,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         ignored: ignored.len(),
         server: &servers[0],
         at_once: places.now,
+        is_verbose: vaultquake_driver::shell::verbosity_flag().is_some(),
         growth: setting.traffic.as_ref().map(|log| LoggedGrowth::of(log).text),
         options,
     };

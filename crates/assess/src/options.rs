@@ -15,7 +15,7 @@ pub struct AssessOptions {
     /// Availability that you promise, in percent [default: that of your vaultquake.yaml, or 99.9]
     #[arg(long, value_name = "PERCENT", value_parser = parse_slo)]
     pub slo: Option<f64>,
-    /// Show the facts, how each is known, and which drills would run; start nothing
+    /// Show the risks, the facts and which drills would run, and with -v every detail; start nothing
     #[arg(long)]
     pub plan: bool,
     /// With --plan: write the facts and the open questions to this vaultquake.yaml, or add the questions to it
@@ -69,7 +69,7 @@ pub struct AssessOptions {
     /// Print the smallest policy for that token
     #[arg(long, help_heading = RUNNING)]
     pub policy: bool,
-    /// Take the rates of events from this Prometheus, with PROMETHEUS_TOKEN if it is set
+    /// Take the rates of events from this Prometheus, with PROMETHEUS_TOKEN and PROMETHEUS_TENANT if they are set
     #[arg(long, value_name = "URL", help_heading = RUNNING)]
     pub prometheus: Option<String>,
     /// Labels of the nodes' targets, such as job="vault" [default: those that report the cluster's name]

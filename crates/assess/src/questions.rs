@@ -3,10 +3,14 @@
 use crate::words::{capitalised, listed};
 use std::path::Path;
 use vaultquake_input::read_text;
-use vaultquake_intake::{Basis, Deployment, Facts, MentioningFile, Safeguard, SheetRow, open_questions};
+use vaultquake_intake::{
+    Basis, Deployment, FactName, Facts, MentioningFile, Safeguard, SheetRow, open_questions,
+};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{bail, counted};
 
+/// The other questions are folded.
+pub const ASKED_MAX: usize = 3;
 const FILES_NAMED_MAX: usize = 3;
 const HEAD: &str = "# What `vaultquake assess` should know of this deployment. A line without `#` overrides your other files.
 kind: deployment
@@ -23,7 +27,32 @@ fn answers(row: &SheetRow) -> Vec<String> {
     row.statement.iter().cloned().chain(others).collect()
 }
 
-/// Each question with the way to answer it.
+/// What an answer decides, the gravest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Stake {
+    Data,
+    /// Whether the service comes back without a person.
+    Recovery,
+    LengthOfOutages,
+    Precision,
+}
+
+fn stake(fact: FactName, facts: &Facts) -> Stake {
+    use FactName::*;
+    let is_single = facts.node_count() == 1;
+    match fact {
+        Storage | Seal => Stake::Data,
+        Backup if facts.keeps_data_on_nodes() => Stake::Data,
+        Backup | Nodes | Unseal => Stake::Recovery,
+        Restarts if is_single => Stake::Recovery,
+        Zones | Route if is_single => Stake::Precision,
+        Route => Stake::Recovery,
+        Zones | Restarts | Audit | Monitoring | Configuration => Stake::LengthOfOutages,
+        Product | Version => Stake::Precision,
+    }
+}
+
+/// Each question with the way to answer it. Those that matter most for this deployment come first.
 pub fn sentences(deployment: &Deployment) -> Vec<String> {
     let sentence = |row: &SheetRow| {
         let question = row.question.unwrap_or_default();
@@ -38,7 +67,9 @@ pub fn sentences(deployment: &Deployment) -> Vec<String> {
         }
     };
     let sheet = deployment.facts.sheet();
-    open_questions(&sheet).into_iter().map(sentence).chain(about_files(&deployment.not_understood)).collect()
+    let mut open = open_questions(&sheet);
+    open.sort_by_key(|row| stake(row.fact, &deployment.facts));
+    open.into_iter().map(sentence).chain(about_files(&deployment.not_understood)).collect()
 }
 
 fn about_files(files: &[MentioningFile]) -> Option<String> {
@@ -140,4 +171,21 @@ fn files_to_review(sheet: &Path, text: &str, deployment: &Deployment) -> Option<
             .chain(items)
             .collect(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::variant;
+
+    #[test]
+    fn the_first_questions_depend_on_the_deployment() {
+        for (nodes, third) in [(1, "`restarts:"), (3, "`route:")] {
+            let sheet = format!("storage: raft\nseal: shamir\nnodes: {nodes}\n");
+            let asked = sentences(&variant(&[("vaultquake.yaml", &sheet)]).deployment);
+            for (question, key) in asked.iter().zip(["`backup_every:", "`unseal:", third]) {
+                assert!(question.contains(key), "{asked:?}");
+            }
+        }
+    }
 }

@@ -79,10 +79,40 @@ impl Evidence<'_> {
             Standing::Undecided => format!("That is undecided for the loss of {}.", those(standing)),
             Standing::OnTrack => "Not while your safeguards hold.".to_owned(),
         };
+        let known = self.known();
         let attempts = self.without_key.into_iter().flatten().flatten();
         let without_seal_key =
             attempts.map(|own| Opening { attempt: own.what.to_owned(), error: own.error }).collect();
-        TotalLoss { standing, headline, losses, without_seal_key }
+        TotalLoss { standing, headline, losses, known, without_seal_key }
+    }
+
+    fn known(&self) -> Vec<String> {
+        let facts = self.facts();
+        let data = facts.storage.known().map(|storage| {
+            format!(
+                "the data is {}",
+                if facts.keeps_data_on_nodes() { "on the nodes".to_owned() } else { format!("in {storage}") }
+            )
+        });
+        let key = facts.seal.known().map(|seal| {
+            if seal == SHAMIR {
+                "only the key shares open the store".to_owned()
+            } else {
+                format!("only the {seal} key opens the store")
+            }
+        });
+        let backup = match facts.backup.known() {
+            Some(Backup::Every(interval)) => Some(format!("a backup is scheduled every {interval}")),
+            _ => None,
+        };
+        let held = Safeguard::ALL
+            .into_iter()
+            .filter(|safeguard| facts.safeguards.get(*safeguard).known() == Some(&true));
+        [data, key, backup]
+            .into_iter()
+            .flatten()
+            .chain(held.map(|safeguard| safeguard.describe().holds.to_owned()))
+            .collect()
     }
 
     fn facts(&self) -> &Facts {
@@ -108,8 +138,8 @@ impl Evidence<'_> {
         let unknown = needed.iter().filter(|own| !self.facts().safeguards.get(**own).is_known());
         let (unknown, clauses): (Vec<_>, Vec<_>) =
             unknown.map(|own| (own.describe().key, own.describe().holds)).unzip();
-        if unknown.is_empty() {
-            return loss;
+        if unknown.is_empty() || loss.standing == Standing::AtRisk {
+            return Loss { unknown, ..loss };
         }
         Loss { unknown, ..loss.doubted(&format!("It is not known whether {}.", listed(clauses, "and"))) }
     }

@@ -31,9 +31,9 @@ pub fn html(assessment: &Assessment) -> String {
         summary::at_a_glance(assessment),
         details::change(assessment),
         trend::since(assessment.since.as_ref(), Format::Html),
-        summary::undecided(assessment, Format::Html),
         twin(assessment, Format::Html),
         document::SectionKind::Main.titled("Facts", facts::sheet(&assessment.facts, Format::Html)),
+        summary::undecided(assessment, Format::Html),
         assessment.cluster.as_ref().map(cluster::section),
         details::risks(assessment),
         details::fixes(assessment),
@@ -79,7 +79,7 @@ pub fn terminal(assessment: &Assessment, colour: bool) -> String {
 }
 
 fn losses(assessment: &Assessment, format: Format) -> Option<Block> {
-    assessment.change.is_none().then(|| total_loss::section(&assessment.total_loss, format))
+    assessment.change.is_none().then(|| total_loss::section(&assessment.total_loss, format, false))
 }
 
 fn twin(assessment: &Assessment, format: Format) -> Option<Block> {

@@ -1,4 +1,4 @@
-//! What is said before anything starts: the facts, how each is known, and which drills follow.
+//! What is said before anything starts: the risks, the facts, the drills that follow, and the first questions.
 
 use super::summary::places;
 use super::{cluster, facts, total_loss};
@@ -11,7 +11,7 @@ use crate::questions;
 use crate::statements::Statements;
 use crate::total_loss::Evidence;
 use crate::variant::Variant;
-use crate::words::duration;
+use crate::words::{duration, listed};
 use serde_json::{Value, json};
 use vaultquake_driver::schedule::{AROUND_THE_FAULT, time_for};
 use vaultquake_driver::shell::shell_quote;
@@ -19,9 +19,10 @@ use vaultquake_model::counted;
 use vaultquake_report::document::ParagraphKind::{Hanging, Line, Normal};
 use vaultquake_report::document::SectionKind::Main;
 use vaultquake_report::document::Shape::Short;
-use vaultquake_report::document::{Block, Format, Table, group, list, row, terminal};
+use vaultquake_report::document::{Block, Format, Table, group, list, more, row, terminal};
 
 const FILES_SHOWN: usize = 20;
+const FILES_SHOWN_BRIEFLY: usize = 5;
 
 pub struct Outline<'o> {
     pub variant: &'o Variant,
@@ -30,6 +31,8 @@ pub struct Outline<'o> {
     pub ignored: usize,
     pub server: &'o str,
     pub at_once: u16,
+    /// Without `-v`, the plan is about one screen.
+    pub is_verbose: bool,
     /// What the logins of the audit log add up to.
     pub growth: Option<String>,
 }
@@ -41,31 +44,37 @@ fn section(title: &str, items: impl IntoIterator<Item = String>) -> Option<Block
 
 impl Outline<'_> {
     pub fn before_drills(&self) -> String {
-        terminal::render(&group![self.facts(), self.drills(), self.questions()], false)
+        terminal::render(&group![self.title(), self.facts(), self.drills(), self.questions()], false)
     }
 
     pub fn whole(&self, risks: &[Risk], colour: bool) -> String {
         let Variant { deployment, plan, .. } = self.variant;
         let risk =
             |risk: &Risk| format!("{} [{}] {}", risk.in_words(), risk.code.name(), places(&risk.places));
-        let text = group![
-            self.facts(),
+        let source = if deployment.running.is_some() { "Read" } else { "Read from the files" };
+        let no_risk =
+            risks.is_empty().then(|| "No risk was found so far. The drills may show some.".to_owned());
+        let shown = if self.is_verbose { FILES_SHOWN } else { FILES_SHOWN_BRIEFLY };
+        let details = group![
             (!deployment.files.is_empty() || self.ignored > 0).then(|| self.files()),
             section("Your promises and rates", self.promises()),
-            section("Growth", self.growth.clone()),
             section("What more files would add", missing(deployment)),
-            section("Assumed", plan.assumptions.iter().chain(&deployment.assumptions).cloned()),
-            section(
-                if deployment.running.is_some() {
-                    "Read, and not tried"
-                } else {
-                    "Read from the files, and not tried"
-                },
-                risks.iter().map(risk)
-            ),
-            total_loss::section(&self.total_loss(), Format::Terminal),
+        ];
+        let of_drills = plan.assumptions.iter().filter(|_| self.is_verbose);
+        let hint = "With -v: the files, each unknown loss, and what the drills assume and leave out.";
+        let text = group![
+            self.title(),
+            section(&format!("{source}, and not tried"), risks.iter().map(risk).chain(no_risk)),
+            total_loss::section(&self.total_loss(), Format::Terminal, self.is_verbose),
+            self.facts(),
+            (!deployment.not_understood.is_empty()).then(|| Main
+                .titled(facts::NOT_UNDERSTOOD, facts::not_understood(&deployment.not_understood, shown))),
+            self.is_verbose.then_some(details),
+            section("Growth", self.growth.clone()),
+            section("Assumed", of_drills.chain(&deployment.assumptions).cloned()),
             self.drills(),
             self.questions(),
+            (!self.is_verbose).then(|| group![Block::Gap, Normal.text(hint)]),
         ];
         terminal::render(&text, colour)
     }
@@ -93,12 +102,20 @@ impl Outline<'_> {
         Evidence { variant: self.variant, restore: None, without_key: None }.judge()
     }
 
+    fn title(&self) -> Block {
+        let deployment = &self.variant.deployment;
+        Block::Title(format!("{}: {} at {}", deployment.name, deployment.deployed_by, deployment.place))
+    }
+
     fn facts(&self) -> Block {
         let deployment = &self.variant.deployment;
         let unread = deployment.unread.iter().map(|file| format!("{}: {}", file.path.display(), file.why));
+        let (rows, unknown): (Vec<_>, Vec<_>) =
+            deployment.facts.sheet().into_iter().partition(|row| self.is_verbose || row.value.is_some());
+        let unknown = listed(unknown.iter().map(|row| row.fact.describe().label), "and");
+        let unknown = (!unknown.is_empty()).then(|| Normal.text(format!("Unknown: {unknown}.")));
         group![
-            Block::Title(format!("{}: {} at {}", deployment.name, deployment.deployed_by, deployment.place)),
-            Main.titled("Facts", facts::sheet(&deployment.facts.sheet(), Format::Terminal)),
+            Main.titled("Facts", group![facts::sheet(&rows, Format::Terminal), unknown]),
             self.cluster(),
             section("Not used", unread),
         ]
@@ -121,7 +138,7 @@ impl Outline<'_> {
             "The running cluster",
             group![
                 Normal.text(summary),
-                cluster::told(record),
+                self.is_verbose.then(|| Block::from(cluster::told(record))),
                 list(past.chain(unknown).chain(statements.undecided))
             ],
         ))
@@ -136,10 +153,7 @@ impl Outline<'_> {
         let ignored = (ignored > 0).then(|| {
             Normal.text(format!("Left aside, as not about this cluster: {}.", counted(ignored, "file")))
         });
-        let not_understood = (!deployment.not_understood.is_empty()).then(|| {
-            Main.titled(facts::NOT_UNDERSTOOD, facts::not_understood(&deployment.not_understood, FILES_SHOWN))
-        });
-        group![Main.titled("Files", group![files, ignored]), not_understood]
+        Main.titled("Files", group![files, ignored])
     }
 
     fn drills(&self) -> Block {
@@ -148,7 +162,7 @@ impl Outline<'_> {
             + plan.of_cluster.iter().map(|drill| AROUND_THE_FAULT + drill.hold.0).max().unwrap_or_default();
         let names =
             Vec::from_iter(plan.drills.iter().chain(&plan.of_cluster).map(|drill| drill.event.name()));
-        let left_out = plan.not_run.iter().filter(|drill| self.options.plan || drill.is_needed);
+        let left_out = plan.not_run.iter().filter(|drill| self.is_verbose || drill.is_needed);
         let left_out = left_out.map(|drill| format!("not {}: {}", drill.event.name(), drill.why));
         let title =
             format!("{}, about {}", counted(names.len() as u64, "drill"), duration(length.as_secs_f64()));
@@ -184,11 +198,14 @@ impl Outline<'_> {
         }
         let way_out = self.options.write.is_none().then(|| {
             group![
-                Normal.text("ON TRACK needs an answer to each. This command writes them into a file:"),
+                Normal.text("ON TRACK needs an answer to each. This command writes them all into a file:"),
                 Line.text(format!("  {command}"))
             ]
         });
-        (!questions.is_empty()).then(|| Main.titled("Open questions", group![list(questions), way_out]))
+        let shown = if self.is_verbose { questions.len() } else { questions::ASKED_MAX };
+        let asked =
+            group![list(questions.iter().take(shown)), more(questions.len(), shown, "with -v"), way_out];
+        (!questions.is_empty()).then(|| Main.titled("Open questions", asked))
     }
 
     fn promises(&self) -> Vec<String> {

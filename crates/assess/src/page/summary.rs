@@ -2,12 +2,13 @@
 
 use crate::assessment::{Assessment, EventCost, Outcome, Risk, Standing, Statement, Topic, TriedFix};
 use crate::events::describe;
+use crate::questions::ASKED_MAX;
 use crate::words::{duration, listed};
 use std::path::Path;
-use vaultquake_intake::{Harm, Place};
+use vaultquake_intake::{Harm, Place, open_questions};
 use vaultquake_model::counted;
 use vaultquake_report::document::ParagraphKind::{Caption, Hanging, Lead, Normal, Small};
-use vaultquake_report::document::SectionKind::Main;
+use vaultquake_report::document::SectionKind::{Folded, Main};
 use vaultquake_report::document::Style::{Code, QuietBadge, Strong};
 use vaultquake_report::document::{
     Block, Format, Layout, Shape, Span, Table, Text, banner, each, group, list, more, row, with_code,
@@ -97,7 +98,8 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
         word(assessment),
         title,
         group![
-            Lead.text(Strong.text(TOTAL_LOSS) + format!(" {}", assessment.total_loss.headline)),
+            (assessment.total_loss.standing != Standing::Undecided)
+                .then(|| Lead.text(Strong.text(TOTAL_LOSS) + format!(" {}", assessment.total_loss.headline))),
             Lead.text(with_code(&assessment.headline, format)),
             cluster,
             scope,
@@ -192,10 +194,22 @@ pub fn statements(assessment: &Assessment) -> Block {
         .into()
 }
 
-pub fn undecided(assessment: &Assessment, format: Format) -> Option<Block> {
-    let doubts = assessment.change.as_ref().map_or(&assessment.undecided, |change| &change.undecided);
+/// The doubts, and then the questions that matter most.
+pub fn undecided(assessment: &Assessment, format: Format) -> Block {
+    let all = assessment.change.as_ref().map_or(&assessment.undecided, |change| &change.undecided);
+    let open = open_questions(&assessment.facts);
+    let (questions, doubts): (Vec<_>, Vec<_>) = all.iter().partition(|doubt| {
+        open.iter().filter_map(|row| row.question).any(|question| doubt.starts_with(question))
+    });
+    let section = |title: &str, sentences: &[&String], shown: usize| {
+        let (first, rest) = sentences.split_at(shown.min(sentences.len()));
+        let items = |part: &[&String]| list(part.iter().map(|sentence| with_code(sentence, format)));
+        let rest = match format {
+            Format::Terminal => more(sentences.len(), shown, "on the page"),
+            _ => (!rest.is_empty()).then(|| Folded.titled(format!("{} more", rest.len()), items(rest))),
+        };
+        (!first.is_empty()).then(|| Main.titled(title, group![items(first), rest]))
+    };
     let shown = if format == Format::Terminal { DOUBTS_SHOWN_IN_TERMINAL } else { doubts.len() };
-    let items = list(doubts.iter().take(shown).map(|doubt| with_code(doubt, format)));
-    (!doubts.is_empty())
-        .then(|| Main.titled("Undecided", group![items, more(doubts.len(), shown, "on the page")]))
+    group![section("Undecided", &doubts, shown), section("Open questions", &questions, ASKED_MAX)]
 }

@@ -10,25 +10,40 @@ use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::QuietBadge;
 use vaultquake_report::document::{Block, Format, Layout, Table, group, row, with_code};
 
-pub fn section(total: &TotalLoss, format: Format) -> Block {
-    let line = |loss: &Loss| {
-        let word = match loss.standing {
+/// What is decided comes first. The undecided losses share one line, unless a terminal is to show every detail.
+pub fn section(total: &TotalLoss, format: Format, is_verbose: bool) -> Block {
+    let line = |standing: Standing, text: String| {
+        let word = match standing {
             Standing::AtRisk => "Yes",
             Standing::Undecided => "Unknown",
             Standing::OnTrack => "Guarded",
         };
-        let text = format!("{}: {}", capitalised(loss.of.noun()), loss.text);
-        row![QuietBadge(loss.standing.into()).text(format!("{word:7}")), with_code(&text, format)]
+        row![QuietBadge(standing.into()).text(format!("{word:7}")), with_code(&text, format)]
     };
-    let losses = Table::new(&[("", Short), ("", Prose)], total.losses.iter().map(line)).layout(Layout::Dated);
+    let losses = |standing| total.losses.iter().filter(move |loss| loss.standing == standing);
+    let whole = |loss: &Loss| line(loss.standing, format!("{}: {}", capitalised(loss.of.noun()), loss.text));
+    let table = |rows: Vec<_>| Table::new(&[("", Short), ("", Prose)], rows).layout(Layout::Dated);
+    let mut rows = Vec::from_iter(losses(Standing::AtRisk).chain(losses(Standing::OnTrack)).map(whole));
+    if rows.is_empty() && !total.known.is_empty() {
+        rows.push(row!["Known  ", capitalised(&listed(&total.known, "and")) + "."]);
+    }
+    let undecided = listed(losses(Standing::Undecided).map(|loss| loss.of.noun()), "or");
+    let is_folded = !is_verbose && !undecided.is_empty();
+    rows.extend(is_folded.then(|| line(Standing::Undecided, format!("The loss of {undecided}."))));
     let unknown = BTreeSet::from_iter(total.losses.iter().flat_map(|loss| &loss.unknown));
     let way_out = (!unknown.is_empty()).then(|| {
         let keys = listed(unknown.iter().map(|key| format!("`{key}`")), "and");
         let text = format!("Below `safeguards` in vaultquake.yaml, state `true` or `false` for {keys}.");
         Normal.text(with_code(&text, format))
     });
+    let details = group![table(losses(Standing::Undecided).map(whole).collect()), way_out];
+    let details = match format {
+        Format::Terminal => is_verbose.then_some(details),
+        _ => is_folded.then(|| Folded.titled("What is unknown, and how to settle it", details)),
+    };
     let drill = (format == Format::Html && !total.without_seal_key.is_empty()).then(|| {
-        let line = |own: &Opening| row![&own.attempt, own.error.as_deref().unwrap_or("It unsealed.")];
+        let line =
+            |opening: &Opening| row![&opening.attempt, opening.error.as_deref().unwrap_or("It unsealed.")];
         let attempts =
             Table::new(&[("Attempt", Prose), ("Result", Prose)], total.without_seal_key.iter().map(line));
         let method = "The key of a transit seal was deleted, on one node of the tested version. The store \
@@ -38,5 +53,5 @@ pub fn section(total: &TotalLoss, format: Format) -> Block {
             group![Normal.text(method), attempts.layout(Layout::Findings)],
         )
     });
-    Main.titled(TOTAL_LOSS, group![losses, way_out, drill])
+    Main.titled(TOTAL_LOSS, group![table(rows), details, drill])
 }
