@@ -4,7 +4,7 @@
 use crate::assessment::{Comparison, Metric, Outcome, Risk, Spread, TriedFix};
 use crate::bench::Bench;
 use crate::comparison::{PAIRS_MAX, PAIRS_MIN, compare};
-use crate::events::{OF_UPKEEP, describe};
+use crate::events::describe;
 use crate::reading::Reading;
 use crate::risks::client_risk;
 use crate::variant::Variant;
@@ -238,7 +238,7 @@ pub fn try_fixes(
         patched.inherit_readings(&all);
     }
     let (unaffected, mut affected): (Vec<_>, Vec<_>) =
-        patched.events().partition(|event| OF_UPKEEP.contains(event));
+        patched.events().partition(|event| describe(*event).is_upkeep);
     for event in unaffected {
         own.readings(event).into_iter().for_each(|reading| patched.record(event, Ok(reading)));
     }

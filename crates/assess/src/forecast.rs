@@ -4,7 +4,7 @@
 //! requests that fail meanwhile. The range of a month takes the shortest and the longest run, and the range of each rate.
 
 use crate::assessment::{Assumption, EventCost, Forecast, Paged, RateSource, Spread};
-use crate::events::{KEEP_THE_LEADER, LOSSES_OF_A_NODE, describe};
+use crate::events::describe;
 use crate::plan::{Drill, storage};
 use crate::rates::rate;
 use crate::reading::{ClientFailure, Reading};
@@ -166,15 +166,12 @@ fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<E
     let (readings, deployment) = (&variant.readings(drill.event), &variant.deployment);
     readings.first()?;
     let (event, described, fault_s) = (drill.event, describe(drill.event), drill.hold.0.as_secs_f64());
-    let added_s = variant
-        .takeover
-        .get()
-        .filter(|_| !KEEP_THE_LEADER.contains(&event))
-        .map_or(0.0, |takeover| takeover.added_s);
+    let added_s =
+        variant.takeover.get().filter(|_| !described.keeps_leader).map_or(0.0, |takeover| takeover.added_s);
     let measured_s =
         Spread::from_samples(&Vec::from_iter(readings.iter().map(|run| run.outage_s() + added_s)));
     let (paged, mut blockers) = (paged(readings), blockers(event, readings, deployment));
-    if variant.loses_quorum() && LOSSES_OF_A_NODE.contains(&event) {
+    if variant.loses_quorum() && described.loses_voter {
         blockers = vec![(Blocker::Cluster, 1.0)];
     }
     let share = blockers.iter().map(|(_, share)| *share).fold(0.0, f64::max);

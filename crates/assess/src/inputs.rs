@@ -93,7 +93,8 @@ pub fn limits(deployment: &Deployment) -> Vec<String> {
         ),
         (
             true,
-            "Links are cut by TCP proxies. A network that drops packets can add some seconds to a failover.",
+            "Links are cut inside this machine, and each drill's report says how. A real network can add \
+             some seconds to a failover.",
         ),
         (has_kms, "A transit server on this machine stood in for your KMS."),
         (

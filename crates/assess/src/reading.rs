@@ -1,7 +1,7 @@
 //! What clients felt in one run of a drill, taken from the judge's result.
 
 use crate::assessment::{Metric, Paged};
-use crate::events::{WITHOUT_FILES, describe};
+use crate::events::describe;
 use crate::plan::{BALANCER, Drill, Plan, SCRAPE_FILE};
 use std::path::PathBuf;
 use vaultquake_driver::laboratory::LaboratoryRun;
@@ -120,7 +120,7 @@ impl Reading {
             remedy: Remedy::AnotherRun,
         };
         let direct = meter.route("leader").ok_or_else(|| unmeasured("the leader"))?;
-        let has_route = drill.event != Event::Rollout && !WITHOUT_FILES.contains(&drill.event);
+        let has_route = drill.event != Event::Rollout && !describe(drill.event).is_without_files;
         let entrance = if plan.has_entrance && has_route {
             meter.route(&format!("service:{BALANCER}"))
         } else {

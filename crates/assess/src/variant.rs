@@ -1,7 +1,7 @@
 //! One version of the user's files, with its drills and what they have shown so far.
 
 use crate::assessment::{Metric, NotRun, Paged, Takeover};
-use crate::events::{OF_UPKEEP, WITHOUT_FILES};
+use crate::events::describe;
 use crate::plan::{Plan, Setting};
 use crate::reading::Reading;
 use std::collections::{BTreeMap, BTreeSet};
@@ -78,7 +78,7 @@ impl Variant {
 
     /// Whether a finding has named the cause of what this drill is meant to show.
     pub fn foresees(&self, event: Event) -> bool {
-        (OF_UPKEEP.contains(&event) || event == Event::ZoneLost)
+        (describe(event).is_upkeep || event == Event::ZoneLost)
             && self.deployment.findings.iter().any(|finding| finding.shown_by == Some(event))
     }
 
@@ -149,8 +149,11 @@ impl Variant {
 
     /// Whether the files are known not to work while the first node of this drill leads.
     pub fn cannot_set_up(&self, event: Event) -> bool {
-        let first_host =
-            self.plan.drill(event).filter(|_| !WITHOUT_FILES.contains(&event)).map(|drill| drill.first_host);
+        let first_host = self
+            .plan
+            .drill(event)
+            .filter(|_| !describe(event).is_without_files)
+            .map(|drill| drill.first_host);
         self.confirmed_failures().iter().any(|failed| Some(failed.first_host) == first_host)
     }
 

@@ -1,19 +1,22 @@
 //! The hosts of a drill, as its file lists them.
 
+use serde_json::{Value, json};
 use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::NodeHost;
-use vaultquake_scenario::{Node, map};
+use vaultquake_scenario::Node;
 
 pub use vaultquake_driver::twin::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
 
-/// The key `server` of a drill.
+const INLINE_CHARACTERS_MAX: usize = 80;
+
+/// The key `server` of a drill, as lines of YAML.
 pub fn server_key(
     deployment: &Deployment,
     event: Event,
     first_host: u8,
     present: &[GivenHost],
     next: &[GivenHost],
-) -> Node {
+) -> String {
     let first = Vec::from_iter(present[0].files.iter().map(|file| &file.name));
     let mut hosts = Vec::new();
     let named = |files: Option<&Vec<GivenFile>>| {
@@ -30,9 +33,24 @@ pub fn server_key(
             supervisor: super::upkeep::supervisor(event, deployment, host.supervisor),
             ..host
         };
-        hosts.push(Node::quoted(&host.to_entry()));
+        hosts.push(host.to_entry());
     }
-    map! { "config" => first, "first_host" => first_host }.with("hosts", Node::List(hosts))
+    format!(
+        "server:{}\n",
+        yaml(&json!({ "config": first, "first_host": first_host, "hosts": hosts }), "\n  ")
+    )
+}
+
+/// A short value stays JSON, in which the user's text has quotes. Each part of a long one follows a `line_start`.
+fn yaml(value: &Value, line_start: &str) -> String {
+    let (inline, deeper) = (format!(" {value}"), format!("{line_start}  "));
+    let item = |item| format!("{line_start}- {}", yaml(item, &deeper).trim_start());
+    let entry = |(key, value)| format!("{line_start}{}:{}", Node::from(json!(key)), yaml(value, &deeper));
+    match value {
+        Value::Array(items) if inline.len() > INLINE_CHARACTERS_MAX => items.iter().map(item).collect(),
+        Value::Object(entries) if inline.len() > INLINE_CHARACTERS_MAX => entries.iter().map(entry).collect(),
+        _ => inline,
+    }
 }
 
 #[cfg(test)]
@@ -47,9 +65,8 @@ mod tests {
         let given = Vec::from_iter(hosts.iter().flat_map(|host| &host.files));
         let mut differences = process_differences(&hosts);
         differences.extend(given.iter().flat_map(|file| file.edited.differences(&file.edited.text)));
-        let text = given
-            .iter()
-            .fold(server_key(&deployment, Event::LeaderLost, 1, &hosts, &[]).to_string(), |all, file| {
+        let text =
+            given.iter().fold(server_key(&deployment, Event::LeaderLost, 1, &hosts, &[]), |all, file| {
                 all + &file.edited.text
             });
         let decisive = differences.into_iter().filter(|difference| difference.can_change_result);
@@ -69,13 +86,7 @@ mod tests {
         let (text, decisive) = planned(&[RAFT, ("bao.service", unit)]);
         assert_has(
             &text,
-            &[
-                r#""starts":5"#,
-                r#""emptied":["/run/bao"]"#,
-                r#""read_only":["/"]"#,
-                "RAFT_PATH",
-                "level=warn",
-            ],
+            &[r#""starts":5"#, r#"emptied: ["/run/bao"]"#, r#"read_only: ["/"]"#, "RAFT_PATH", "level=warn"],
         );
         assert_eq!(decisive, []);
         let (_, decisive) = planned(&[RAFT, ("bao.service", &unit.replace("notify", "forking"))]);
@@ -89,6 +100,7 @@ mod tests {
                       ha: { enabled: true, raft: { enabled: true } }\n";
         let (text, decisive) = planned(&[("values.yaml", values)]);
         assert_has(&text, &["https://vault-2.vault-internal:8201", "vault-active", "standbyok", "max_delay"]);
+        assert!(text.lines().all(|line| line.len() < 160), "{text}");
         assert_eq!(decisive, []);
     }
 
@@ -98,7 +110,7 @@ mod tests {
                         listener \"tcp\" {\naddress = \"{{ ip }}:8200\"\ntls_disable = true\n}\n\
                         cluster_addr = \"https://{{ ip }}:8201\"\n";
         let (text, decisive) = planned(&[("vault.hcl.j2", template)]);
-        assert_has(&text, &["https://10.231.88.1:8201", "0.0.0.0:8200", r#""guessed":true"#]);
+        assert_has(&text, &["https://10.231.88.1:8201", "0.0.0.0:8200", "guessed"]);
         assert!(matches!(&decisive[..], [(_, lines)] if *lines == [3]), "{decisive:?}");
     }
 }

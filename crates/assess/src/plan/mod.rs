@@ -19,7 +19,7 @@ pub use running::differences as unread_of_cluster;
 
 use crate::assessment::NotRun;
 use crate::equipment::Equipment;
-use crate::events::WITHOUT_FILES;
+use crate::events::describe;
 use crate::words::listed;
 use choice::Choice;
 use given::GivenHost;
@@ -103,7 +103,7 @@ impl Plan {
                     // A guard must be alike in all variants.
                     let is_fixed = event == Event::PowerLoss || Event::GUARDS.contains(&event);
                     let turn = if is_fixed { 0 } else { turns.next().unwrap_or(0) };
-                    let text = if WITHOUT_FILES.contains(&event) {
+                    let text = if describe(event).is_without_files {
                         running::without_files(&writer, event, &fault)
                     } else {
                         writer.scenario(event, &fault, turn + 1, &[])

@@ -4,7 +4,7 @@ use super::choice::Fault;
 use super::given::{GivenHost, server_key};
 use super::route::ClientRoute;
 use super::{BALANCER, Setting, alerts, storage, upkeep};
-use crate::events::{FAILOVERS, OF_UPKEEP, describe};
+use crate::events::describe;
 use crate::words::capitalised;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -90,9 +90,7 @@ impl Writer<'_> {
     pub fn scenario(&self, event: Event, fault: &Fault, first_host: u8, next: &[GivenHost]) -> String {
         let subject = capitalised(describe(event).subject);
         let summary = format!("{subject} loses no acknowledged write, and the cluster recovers.");
-        let mut file = head(event, &summary, BLUEPRINT)
-            .with("server", server_key(self.deployment, event, first_host, self.hosts, next))
-            .with("autopilot", self.autopilot(event));
+        let mut file = head(event, &summary, BLUEPRINT).with("autopilot", self.autopilot(event));
         let synchronous = self.deployment.operations.synchronous_commit.as_ref();
         if storage(self.deployment) == Storage::Postgresql && synchronous.is_some_and(|it| !it.value) {
             let options = json!({ "synchronous_commit": "off" });
@@ -104,7 +102,7 @@ impl Writer<'_> {
         } else if event == Event::LogRotated {
             expected.push(InvariantId::AuditComplete.name());
         }
-        if let Some(limit) = self.deployment.promises.failover.filter(|_| FAILOVERS.contains(&event)) {
+        if let Some(limit) = self.deployment.promises.failover.filter(|_| describe(event).is_failover) {
             let (id, target) = (ObjectiveId::FailoverRto.name(), format!("<= {} s", limit.0.as_secs_f64()));
             objectives.push(map! { "id" => id, "target" => target, "source" => "your files" });
             expected.push(id);
@@ -121,7 +119,7 @@ impl Writer<'_> {
         file.set("timeline", timeline(&fault.steps));
         if let Some(rules) = self.rules.filter(|_| {
             !matches!(event, Event::RollingRestart | Event::Rollout | Event::SlowLink | Event::LeaderSlow)
-                && !OF_UPKEEP.contains(&event)
+                && !describe(event).is_upkeep
         }) {
             file.set("alerts", alerts::key(rules));
         }
@@ -129,6 +127,7 @@ impl Writer<'_> {
         let hold = Span::from_secs(if event == Event::LogRotated { 8 } else { 4 });
         file.set("recovery", map! { "within" => self.setting.timing.recovery(), "hold" => hold });
         file.with("expect", json!(expected).into()).to_file(&Notes::default())
+            + &server_key(self.deployment, event, first_host, self.hosts, next)
     }
 
     /// Writes keep their connections, and each read opens a new one, because a balancer treats the two differently.

@@ -6,7 +6,7 @@
 use super::Drill;
 use super::choice::Choice::{self, Impossible, NotNeeded};
 use super::choice::{Fault, at, healed_after, node, step};
-use crate::events::{WITHOUT_FILES, describe};
+use crate::events::describe;
 use vaultquake_intake::{AuditDevice, Deployment, Event, RotationEffect};
 use vaultquake_model::{
     Autopilot, FaultKind, FileDifference, SealToken, Span, Step, Supervisor, Target, When, Workload,
@@ -120,7 +120,7 @@ pub fn supervisor(event: Event, deployment: &Deployment, mut supervisor: Supervi
 pub fn differences(&Drill { event, .. }: &Drill, deployment: &Deployment) -> Vec<FileDifference> {
     let (operations, subject) = (&deployment.operations, describe(event).subject);
     let mut all = Vec::new();
-    if WITHOUT_FILES.contains(&event) {
+    if describe(event).is_without_files {
         let done =
             format!("The drill of {subject} had your storage, timers and autopilot, and none of your files.");
         all.push(FileDifference::minor(done, "what your balancer, your clients and a new machine do then"));

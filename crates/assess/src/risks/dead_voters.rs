@@ -1,7 +1,7 @@
 //! Adds to the risk of dead voters what its drills have shown.
 
 use crate::assessment::{Comparison, Forecast, Metric, Outcome, Risk, TriedFix};
-use crate::events::LOSSES_OF_A_NODE;
+use crate::events::describe;
 use crate::variant::Variant;
 use crate::words::duration;
 use vaultquake_intake::{Code, Event};
@@ -17,7 +17,7 @@ pub fn add_evidence(risks: &mut [Risk], variant: &Variant, forecast: &Forecast) 
     risk.events.push(Event::DeadVoters);
     risk.evidence.push(reading.run.join("report.html"));
     if variant.loses_quorum() {
-        let costs = forecast.events.iter().filter(|cost| LOSSES_OF_A_NODE.contains(&cost.event));
+        let costs = forecast.events.iter().filter(|cost| describe(cost.event).loses_voter);
         risk.month_s = costs.map(|cost| cost.month_s.typical).sum();
     }
 }

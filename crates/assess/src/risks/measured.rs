@@ -2,7 +2,7 @@
 
 use super::client_risk;
 use crate::assessment::{EventCost, Forecast, Metric, Paged, Risk, Spread};
-use crate::events::{FAILOVERS, describe};
+use crate::events::describe;
 use crate::forecast::{Blocker, blockers, is_restarted, person_s};
 use crate::reading::ClientFailure;
 use crate::variant::Variant;
@@ -294,7 +294,7 @@ fn returning_client(client: &Client, variant: &Variant, forecast: &Forecast) -> 
 fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let deployment = &variant.deployment;
     let ends_by_itself = |cost: &&EventCost| {
-        FAILOVERS.contains(&cost.event)
+        describe(cost.event).is_failover
             && variant.readings(cost.event).iter().any(|it| it.entrance.lasting_share == 0.0)
     };
     let costs = Vec::from_iter(forecast.events.iter().filter(ends_by_itself));
@@ -329,8 +329,10 @@ const FAST_FAILOVER_S: f64 = 6.0;
 
 fn costly(forecast: &Forecast) -> impl Iterator<Item = Risk> {
     let is_costly = |cost: &&EventCost| cost.month_s.typical >= BUDGET_SHARE_MIN * forecast.budget_s;
-    let others =
-        forecast.events.iter().filter(|cost| cost.needs_person.is_none() && !FAILOVERS.contains(&cost.event));
+    let others = forecast
+        .events
+        .iter()
+        .filter(|cost| cost.needs_person.is_none() && !describe(cost.event).is_failover);
     others.filter(is_costly).map(|cost| {
         let what = format!(
             "{} stops the service for {}. At {} a month, that is {:.0} % of the budget.",

@@ -53,7 +53,8 @@ pub fn compare(assumptions: &Assumptions, config: &NodeConfig) -> Result<()> {
         let is_region = matches!(Vec::from_iter(key.region.split('-'))[..], [_, .., direction, number]
             if DIRECTIONS.split(' ').any(|known| known == direction)
                 && matches!(number.as_bytes(), [b'1'..=b'9']));
-        if !is_region && key.endpoint.contains(".amazonaws.") {
+        // A region that no file decides has got a stand-in, which is a difference of its own.
+        if !is_region && !key.region.contains("stand-in") && key.endpoint.contains(".amazonaws.") {
             assumptions.decisive(
                 "The seal's region was created, although AWS has none like it.",
                 "whether it exists",
