@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use vaultquake_input::line_and_message;
-use vaultquake_model::{CaseResult, ONLY, Server};
+use vaultquake_model::{CaseResult, ONLY, ReleaseMatch, ReleaseMatcher, Server};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -97,15 +97,14 @@ impl Divergences {
 
     /// The reason, if the difference is listed for this server or the server inherits it.
     pub(crate) fn listed_or_inherited(&self, case: &str, server: &Server) -> Option<String> {
-        let mut of_case = self.divergences.iter().filter(|known| known.case == case);
-        if let Some(accepted) =
-            of_case.find(|it| it.listed().any(|(product, seen)| server.is_only(product, seen)))
-        {
-            return Some(accepted.reason.clone());
-        }
-        match server.inherits_from(self.divergences.iter().flat_map(Divergence::listed)) {
-            Some(older) => Some(CaseResult::inherited_reason(&older.version, self.expected(case, &older)?)),
-            None => self.expected(case, server).map(str::to_owned),
+        let matcher = ReleaseMatcher::new(server, self.divergences.iter().flat_map(Divergence::listed));
+        let of_case = self.divergences.iter().filter(|known| known.case == case);
+        let matches = of_case.filter_map(|known| Some((matcher.find(known.listed())?, &known.reason)));
+        let ((how, version), reason) = matches.min_by_key(|((how, _), _)| *how)?;
+        match how {
+            ReleaseMatch::Only | ReleaseMatch::Listed => Some(reason.clone()),
+            ReleaseMatch::Inherited => Some(CaseResult::inherited_reason(&version, reason)),
+            ReleaseMatch::Earlier => None,
         }
     }
 }

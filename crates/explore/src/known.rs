@@ -1,9 +1,8 @@
 //! Recognises the findings of `known.yaml`.
 
-use crate::reproduction::narrative;
 use serde::Deserialize;
 use std::sync::LazyLock;
-use vaultquake_model::{Server, fits_glob};
+use vaultquake_model::{ReleaseMatcher, Server, fits_glob};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -21,9 +20,11 @@ static KNOWN: LazyLock<Vec<Known>> = LazyLock::new(|| {
 
 /// `vanishes_without` tries the finding without its refused requests to the paths of a glob.
 pub fn cause(id: &str, server: &Server, vanishes_without: impl FnOnce(&str) -> bool) -> Option<&'static str> {
-    let release = narrative::name(server);
-    let any_fits = |patterns: &[String], text: &str| patterns.iter().any(|pattern| fits_glob(pattern, text));
-    let known = KNOWN.iter().find(|known| any_fits(&known.ids, id) && any_fits(&known.servers, &release))?;
+    let known = KNOWN.iter().find(|known| {
+        let releases = known.servers.iter().map(|name| name.split_once('@').unwrap_or((name, "*")));
+        known.ids.iter().any(|pattern| fits_glob(pattern, id))
+            && ReleaseMatcher::new(server, []).find(releases).is_some()
+    })?;
     known.needs_refused.as_deref().is_none_or(vanishes_without).then_some(&known.cause)
 }
 

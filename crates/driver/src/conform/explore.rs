@@ -66,8 +66,10 @@ fn subjects(args: &ConformOptions, console: &Console) -> Result<Vec<Subject>, Co
         let choice = ServerChoice { server: server.clone(), allow_unpinned: args.allow_unpinned };
         let binary = server_binary(&choice, &mut |text| console.line(text))?;
         let server = Server { product: binary.product.to_string(), version: binary.version };
-        let accepted =
-            accepted.iter().filter(|(_, named, _)| server.is_release(&named.product, &named.version));
+        let matcher = vaultquake_model::ReleaseMatcher::new(&server, []);
+        let accepted = accepted
+            .iter()
+            .filter(|(_, named, _)| matcher.find([(&*named.product, &*named.version)]).is_some());
         let accepted = accepted.map(|(id, _, reason)| (id.clone(), reason.clone())).collect();
         Ok(Subject { server, program: binary.path.canonicalize().map_err(CommandError::setup)?, accepted })
     };

@@ -6,8 +6,8 @@ use super::{Checked, finding_conditions};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    AND_EARLIER, FindingConditions, InheritedFinding, InvariantMetrics, InvariantRow, KnownFinding, RunInfo,
-    Server, Verdict, Version, Violation,
+    FindingConditions, InheritedFinding, InvariantMetrics, InvariantRow, KnownFinding, ReleaseMatch,
+    ReleaseMatcher, RunInfo, Server, Verdict, Violation,
 };
 
 /// A longer list is cut, and the note says by how much. This keeps reports readable and results small.
@@ -41,26 +41,21 @@ impl<'a> KnownFindings<'a> {
         valid: bool,
         fits: impl Fn(&FindingConditions, &Violation) -> bool + 'a,
     ) -> Self {
-        let listed = || {
-            info.known_findings.iter().flat_map(|finding| {
-                finding.versions.iter().map(|version| (finding.server.as_str(), version.as_str()))
-            })
-        };
         let servers = info.servers();
-        let older: Vec<_> =
-            servers.all().iter().filter_map(|server| server.inherits_from(listed())).collect();
         let (mut findings, mut inherited, mut optional) = (Vec::new(), BTreeMap::new(), Vec::new());
         for finding in &info.known_findings {
-            if servers.all().iter().any(|server| finding.applies_to(server)) {
-                findings.push(finding);
-            } else if let Some(older) = older.iter().find(|older| finding.concerns(older)) {
-                findings.push(finding);
-                inherited.insert(finding.id.as_str(), older.version.clone());
-            } else if let Some(later) = later_release(finding, &info.server) {
-                findings.push(finding);
-                inherited.insert(finding.id.as_str(), later.to_owned());
-                optional.push(finding.id.as_str());
-            }
+            let find = |server: &Server| {
+                ReleaseMatcher::new(server, info.known_findings.iter().flat_map(KnownFinding::releases))
+                    .find(finding.releases())
+                    .filter(|(how, _)| *how != ReleaseMatch::Earlier || *server == info.server)
+            };
+            let Some((how, version)) = servers.all().iter().filter_map(find).min_by_key(|(how, _)| *how)
+            else {
+                continue;
+            };
+            findings.push(finding);
+            inherited.extend((how >= ReleaseMatch::Inherited).then_some((finding.id.as_str(), version)));
+            optional.extend((how == ReleaseMatch::Earlier).then_some(finding.id.as_str()));
         }
         Self { findings, inherited, optional, scenario: &info.scenario.name, valid, fits: Box::new(fits) }
     }
@@ -68,15 +63,6 @@ impl<'a> KnownFindings<'a> {
     fn excuses(&self, finding: &KnownFinding, violation: &Violation) -> bool {
         finding.describes(violation) && (self.fits)(&finding.when, violation)
     }
-}
-
-/// The first listed release of a finding that earlier ones may have too, if the server is one of those.
-fn later_release<'f>(finding: &'f KnownFinding, server: &Server) -> Option<&'f str> {
-    let (first, name) =
-        finding.versions.iter().filter_map(|name| Some((Version::parse(name)?, name))).min()?;
-    let reaches_back =
-        finding.server == server.product && finding.versions.iter().any(|name| name == AND_EARLIER);
-    (reaches_back && first > Version::parse(&server.version)?).then_some(name)
 }
 
 /// Makes a row from the result of a checker, and counts the violations that are not known.
@@ -272,7 +258,9 @@ mod tests {
 
     #[test]
     fn an_earlier_release_may_show_a_finding_that_says_so_and_need_not() {
-        let with = |summaries| row(summaries, of_versions(&["2.8.0", AND_EARLIER]), Verdict::Pass).0;
+        let with = |summaries| {
+            row(summaries, of_versions(&["2.8.0", vaultquake_model::AND_EARLIER]), Verdict::Pass).0
+        };
         assert_eq!(
             (with(&["both answer"]).verdict, with(&["something else"]).verdict),
             (Verdict::Pass, Verdict::Fail)

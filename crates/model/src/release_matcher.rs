@@ -1,9 +1,9 @@
-//! What a file of known differences or findings says about a version that it does not list.
+//! Decides whether an entry holds for a server: in known findings, known divergences, the findings of `explore` and `--accept`.
 //!
 //! A new release takes the place of the newest listed version before it, and inherits exactly the entries of that one.
 //! An entry that names only older versions was fixed in between, so it is not inherited and its return fails.
 
-use crate::{Server, Version};
+use crate::{Server, Version, fits_glob};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -17,13 +17,57 @@ pub const ONLY: &str = "only ";
 /// Among the versions of a known finding: it is no news on an earlier release either, although nobody has looked there.
 pub const AND_EARLIER: &str = "and earlier";
 
-impl Server {
-    /// Whether a version of an entry names this server with [`ONLY`].
-    #[doc(hidden)]
-    pub fn is_only(&self, product: &str, version: &str) -> bool {
-        version.strip_prefix(ONLY).is_some_and(|version| self.is_release(product, version))
+/// Why an entry holds for a server. The closest match comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ReleaseMatch {
+    Only,
+    Listed,
+    Inherited,
+    /// The entry has [`AND_EARLIER`], and the server is older than all its releases.
+    Earlier,
+}
+
+/// A product and a version, as an entry names them. `*` stands for any characters, in the formats that allow it.
+type Named<'e> = (&'e str, &'e str);
+
+pub struct ReleaseMatcher<'s> {
+    server: &'s Server,
+    predecessor: Option<Server>,
+}
+
+impl<'s> ReleaseMatcher<'s> {
+    /// `listed` are the releases of all entries of the file. Without any, nothing is inherited.
+    pub fn new<'e>(server: &'s Server, listed: impl IntoIterator<Item = Named<'e>>) -> Self {
+        Self { server, predecessor: server.inherits_from(listed) }
     }
 
+    /// How the releases of one entry match, and the version on which its finding was seen.
+    pub fn find<'e>(&self, releases: impl IntoIterator<Item = Named<'e>>) -> Option<(ReleaseMatch, String)> {
+        let Self { server, predecessor } = self;
+        let of_product = releases.into_iter().filter(|(product, _)| fits_glob(product, &server.product));
+        let versions = Vec::from_iter(of_product.map(|(_, version)| version));
+        let names = |server: &Server, prefix: &str| {
+            let mut named = versions.iter().filter_map(|version| version.strip_prefix(prefix));
+            named.any(|version| {
+                server.is_release(&server.product, version) || fits_glob(version, &server.version)
+            })
+        };
+        if names(server, ONLY) {
+            Some((ReleaseMatch::Only, server.version.clone()))
+        } else if names(server, "") {
+            Some((ReleaseMatch::Listed, server.version.clone()))
+        } else if let Some(older) = predecessor.as_ref().filter(|older| names(older, "")) {
+            Some((ReleaseMatch::Inherited, older.version.clone()))
+        } else {
+            let (first, name) =
+                versions.iter().filter_map(|name| Some((Version::parse(name)?, *name))).min()?;
+            let is_earlier = versions.contains(&AND_EARLIER) && first > Version::parse(&server.version)?;
+            is_earlier.then(|| (ReleaseMatch::Earlier, name.to_owned()))
+        }
+    }
+}
+
+impl Server {
     /// The listed server whose entries this one inherits. `listed` are the product and version of all entries of a
     /// file. `None` if this one is listed itself, or is neither newer than all nor a later release of a listed series.
     pub fn inherits_from<'a>(&self, listed: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Server> {
@@ -91,6 +135,23 @@ mod tests {
         assert_eq!(from("2.0.1", &["1.19.0", "1.21"]).as_deref(), Some("1.21"));
         assert_eq!(from("2.0.1", &["1.21.4", "only 2.0.0", "only 2.0.1"]).as_deref(), Some("1.21.4"));
         assert_eq!(from("2.0.2", &["1.21.4", "fixed in 2.0.1"]).as_deref(), Some("2.0.1"));
+    }
+
+    #[test]
+    fn an_entry_holds_for_the_releases_that_it_names_and_for_their_heirs() {
+        let server = Server { product: "vault".into(), version: "1.21.5".into() };
+        let matcher = ReleaseMatcher::new(&server, [("vault", "1.19.0"), ("vault", "1.21.4")]);
+        for (versions, expected) in [
+            ("only 1.21.5", Some(ReleaseMatch::Only)),
+            ("1.*", Some(ReleaseMatch::Listed)),
+            ("1.21.4", Some(ReleaseMatch::Inherited)),
+            ("2.0.1,and earlier", Some(ReleaseMatch::Earlier)),
+            ("2.0.1,only 1.21.4", None),
+            ("1.19.0,fixed in 1.21.4,and earlier", None),
+        ] {
+            let of = |product| matcher.find(versions.split(',').map(|version| (product, version)));
+            assert_eq!((of("vault").map(|(how, _)| how), of("openbao")), (expected, None), "{versions}");
+        }
     }
 
     #[test]
