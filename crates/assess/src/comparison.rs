@@ -6,13 +6,12 @@
 use crate::assessment::{Comparison, Metric, Outcome, Spread};
 use crate::variant::Variant;
 use crate::words::duration;
+use std::cmp::Ordering;
 use vaultquake_intake::Event;
+use vaultquake_judge::compare::{CHANCE_MAX, chance};
 
 pub const PAIRS_MIN: usize = 3;
 pub const PAIRS_MAX: usize = 5;
-/// By the smaller number of runs: the share of pairs that may be the other way round at a one-sided level of 5 %. These are the
-/// critical values of Mann and Whitney's U.
-const CONTRARY_SHARE_MAX: [(usize, f64); 3] = [(PAIRS_MAX, 4.0 / 25.0), (4, 1.0 / 16.0), (PAIRS_MIN, 0.0)];
 /// A time must differ by this share of the longer one, and by this many seconds.
 const SHARE_MIN: f64 = 0.25;
 const SECONDS_MIN: f64 = 2.0;
@@ -52,12 +51,12 @@ fn outcome(metric: &Metric, before: &[f64], after: &[f64]) -> Outcome {
     if !matters {
         return Outcome::Same;
     }
-    let pairs = before.iter().flat_map(|old| after.iter().map(move |new| new.total_cmp(old)));
-    let worse_share = pairs.map(|order| f64::from(order as i8 + 1) / 2.0).sum::<f64>()
-        / (before.len() * after.len()) as f64;
-    match CONTRARY_SHARE_MAX.iter().find(|(runs, _)| before.len().min(after.len()) >= *runs) {
-        Some((_, most)) if worse_share <= *most => Outcome::Better,
-        Some((_, most)) if 1.0 - worse_share <= most + f64::EPSILON => Outcome::Worse,
+    // The level is one-sided, except where the sides share a value: with so few runs, ties make the test too bold.
+    let level = if before.iter().any(|value| after.contains(value)) { CHANCE_MAX } else { 2.0 * CHANCE_MAX };
+    let is_clear = before.len().min(after.len()) >= PAIRS_MIN && chance(before, after) < level;
+    match new.typical.total_cmp(&old.typical) {
+        Ordering::Less if is_clear => Outcome::Better,
+        Ordering::Greater if is_clear => Outcome::Worse,
         _ => Outcome::Unclear,
     }
 }
@@ -157,5 +156,15 @@ mod tests {
         assert_eq!(outcome(&Metric::LostWrites, &[0.0; 3], &[0.0, 0.0, 2.0]), Unclear);
         assert_eq!(outcome(&Metric::LostWrites, &[3.0, 1.0, 8.0], &[0.0; 3]), Better);
         assert_eq!(outcome(&Metric::LostWrites, &[0.0], &[0.0]), Same);
+        for (runs, losses, expected) in
+            [(3, 2, Unclear), (3, 3, Worse), (4, 3, Unclear), (5, 3, Unclear), (5, 4, Worse)]
+        {
+            let after = Vec::from_iter((0..runs).map(|run| f64::from(run < losses)));
+            assert_eq!(
+                outcome(&Metric::LostWrites, &vec![0.0; runs], &after),
+                expected,
+                "{losses} of {runs}"
+            );
+        }
     }
 }

@@ -1,10 +1,8 @@
 //! The lines in which two versions of a file differ, apart from comments, blank lines and layout.
 
+use similar::{Algorithm, DiffTag, capture_diff_slices};
 use std::path::Path;
 use vaultquake_input::client_path::is_in;
-
-/// Beyond so many pairs of lines, all between the first and the last change counts as changed.
-const PAIRS_MAX: usize = 16_000_000;
 
 #[derive(Clone, Debug)]
 pub struct Line {
@@ -84,45 +82,12 @@ fn words(line: &str, punctuation: &str) -> Vec<String> {
     words.into_iter().chain([word]).filter(|word| !word.trim().is_empty()).collect()
 }
 
-pub fn changed(mut old: &[Line], mut new: &[Line]) -> Vec<ChangedLine> {
-    while !old.is_empty() && old.first() == new.first() {
-        (old, new) = (&old[1..], &new[1..]);
-    }
-    while !old.is_empty() && old.last() == new.last() {
-        (old, new) = (&old[..old.len() - 1], &new[..new.len() - 1]);
-    }
-    let (mut found, mut from) = (Vec::new(), (0, 0));
-    for to in longest_common(old, new).into_iter().chain([(old.len(), new.len())]) {
-        found.extend(paired(&old[from.0..to.0], &new[from.1..to.1]));
-        from = (to.0 + 1, to.1 + 1);
-    }
-    found
-}
-
-/// The indices of a longest common subsequence.
-fn longest_common(old: &[Line], new: &[Line]) -> Vec<(usize, usize)> {
-    if old.len().saturating_mul(new.len()) > PAIRS_MAX {
-        return Vec::new();
-    }
-    let mut lengths = vec![vec![0_u16; new.len() + 1]; old.len() + 1];
-    for (row, before) in old.iter().enumerate().rev() {
-        for (column, after) in new.iter().enumerate().rev() {
-            let with_both = lengths[row + 1][column + 1] + u16::from(before == after);
-            lengths[row][column] = with_both.max(lengths[row + 1][column]).max(lengths[row][column + 1]);
-        }
-    }
-    let (mut common, mut row, mut column) = (Vec::new(), 0, 0);
-    while row < old.len() && column < new.len() {
-        if old[row] == new[column] {
-            common.push((row, column));
-            (row, column) = (row + 1, column + 1);
-        } else if lengths[row + 1][column] >= lengths[row][column + 1] {
-            row += 1;
-        } else {
-            column += 1;
-        }
-    }
-    common
+pub fn changed(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
+    let [before, after] =
+        [old, new].map(|lines| Vec::from_iter(lines.iter().map(|line| (&line.words, &line.parents))));
+    let hunks = capture_diff_slices(Algorithm::Myers, &before, &after);
+    let changes = hunks.iter().filter(|hunk| hunk.tag() != DiffTag::Equal);
+    changes.flat_map(|hunk| paired(&old[hunk.old_range()], &new[hunk.new_range()])).collect()
 }
 
 /// Finds out which of the new lines took the place of which old one.

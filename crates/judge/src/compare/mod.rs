@@ -19,4 +19,4 @@ pub(crate) mod two_sample;
 
 pub use metric_ranges::spreads;
 pub use trends::trends;
-pub use two_sample::{compare, obstacles, runs_needed};
+pub use two_sample::{CHANCE_MAX, chance, compare, obstacles, runs_needed};
