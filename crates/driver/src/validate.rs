@@ -24,6 +24,7 @@ use vaultquake_intake::{is_promises_file, read_promises};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{AttachFile, TLS_NOT_VERIFIED};
 use vaultquake_rehearsal::snapshot::look_into;
+use vaultquake_scenario::plan::Detail;
 use vaultquake_scenario::{self as scenario, FileKind};
 
 /// What a valid file is, or its errors.
@@ -86,6 +87,11 @@ pub fn validate(
     Exit::worst(exits)
 }
 
+/// `-v` shows the whole plan.
+fn detail() -> Detail {
+    if tracing::enabled!(tracing::Level::INFO) { Detail::Full } else { Detail::Outline }
+}
+
 fn valid(path: &Path, what: impl std::fmt::Display) -> String {
     format!("{}: valid, {what}", path.display())
 }
@@ -112,7 +118,7 @@ fn check_scenario(path: &Path, seed: Option<u64>) -> Checked {
     let planned = load_scenarios(&[path.to_owned()], None)?;
     check_runs(planned.iter().map(|planned| (planned, seed.or(planned.scenario.seed).unwrap_or(1))))?;
     let describe = |LoadedScenario { scenario, .. }: &LoadedScenario| {
-        format!("{}\n{}: valid, a scenario", scenario::plan::describe(scenario), scenario.name)
+        format!("{}\n{}: valid, a scenario", scenario::plan::describe_in(detail(), scenario), scenario.name)
     };
     Ok(planned.iter().map(describe).collect())
 }
@@ -134,7 +140,7 @@ fn check_suite(
     date: Option<jiff::civil::Date>,
     shard: Option<Shard>,
 ) -> Checked {
-    let (description, tonight) = suite::preview(path, seed, date, shard)?;
+    let (description, tonight) = suite::preview(path, seed, date, shard, detail())?;
     check_runs(tonight.iter().map(|(planned, seed)| (planned, *seed)))?;
     Ok(description)
 }

@@ -115,7 +115,7 @@ fn parse_and_check(source: &Source) -> Result<(Blueprint, RuleExtras), FileError
         let message = format!("this file is of kind `{}`, not a blueprint", shorten(&kind.value));
         return Err(source.at(kind.referenced, message, "write `kind: blueprint`".into()).into());
     }
-    let raw: RawBlueprint = yaml::parse(source)?;
+    let raw: RawBlueprint = yaml::parse_with_hints(source, crate::examples::BLUEPRINT)?;
     let mut checker = ErrorCollector::new(source);
     let blueprint = blueprint::check(&mut checker, &raw);
     checker.finish(blueprint)

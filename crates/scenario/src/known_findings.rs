@@ -108,7 +108,7 @@ fn resolve(source: &Source) -> Result<Vec<KnownFinding>, FileErrors> {
 }
 
 fn parse_and_check(source: &Source) -> Result<Vec<KnownFinding>, FileErrors> {
-    let raw: RawKnownFindings = yaml::parse(source)?;
+    let raw: RawKnownFindings = yaml::parse_with_hints(source, crate::examples::KNOWN_FINDINGS)?;
     let mut checker = ErrorCollector::new(source);
     checker.no_duplicates(raw.findings.iter().map(|finding| &finding.id), "finding");
     let findings: Vec<Option<KnownFinding>> =

@@ -26,6 +26,7 @@ mod diagnostic;
 mod emit;
 mod error_collector;
 mod estimate_duration;
+mod examples;
 mod file_kind;
 mod find_scenario_files;
 mod known_findings;

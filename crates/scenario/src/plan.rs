@@ -9,46 +9,64 @@ use vaultquake_model::{
     Scenario, Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
 };
 
+/// How much of a plan is shown.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Detail {
+    /// About one screen.
+    Outline,
+    Full,
+}
+
 /// Several lines of plain text, each with a line break at the end. Times count from the moment at which the cluster is
 /// ready.
 pub fn describe(scenario: &Scenario) -> String {
+    describe_in(Detail::Full, scenario)
+}
+
+pub fn describe_in(detail: Detail, scenario: &Scenario) -> String {
     let mut text = format!("{}: {}\n", scenario.name, scenario.summary);
-    section(&mut text, "cluster", cluster(scenario));
+    let mut add = |heading, entries| text += &section(detail, heading, entries);
+    add("cluster", cluster(scenario));
     let paths = scenario.deployment.config.iter().flat_map(|config| &config.paths);
-    section(&mut text, "server configuration", paths.map(|path| path.display().to_string()).collect());
-    section(&mut text, "phases", phases(scenario));
+    add("server configuration", paths.map(|path| path.display().to_string()).collect());
+    add("phases", phases(scenario));
     let mut loads: Vec<String> = (0..scenario.load.len()).map(|index| load(scenario, index)).collect();
     loads.extend(scenario.keys.map(|keys| format!("all loads share {keys} secrets")));
-    section(&mut text, "load", loads);
+    add("load", loads);
     let path = &scenario.deployment.client_path;
-    section(&mut text, "balancers", crate::emit::client_path::balancers(path));
-    section(&mut text, "clients", crate::emit::client_path::clients(path));
+    add("balancers", crate::emit::client_path::balancers(path));
+    add("clients", crate::emit::client_path::clients(path));
     let applications =
         path.applications.iter().map(|it| format!("{}: {} via {}", it.id, it.program.command[0], it.route));
-    section(&mut text, "applications", Vec::from_iter(applications));
-    section(&mut text, "timeline", timeline(scenario));
-    section(&mut text, "random faults", scenario.random.as_ref().map(random).unwrap_or_default());
-    section(&mut text, "alerts", alerts(scenario));
-    let (gating, shown) = judged(scenario);
-    section(&mut text, "expected (decides the verdict)", gating);
-    section(&mut text, "also judged and shown", shown);
-    section(&mut text, "overrides", overrides(scenario));
+    add("applications", Vec::from_iter(applications));
+    add("timeline", timeline(scenario));
+    add("random faults", scenario.random.as_ref().map(random).unwrap_or_default());
+    add("alerts", alerts(scenario));
+    let (gating, shown) = judged(scenario, detail);
+    add("expected (decides the verdict)", gating);
+    if detail == Detail::Outline {
+        return text + "-v also shows what else is judged, and what differs from the blueprint\n";
+    }
+    add("also judged and shown", shown);
+    add("overrides", overrides(scenario));
     let deviations = scenario.deviations_that_apply().into_iter();
     let deviations =
         deviations.map(|d| format!("{}\n  tested: {}\n  why: {}", d.documented, d.tested, d.why));
-    section(&mut text, "differences from the document", deviations.collect());
+    add("differences from the document", deviations.collect());
     text
 }
 
-/// A heading with its lines. Prints nothing if there are no lines.
-fn section(text: &mut String, heading: &str, entries: Vec<String>) {
-    if entries.is_empty() {
-        return;
+/// A heading with its lines. Empty if there are no lines.
+pub fn section(detail: Detail, heading: &str, entries: Vec<String>) -> String {
+    const OUTLINE_LINES_MAX: usize = 8;
+    let mut lines =
+        Vec::from_iter(entries.iter().flat_map(|entry| entry.lines()).map(|line| format!("  {line}\n")));
+    if detail == Detail::Outline && lines.len() > OUTLINE_LINES_MAX {
+        let hidden = lines.split_off(OUTLINE_LINES_MAX - 1).len();
+        lines.push(format!("  and {hidden} more, which -v shows\n"));
     }
-    let _ = writeln!(text, "\n{heading}");
-    for line in entries.iter().flat_map(|entry| entry.lines()) {
-        let _ = writeln!(text, "  {line}");
-    }
+    let gap = if detail == Detail::Full { "\n" } else { "" };
+    if lines.is_empty() { String::new() } else { format!("{gap}{heading}\n{}", lines.concat()) }
 }
 
 fn cluster(scenario: &Scenario) -> Vec<String> {
@@ -325,13 +343,14 @@ fn range(range: &SpanRange) -> String {
 }
 
 /// The rows that decide the verdict, and those that are only shown.
-fn judged(scenario: &Scenario) -> (Vec<String>, Vec<String>) {
+fn judged(scenario: &Scenario, detail: Detail) -> (Vec<String>, Vec<String>) {
     let actions = (!scenario.actions.is_empty()).then(|| {
         format!("{ACTIONS_ROW:<19} every action succeeds, or gets the status that the timeline names")
     });
     let own = scenario.own_expectations.iter().map(Assertion::words);
-    let gating = scenario.expect.iter().map(|id| promise(scenario, id)).chain(actions).chain(own).collect();
-    (gating, also_judged(scenario).iter().map(|id| promise(scenario, id)).collect())
+    let gating =
+        scenario.expect.iter().map(|id| promise(scenario, id, detail)).chain(actions).chain(own).collect();
+    (gating, also_judged(scenario).iter().map(|id| promise(scenario, id, detail)).collect())
 }
 
 /// The ids of the rows that a run is designed to judge although the scenario does not expect them. Chance can add one:
@@ -352,11 +371,11 @@ pub fn also_judged(scenario: &Scenario) -> Vec<String> {
         .collect()
 }
 
-fn promise(scenario: &Scenario, id: &str) -> String {
+fn promise(scenario: &Scenario, id: &str, detail: Detail) -> String {
     let objective = scenario.blueprint.objectives.iter().find(|objective| objective.id == id);
     if let Some(objective) = objective.filter(|_| !scenario.is_unpromised(id)) {
         let source = scenario.source_of_limit(objective);
-        let words = objective.words.as_ref().filter(|_| source == objective.source);
+        let words = objective.words.as_ref().filter(|_| detail == Detail::Full && source == objective.source);
         let words = words.map(|words| format!(": \"{words}\"")).unwrap_or_default();
         return format!("{id:<19} {:<11} {source}{words}", objective.target.to_string());
     }

@@ -87,7 +87,7 @@ fn parse_and_check(
 ) -> Result<Scenario, ScenarioErrors> {
     detect_server_config::refuse(source, "scenario", "leader-kill")?;
     refuse_other_kinds(source)?;
-    let mut raw: RawScenario = yaml::parse(source)?;
+    let mut raw: RawScenario = yaml::parse_with_hints(source, crate::examples::SCENARIO)?;
     crate::validate::maintenance::drain_means_the_balancer(&mut raw);
     let mut checker = ErrorCollector::new(source);
     checker.folder = working_folder(source, &raw);

@@ -1,20 +1,30 @@
 //! Finds the valid word that is most similar to an unknown one. Only compares strings.
 
-/// What other tools call a fault, and its name here.
-const OTHER_WORDS: [(&str, &str); 6] = [
-    ("skew", "clock"),
-    ("clock-skew", "clock"),
+use vaultquake_input::client_path::is_in;
+
+/// What other tools call a fault or a key, and its name here.
+const OTHER_WORDS: [(&str, &str); 10] = [
+    ("skew clock-skew", "clock"),
     ("crash", "kill"),
-    ("freeze", "pause"),
-    ("suspend", "pause"),
+    ("freeze suspend", "pause"),
     ("reboot", "restart"),
+    ("latency slow", "degrade"),
+    ("master primary", "leader"),
+    ("duration for heal", "heal_after"),
+    ("duration", "steady"),
+    ("description", "summary"),
+    ("faults steps", "timeline"),
 ];
 
 /// The word of `known` that is most similar to `word`; `None` if none is close.
 pub(super) fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let plain = simplify(word);
-    let same = OTHER_WORDS.iter().find(|(other, _)| *other == plain);
-    let plain = same.map_or(plain, |(_, ours)| (*ours).to_owned());
+    let known = Vec::from_iter(known);
+    if let Some((_, ours)) =
+        OTHER_WORDS.iter().find(|(others, ours)| is_in(others, &plain) && known.contains(ours))
+    {
+        return Some(ours);
+    }
     known
         .into_iter()
         .map(|candidate| (strsim::jaro_winkler(&plain, &simplify(candidate)), candidate))

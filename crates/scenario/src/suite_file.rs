@@ -55,7 +55,7 @@ fn resolve(source: &Source, paths: Paths) -> Result<(Suite, SuitePolicy), FileEr
 }
 
 fn parse_and_check(source: &Source, paths: Paths) -> Result<(Suite, SuitePolicy), FileErrors> {
-    let raw: RawSuite = yaml::parse(source)?;
+    let raw: RawSuite = yaml::parse_with_hints(source, crate::examples::SUITE)?;
     let mut checker = ErrorCollector::new(source);
     let suite = check(&mut checker, &raw, paths);
     let values = FailOn::ALL.map(|value| (value.name(), value));

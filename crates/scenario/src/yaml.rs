@@ -1,11 +1,12 @@
 //! Parses YAML into the raw types, and translates the parser's errors into plain words. Knows no file format of Vaultquake.
 
 use crate::diagnostic::Diagnostic;
-use crate::schema_values;
+use crate::examples::example;
 use crate::source_file::Source;
 use crate::spanned::Spanned;
 use crate::suggest::{list, nearest};
 use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_saphyr::granit_parser::{Event, Parser};
 use serde_saphyr::options::{DuplicateKeyPolicy, MergeKeyPolicy};
 use serde_saphyr::{Error, Location, Options};
 
@@ -15,6 +16,7 @@ pub(super) type Text = Spanned<String>;
 
 /// Files nest at most five levels when written by hand.
 const DEPTH_MAX: usize = 16;
+const SEE_SCHEMA: &str = "`vaultquake schema` describes every key";
 
 fn options() -> Options {
     serde_saphyr::options! {
@@ -40,15 +42,23 @@ fn options() -> Options {
 
 /// Parses one document. Reports invalid YAML first, then the first value that does not match the raw type.
 pub(super) fn parse<T: DeserializeOwned>(source: &Source) -> Result<T, Diagnostic> {
+    parse_with_hints(source, "")
+}
+
+/// `examples` are those for this kind of file.
+pub(super) fn parse_with_hints<T: DeserializeOwned>(
+    source: &Source,
+    examples: &'static str,
+) -> Result<T, Diagnostic> {
     let is_empty = source.text.lines().all(|line| line.trim().is_empty() || line.trim().starts_with('#'));
     if is_empty {
-        let help = "`vaultquake schema` describes what can stand in it";
+        let help = format!("begin with `{}`; {SEE_SCHEMA}", examples.lines().next().unwrap_or("name: …"));
         return Err(Diagnostic::of_file(&source.path, "the file is empty", help));
     }
     serde_saphyr::from_str_with_options(&source.text, options()).map_err(|error| {
         // The parser may report an unknown key before it reaches the unclosed bracket that caused it.
         let whole = serde_saphyr::from_str_with_options::<IgnoredAny>(&source.text, options());
-        explain(source, whole.err().filter(is_of_syntax).as_ref().unwrap_or(&error))
+        explain(source, whole.err().filter(is_of_syntax).as_ref().unwrap_or(&error), examples)
     })
 }
 
@@ -59,7 +69,8 @@ pub(super) fn parse_foreign<T: DeserializeOwned>(source: &Source) -> Result<Vec<
         duplicate_keys: DuplicateKeyPolicy::Error,
         with_snippet: false,
     };
-    serde_saphyr::from_multiple_with_options(&source.text, options).map_err(|error| explain(source, &error))
+    serde_saphyr::from_multiple_with_options(&source.text, options)
+        .map_err(|error| explain(source, &error, ""))
 }
 
 fn is_of_syntax(error: &Error) -> bool {
@@ -102,23 +113,29 @@ pub(super) fn listed_nodes(source: &Source) -> Option<Spanned<Vec<IgnoredAny>>> 
     parse::<Listed>(source).ok()?.nodes
 }
 
-fn explain(source: &Source, error: &Error) -> Diagnostic {
+fn explain(source: &Source, error: &Error, examples: &'static str) -> Diagnostic {
     if let Error::AliasError { error, .. } = error {
-        return explain(source, error);
+        return explain(source, error, examples);
     }
     if let Some(index) = source.text.lines().position(|line| line.starts_with("```")) {
         let (message, help) = ("this line is Markdown, not YAML", "remove the lines that begin with ```");
         return source.diagnostic(index + 1, 1, 3, message.into(), help.into());
     }
-    let (message, help) = describe_error(error, source.confidential);
     let mut location = error.location().unwrap_or(Location::UNKNOWN);
+    let mut path = keys_around(&source.text, location);
+    if let Error::SerdeMissingField { field, .. } = error {
+        path.push((*field).to_owned());
+    }
+    let example = example(examples, &path);
+    let (message, help) = describe_error(error, source.confidential, example);
     // The parser names the last key of the mapping. At the top level that can be any line of the file.
     if matches!(error, Error::SerdeMissingField { .. }) && location.column() == 1 {
         location = Location::UNKNOWN;
     }
     let mut diagnostic = source.at(location, message, help);
-    if diagnostic.help.is_empty() {
-        diagnostic.help = example_for(source, location);
+    if diagnostic.help.is_empty() && !examples.is_empty() {
+        diagnostic.help =
+            example.map_or(SEE_SCHEMA.into(), |example| format!("write for example `{example}`"));
     }
     let key = match error {
         Error::SerdeUnknownField { field, .. } => Some(field),
@@ -138,7 +155,7 @@ fn is_a_name(key: &str) -> bool {
 }
 
 /// Message and help text. The last arm handles errors that only a bug of the parser can cause.
-fn describe_error(error: &Error, confidential: bool) -> (String, String) {
+fn describe_error(error: &Error, confidential: bool, example: Option<&str>) -> (String, String) {
     let named = |key: &str| match confidential && !is_a_name(key) {
         true => String::new(),
         false => format!(" `{}`", shorten(key)),
@@ -147,14 +164,21 @@ fn describe_error(error: &Error, confidential: bool) -> (String, String) {
         Error::SerdeUnknownField { field, expected, .. } => {
             let help = match nearest(field, expected.iter().copied()) {
                 Some(near) => format!("did you mean `{near}`?"),
-                None => format!("possible keys: {}", list(expected.iter().copied())),
+                None => {
+                    let example = example.map(|example| format!("write for example `{example}`; "));
+                    format!(
+                        "{}possible keys: {}",
+                        example.unwrap_or_default(),
+                        list(expected.iter().copied())
+                    )
+                }
             };
             (format!("unknown key{}", named(field)), help)
         }
         Error::SerdeMissingField { field, .. } => {
-            let example =
-                schema_values::example(field).map(str::to_string).unwrap_or_else(|| format!("{field}: …"));
-            (format!("the key `{field}` is missing"), format!("add it, for example `{example}`"))
+            let help = example
+                .map_or(format!("add `{field}: …`"), |example| format!("add it, for example `{example}`"));
+            (format!("the key `{field}` is missing"), help)
         }
         Error::DuplicateMappingKey { key, .. } => {
             let key = key.as_deref().map(named).unwrap_or_default();
@@ -207,28 +231,34 @@ fn describe_error(error: &Error, confidential: bool) -> (String, String) {
     (message, help)
 }
 
-/// An example for the value at a location. Its key precedes it: `key: value`, or `key:` some lines above the entries of
-/// a list. If the location is the key itself, that key is used.
-fn example_for(source: &Source, location: Location) -> String {
-    let (Ok(line), Ok(column)) = (usize::try_from(location.line()), usize::try_from(location.column()))
-    else {
-        return String::new();
-    };
-    let Some(above) = line.checked_sub(1) else { return String::new() };
-    let is_key = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
-    let last_key = |text: &str| {
-        let (before, _) = text.rsplit_once(':')?;
-        let start = before.rfind(|c| !is_key(c)).map_or(0, |at| at + 1);
-        before.get(start..).and_then(schema_values::example)
-    };
-    let this_line = source.text.lines().nth(above).unwrap_or("");
-    let before: String = this_line.chars().take(column.saturating_sub(1)).collect();
-    let key: String = this_line.chars().skip(column.saturating_sub(1)).take_while(|c| is_key(*c)).collect();
-    let is_followed_by_colon = this_line.chars().nth(before.chars().count() + key.len()) == Some(':');
-    let own = if is_followed_by_colon { schema_values::example(&key) } else { None };
-    let nearest_above = || source.text.lines().take(above).filter_map(last_key).last();
-    let example = own.or_else(|| last_key(&before)).or_else(nearest_above);
-    example.map(|example| format!("write for example `{example}`")).unwrap_or_default()
+/// The keys in whose values a location lies, the outermost first.
+fn keys_around(text: &str, location: Location) -> Vec<String> {
+    enum Open {
+        List,
+        BeforeKey,
+        ValueOf(String),
+    }
+    let mut open = Vec::new();
+    for (event, span) in Parser::new_from_str(text).map_while(Result::ok) {
+        let start = (span.start.line() as u64, span.start.col() as u64 + 1);
+        let is_end = matches!(event, Event::MappingEnd | Event::SequenceEnd);
+        // A block ends where the next key begins.
+        if start >= (location.line(), location.column() + u64::from(is_end && span.is_empty())) {
+            break;
+        }
+        open.pop_if(|_| is_end);
+        match (event, open.last_mut()) {
+            (Event::MappingStart(..), _) => open.push(Open::BeforeKey),
+            (Event::SequenceStart(..), _) => open.push(Open::List),
+            (Event::Scalar(key, ..), Some(last @ Open::BeforeKey)) => *last = Open::ValueOf(key.to_string()),
+            (
+                Event::Scalar(..) | Event::Alias(_) | Event::MappingEnd | Event::SequenceEnd,
+                Some(last @ Open::ValueOf(_)),
+            ) => *last = Open::BeforeKey,
+            _ => {}
+        }
+    }
+    open.into_iter().filter_map(|open| if let Open::ValueOf(key) = open { Some(key) } else { None }).collect()
 }
 
 /// Translates messages of the YAML scanner that need an explanation.

@@ -32,12 +32,12 @@ use history::HistoryFile;
 use launcher::{Launcher, put_on_twin};
 use plan::{LoadedSuite, Night, Plan};
 use runner::SuiteRunner;
-use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
 use vaultquake_model::error::Result;
 use vaultquake_model::{FailOn, LeftOut, LeftOutFor, Product, Span, SuiteBackend, counted};
+use vaultquake_scenario::plan::{Detail, section};
 use vaultquake_scenario::{SUITE_TIME_MAX, is_suite, shipped_name};
 
 /// Runs the suite that the command line names. `None` if it names no suite.
@@ -189,9 +189,10 @@ pub(crate) fn preview(
     seed: Option<u64>,
     date: Option<jiff::civil::Date>,
     shard: Option<Shard>,
+    detail: Detail,
 ) -> Result<(String, Vec<(LoadedScenario, u64)>)> {
     let plan = LoadedSuite::read(path, &[])?.plan(Night::new(seed, date), shard)?;
-    Ok((describe(&plan), plan.tonight.into_iter().map(|entry| (entry.planned, entry.seed)).collect()))
+    Ok((describe(&plan, detail), plan.tonight.into_iter().map(|entry| (entry.planned, entry.seed)).collect()))
 }
 
 /// Rounded to whole seconds.
@@ -199,7 +200,7 @@ fn rounded(duration: Duration) -> Span {
     Span::from_secs(duration.as_secs_f64().round() as u64)
 }
 
-fn describe(plan: &Plan) -> String {
+fn describe(plan: &Plan, detail: Detail) -> String {
     let (run, left, takes) = plan.estimated_schedule();
     let Plan { suite, night, nights, .. } = plan;
     let mut text = format!("{}: {}\n", suite.name, suite.summary);
@@ -207,43 +208,23 @@ fn describe(plan: &Plan) -> String {
         Some(split) => format!("shard {} of all scenarios", split.shard),
         None => format!("a rotation takes {}", counted(*nights, "night")),
     };
-    let _ = writeln!(
-        text,
-        "\nnight {}, seeds from {}; {turns}\n\ntonight, about {} of {}",
-        night.number,
-        night.first_seed,
-        rounded(takes),
-        suite.within
-    );
-    for (start, entry) in &run {
+    text += &format!("\nnight {}, seeds from {}; {turns}\n", night.number, night.first_seed);
+    let runs = run.iter().map(|(start, entry)| {
         let (start, about) = (rounded(*start).to_string(), rounded(entry.estimate).to_string());
-        let _ =
-            writeln!(text, "  after {start:>7}  about {about:>6}  {:<16} {}", entry.item.group, entry.item);
+        format!("after {start:>7}  about {about:>6}  {:<16} {}", entry.item.group, entry.item)
+    });
+    text +=
+        &section(detail, &format!("tonight, about {} of {}", rounded(takes), suite.within), runs.collect());
+    let mut late = Vec::new();
+    for entry in left {
+        let about = rounded(entry.estimate).to_string();
+        let line = format!("about {about:>6}  {:<16} {}", entry.item.group, entry.item);
+        // A scenario is listed once, even if it was to run several times.
+        late.extend((!late.contains(&line)).then_some(line));
     }
-    if !left.is_empty() {
-        let _ = writeln!(text, "\nnot tonight: not enough time");
-        let mut listed = Vec::new();
-        for entry in left {
-            // Listed once, even if it was to run several times.
-            if listed.contains(&entry.item) {
-                continue;
-            }
-            listed.push(entry.item.clone());
-            let _ = writeln!(
-                text,
-                "  about {:>6}  {:<16} {}",
-                rounded(entry.estimate).to_string(),
-                entry.item.group,
-                entry.item
-            );
-        }
-    }
-    if !plan.left_out.is_empty() {
-        let unless = if plan.policy.uses_spare_time { ", unless time is left" } else { "" };
-        let _ = writeln!(text, "\nnot tonight: scheduled for another night{unless}");
-        for left in &plan.left_out {
-            let _ = writeln!(text, "  {:<16} {}; {}", left.item.group, left.item, left.why);
-        }
-    }
-    text
+    text += &section(detail, "not tonight: not enough time", late);
+    let unless = if plan.policy.uses_spare_time { ", unless time is left" } else { "" };
+    let later =
+        plan.left_out.iter().map(|left| format!("{:<16} {}; {}", left.item.group, left.item, left.why));
+    text + &section(detail, &format!("not tonight: scheduled for another night{unless}"), later.collect())
 }

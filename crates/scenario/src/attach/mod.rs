@@ -40,7 +40,7 @@ fn resolve(source: Source) -> Result<AttachFile, FileErrors> {
 }
 
 fn parse_and_check(source: &Source) -> Result<AttachFile, FileErrors> {
-    let raw: RawAttach = yaml::parse(source)?;
+    let raw: RawAttach = yaml::parse_with_hints(source, crate::examples::ATTACH)?;
     let mut checker = ErrorCollector::new(source);
     let file = check(&mut checker, &raw);
     checker.finish(file)

@@ -40,7 +40,8 @@ fn one(checker: &mut ErrorCollector, line: &Spanned<RawExpectation>, nodes: Opti
             None
         }
         (None, None) => {
-            let help = "add the path that is read, such as `read: new/a`";
+            let help = "add the path that is read, such as `read: new/a`; a limit belongs in \
+                        `objectives: [{ id: failover.mttr, target: \"< 30 s\" }]`";
             checker.error(line, "this expectation asks nothing", help);
             None
         }
