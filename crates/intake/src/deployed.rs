@@ -42,6 +42,8 @@ pub struct Deployed {
 }
 
 impl Deployed {
+    pub const STATEFUL_SET: &str = "a StatefulSet";
+
     pub fn new(by: &'static str, place: Place) -> Self {
         Self {
             by,

@@ -2,6 +2,7 @@
 
 use crate::tree::normalised;
 use std::path::{Path, PathBuf};
+use vaultquake_input::client_path::is_in;
 
 /// The usual name of each environment comes first.
 const ENVIRONMENTS: [&str; 9] = [
@@ -16,6 +17,9 @@ const ENVIRONMENTS: [&str; 9] = [
     "sandbox",
 ];
 pub const PRODUCTION: &str = "prod";
+/// Words in the names of folders that tell how something is deployed, and not what.
+const TOOLS: &str = "argo cd argocd flux fluxcd helm helmfile charts kustomize kubernetes k8s manifests apps \
+                     terraform terragrunt tofu opentofu ansible playbooks docker compose nomad systemd";
 
 /// A path below the folder that holds all files, so that the names of the folders above say nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,8 +40,10 @@ impl Root {
         }))
     }
 
+    /// The innermost folder that is not named after a tool.
     pub fn name(&self) -> String {
-        self.0.file_name().unwrap_or_default().to_string_lossy().into_owned()
+        let mut names = self.0.iter().map(|name| name.to_string_lossy().into_owned());
+        names.rfind(|name| !words(name).iter().all(|word| is_in(TOOLS, word))).unwrap_or_default()
     }
 
     pub fn locate(&self, path: &Path) -> Location {

@@ -43,7 +43,7 @@ struct Workload<'w> {
 /// `adapt` gets each risk with its place in the objects. `None` if the workload runs no server.
 pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Finding>) -> Option<Deployed> {
     let container = server_container(object).filter(|_| object.number("spec.replicas") != Some(0))?;
-    let by = if kind(object) == "Deployment" { "a Deployment" } else { "a StatefulSet" };
+    let by = if kind(object) == "Deployment" { "a Deployment" } else { Deployed::STATEFUL_SET };
     let mut deployed = Deployed { is_on_kubernetes: true, ..Deployed::new(by, object.place.clone()) };
     let mut resources = Resources::default();
     let mut left_out = resources.add_untyped(as_stateful_set(object, container));

@@ -61,6 +61,11 @@ impl Companions<'_> {
     fn add_monitoring(&self, deployment: &mut Deployment, mut rule_files: Vec<Source>) {
         let is_other = deployment.facts.monitoring.known().is_some_and(|own| *own != Monitoring::Rules);
         if rule_files.is_empty() || is_other {
+            let texts =
+                self.loose.iter().filter(|file| file.sighting.is_some()).filter_map(|file| file.source());
+            for configuration in scrape::configurations(texts, deployment) {
+                deployment.take(&configuration.place.file, FileRole::ScrapeConfiguration);
+            }
             return take_rules(deployment, rule_files);
         }
         let texts = self.installed.iter().chain(self.loose.iter().filter_map(|file| file.source()));

@@ -86,7 +86,7 @@ pub fn describe(path: &Path, text: &str) -> Option<vaultquake_model::error::Resu
             return Some(Err(file.why.clone().into()));
         }
         return Some(Ok(match deployed.files.first().map(|file| file.taken_for) {
-            Some(FileRole::KubernetesObjects) if deployed.by == "a StatefulSet" => {
+            Some(FileRole::KubernetesObjects) if deployed.by == Deployed::STATEFUL_SET => {
                 "manifests of Kubernetes, for `kube check` and `assess`"
             }
             role => role.map_or(deployed.by, FileRole::name),

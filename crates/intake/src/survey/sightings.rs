@@ -4,6 +4,7 @@ use super::content::has_ending;
 use crate::address::names_the_server;
 use crate::server::{mentions_stanza, shape};
 use std::path::Path;
+use vaultquake_input::client_path::is_in;
 
 /// Other things that are called a vault.
 const NAMESAKES: [&str; 10] = [
@@ -20,6 +21,11 @@ const NAMESAKES: [&str; 10] = [
 ];
 /// Such files deploy nothing.
 const INERT: &str = "txt pem crt cer csr key pub log csv drawio mod";
+/// A part of the name of a file that sets up a workstation, a handbook or the repository itself.
+const TOOLING: &str = "lock package-lock pnpm-lock mise rtx envrc tool-versions devbox devcontainer Brewfile \
+                       editorconfig gitattributes gitleaks pre-commit-config yamllint ansible-lint tflint \
+                       markdownlint cspell typos renovate renovaterc dependabot labeler CODEOWNERS mkdocs \
+                       book antora readthedocs terraform-docs catalog-info";
 
 /// The endings of a kind of file, a word in it, and its name. No reader follows these kinds.
 const FOREIGN: [(&str, &str, &str); 9] = [
@@ -53,10 +59,14 @@ impl Sighting {
     pub fn of(path: &Path, text: &str) -> Option<Self> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let is_inert = has_ending(path, INERT) || name.ends_with("ignore") || name.starts_with("LICEN");
+        // Some of these tools also run tasks, which may do anything.
+        let is_tooling = name.split('.').any(|part| is_in(TOOLING, part))
+            && !has_ending(path, "tf tofu sh bash service timer")
+            && !["#!", "tasks", "scripts\""].iter().any(|word| text.contains(word));
         let is_policy =
             has_ending(path, "hcl policy") && text.contains("capabilities") && text.contains("path \"");
         let is_part = has_ending(path, "hcl json") && mentions_stanza(text) && shape(text).is_some();
-        if is_inert || is_policy || !(is_part || mentions_server(text)) {
+        if is_inert || is_policy || !(is_part || !is_tooling && mentions_server(text)) {
             return None;
         }
         let kind_in = |kinds: &[(&str, &str, &'static str)]| {
@@ -76,11 +86,15 @@ impl Sighting {
     }
 }
 
-/// By its name or its port, outside comments.
+/// By its name or its port, outside comments and entries of a table of contents.
 fn mentions_server(text: &str) -> bool {
     let may_mention = |text: &&str| ["vault", "bao", "8200"].iter().any(|word| text.contains(word));
     let text = text.to_lowercase();
     let lines = Some(text.as_str()).filter(may_mention).into_iter().flat_map(str::lines).filter(may_mention);
+    let lines = lines.filter(|line| {
+        let entry = line.rsplit(": ").next().unwrap_or(line).trim_matches([' ', '-', '"', '\'', ',']);
+        entry.contains(' ') || !has_ending(entry.as_ref(), "md mdx rst adoc")
+    });
     lines.map(str::trim_start).filter(|line| !line.starts_with('#') && !line.starts_with("//")).any(|line| {
         let line = NAMESAKES.iter().fold(line.to_owned(), |line, namesake| line.replace(namesake, " "));
         names_the_server(&line) || line.split(|c: char| !c.is_alphanumeric()).any(|word| word == "8200")

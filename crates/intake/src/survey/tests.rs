@@ -55,6 +55,38 @@ fn names(deployments: &[Deployment]) -> Vec<&str> {
 }
 
 #[test]
+fn only_files_that_could_change_a_fact_are_asked_about() {
+    for (name, text, is_asked) in [
+        (".terraform.lock.hcl", "provider \"hashicorp/vault\" {}", false),
+        ("mise.toml", "[env]\nVAULT_ADDR = \"https://a\"", false),
+        ("toc.yml", "nav:\n  - Our Vault: vault.md", false),
+        ("prometheus.yml", "scrape_configs:\n  - job_name: vault", false),
+        ("mise.toml", "[tasks.up]\nrun = \"deploy vault\"", true),
+        ("lock.sh", "deploy vault", true),
+        ("job.yml", "run: deploy vault > log.md", true),
+    ] {
+        let deployment = one(&[("vault.hcl", &sound()), (name, text)]);
+        assert_eq!(!deployment.not_understood.is_empty(), is_asked, "{text}");
+    }
+}
+
+#[test]
+fn a_deployment_is_not_named_after_the_folder_of_a_tool() {
+    assert_eq!(one(&[("shop/k8s/argo-cd/vault.hcl", &sound())]).name, "shop");
+}
+
+#[test]
+fn a_chart_ignores_the_keys_of_later_versions() {
+    let values = "server: { ha: { enabled: true, raft: { enabled: true } } }\n\
+                  serverTelemetry: { serviceMonitor: { enabled: true, matchLabels: { vault-internal: 'true' } } }";
+    for (version, is_ignored) in [("0.31.0", true), ("0.32.0", false)] {
+        let script = format!("helm install vault hashicorp/vault --version {version} -f values.yaml");
+        let deployment = one(&[("install.sh", &script), ("values.yaml", values)]);
+        assert_eq!(codes(&deployment).contains(&"only-leader-scraped"), is_ignored);
+    }
+}
+
+#[test]
 fn a_lone_configuration_is_enough_however_it_is_saved() {
     let text = sound();
     let utf16 = [0xfeff].into_iter().chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect();

@@ -18,7 +18,7 @@ const TAGS_OF_OPENBAO: &str = "\
 
 const NEVER: u64 = u64::MAX;
 /// Keys that not every chart reads, with the first minor version that does: of Vault's chart, and of OpenBao's.
-const KEYS: [(&str, u64, u64); 29] = [
+const KEYS: [(&str, u64, u64); 32] = [
     ("extraObjects", NEVER, 19),
     ("global.externalBaoAddr", NEVER, 0),
     ("global.namespace", 26, 0),
@@ -28,7 +28,7 @@ const KEYS: [(&str, u64, u64); 29] = [
     ("server.enterpriseLicense", 0, NEVER),
     ("server.gateway.httpRoute", NEVER, 24),
     ("server.gateway.tlsRoute", NEVER, 21),
-    ("server.ha.raft.redundancyZones", 32, NEVER),
+    ("server.ha.raft.redundancyZones", 33, NEVER),
     ("server.httproute", 34, NEVER),
     ("server.ingress.activeService", 14, 0),
     ("server.livenessProbe.execCommand", 27, 0),
@@ -44,7 +44,10 @@ const KEYS: [(&str, u64, u64); 29] = [
     ("server.topologySpreadConstraints", 20, 0),
     ("serverTelemetry.prometheusRules", 22, 0),
     ("serverTelemetry.serviceMonitor", 22, 0),
-    ("serverTelemetry.serviceMonitor.matchLabels", 22, NEVER),
+    ("serverTelemetry.serviceMonitor.authorization", 28, 0),
+    ("serverTelemetry.serviceMonitor.matchLabels", 32, NEVER),
+    ("serverTelemetry.serviceMonitor.metricRelabelings", 31, NEVER),
+    ("serverTelemetry.serviceMonitor.tlsConfig", 28, 0),
     ("snapshotAgent", NEVER, 22),
     ("ui.activeOpenbaoPodOnly", NEVER, 0),
     ("ui.activeVaultPodOnly", 0, NEVER),
