@@ -18,6 +18,7 @@ mod facts;
 mod file_role;
 mod fix;
 mod from_cluster;
+mod go_template;
 mod kubernetes;
 mod location;
 mod operation_notes;

@@ -3,6 +3,7 @@
 use crate::{Place, Source};
 use std::collections::BTreeMap;
 use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_input::UNKNOWN;
 use vaultquake_model::{FileDifference, Supervisor};
 
 /// The variables of the server and of its libraries begin like this.
@@ -12,7 +13,6 @@ const SETTINGS: &str = "_ADDR _ENDPOINT RAFT_PATH MOUNT_PATH NODE_ID _NAME NAMES
                         _REGION _PROJECT KEY_RING CRYPTO_KEY LOG_LEVEL LOG_FORMAT FREELIST_TYPE _SIZE \
                         _TIMEOUT _RETRIES KEY_LABEL CURRENT_KEY_ID PREVIOUS_KEY_ID PGHOST PGPORT \
                         PGDATABASE PGSSLMODE GOMAXPROCS GOMEMLIMIT GOGC";
-const UNKNOWN: &str = "${unknown}";
 
 #[derive(Clone, Default)]
 pub struct ServerHost {

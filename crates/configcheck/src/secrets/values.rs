@@ -2,14 +2,13 @@
 
 use super::names::{Public, public};
 use serde_json::Value;
+use vaultquake_input::UNKNOWN;
 use vaultquake_input::client_path::is_in;
 
 /// The services of the sandbox accept it as a token and as a password.
 pub const STAND_IN_SECRET: &str = "stand-in-secret";
 
 const STAND_IN_PATH: &str = "/stand-in/path";
-/// It marks a part of a template that no file decides.
-const GAP: &str = "${unknown}";
 const FILE_ENDINGS: [&str; 5] = [".pem", ".key", ".crt", ".json", ".p12"];
 /// The parts of a URL's path that stay. Any other may be what authorises a request.
 const API_SEGMENTS: &str = "v1 ui sys health vault #";
@@ -50,9 +49,9 @@ fn stays(own: Public, text: &str) -> bool {
         || match own {
             // People put a key or a token where its file belongs.
             Public::Value => !text.contains("PRIVATE KEY") && !vaultquake_input::is_token(text),
-            Public::Path => text != GAP && is_path(&text.replace(GAP, "/a/b")),
+            Public::Path => text != UNKNOWN && is_path(&text.replace(UNKNOWN, "/a/b")),
             Public::Quantity => {
-                text == GAP || text.len() <= NUMBER_LENGTH_MAX && text.chars().all(is_of_quantity)
+                text == UNKNOWN || text.len() <= NUMBER_LENGTH_MAX && text.chars().all(is_of_quantity)
             }
             Public::Nothing => false,
         }

@@ -2,10 +2,9 @@
 
 use crate::yaml_tree::{Node, Value};
 use crate::{Place, release};
+pub use vaultquake_input::UNKNOWN;
 
 pub const POD: &str = "spec.template.spec";
-/// Stands for a scalar that could not be evaluated.
-pub const UNKNOWN: &str = "${unknown}";
 
 pub fn is_unevaluated(text: &str) -> bool {
     text.contains("${") || text.contains("{{")

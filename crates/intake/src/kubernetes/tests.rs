@@ -277,7 +277,10 @@ fn templates_are_evaluated_line_for_line() {
     );
     let on = text("and (not .Values.autoUnseal) (eq .Values.cloud \"aws\")");
     assert!(on.source.text.contains("awskms") && !on.is_uncertain && !off.is_uncertain);
-    assert!(text("lookup \"a\"").is_uncertain);
+    assert!(text("lookup \"a\"").is_uncertain && text(".Values.server.other").is_uncertain);
+    let in_loop =
+        |body: &str| text(&"true }}{{ range until 3 }}BODY{{ end".replace("BODY", body)).is_uncertain;
+    assert!(in_loop("listener {}") && !in_loop("retry_join {}"));
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! A command that a script would run, and the reading of its arguments.
 
-use super::words::Certainty;
 use crate::{Place, Source};
 use std::collections::BTreeMap;
+use vaultquake_input::shell::{Certainty, file_name, is_shell};
 
 /// It has no `Debug`, because its words may be secrets.
 #[derive(Clone)]
@@ -66,10 +66,6 @@ impl Command {
     }
 }
 
-pub(crate) fn file_name(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
-}
-
 /// The last value of `key=value`, or of `-key value`.
 pub(crate) fn option<'w>(words: &'w [String], key: &str) -> Option<&'w str> {
     words.iter().enumerate().rev().find_map(|(index, word)| match word.strip_prefix(key)? {
@@ -101,10 +97,6 @@ pub(super) fn wrapped(words: &[String]) -> Option<&[String]> {
     };
     let valued = if program.ends_with("nice") { "-n -c" } else { "-u -g -w -k -t --user" };
     Some(&arguments[operand_positions(arguments, valued).nth(own_operands)?..])
-}
-
-pub(super) fn is_shell(program: &str) -> bool {
-    matches!(file_name(program), "sh" | "bash" | "dash" | "ash" | "zsh" | "ksh")
 }
 
 /// The script of `sh -c`, and its arguments from `$0` on.

@@ -1,8 +1,7 @@
 //! Decides `test` and the patterns of `case`, as far as their words are known.
 
-use super::command::file_name;
 use super::files::Files;
-use super::words::{Certainty, has_gap};
+use vaultquake_input::shell::{Certainty, file_name, has_gap};
 
 /// A file with such a name is a setting, and not the trace of an earlier command.
 const SWITCHES: [&str; 5] = ["enable", "disable", "skip", "pause", "maintenance"];
@@ -101,13 +100,10 @@ fn numbers(left: &str, operator: &str, right: &str) -> Option<bool> {
 }
 
 pub(super) fn matches(text: &str, pattern: &str) -> Status {
-    match pattern.split('*').collect::<Vec<_>>()[..] {
-        ["", ""] => Status::Known(true),
+    match pattern {
+        "*" => Status::Known(true),
         _ if has_gap(text) => Status::Open(Certainty::of(text)),
         _ if pattern.contains(['?', '[', '{']) => Status::Open(Certainty::Doubtful),
-        [whole] => Status::Known(text == whole),
-        [start, end] => Status::Known(text.strip_prefix(start).is_some_and(|rest| rest.ends_with(end))),
-        ["", middle, ""] => Status::Known(text.contains(middle)),
-        _ => Status::Open(Certainty::Doubtful),
+        _ => Status::Known(vaultquake_model::fits_glob(pattern, text)),
     }
 }

@@ -1,12 +1,11 @@
 //! The files that a script can reach: those with a known path on its machine, and the user's by their names.
 
-use super::command::{file_name, is_shell};
-use super::words::{Certainty, TEXT_MAX, has_gap};
 use crate::Source;
 use crate::address::names_the_server;
 use crate::tree::normalised;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use vaultquake_input::shell::{Certainty, TEXT_MAX, file_name, has_gap, is_shell};
 
 /// Folders whose name does not say to which application a script belongs.
 const COMMON_FOLDERS: &str = ". .. ~ usr local bin sbin lib libexec share opt etc srv var root home \

@@ -12,11 +12,11 @@ mod state;
 mod syntax;
 #[cfg(test)]
 mod tests;
-mod tokens;
-mod words;
 
-pub(crate) use command::{Command, file_name, operands, option};
+pub(crate) use command::{Command, operands, option};
 pub(crate) use files::{Text, is_script, stem};
 pub(crate) use state::Shell;
 pub(crate) use syntax::is_complete;
-pub(crate) use words::{Certainty, OUTPUT, UNKNOWN, Unset, Variables, has_gap, split};
+pub(crate) use vaultquake_input::shell::{
+    Certainty, OUTPUT, UNKNOWN, Unset, Variables, file_name, has_gap, split,
+};

@@ -1,11 +1,11 @@
 //! What builtins and the common programs do to variables and files.
 
-use super::command::{file_name, operands, option};
+use super::command::{operands, option};
 use super::conditions::{Status, test};
 use super::files::Text;
 use super::state::{Scope, Shell};
-use super::words::{Certainty, DATE, OUTPUT, TEXT_MAX, UNKNOWN};
 use crate::Place;
+use vaultquake_input::shell::{Certainty, DATE, OUTPUT, TEXT_MAX, UNKNOWN, file_name};
 
 /// `None` if it is no builtin.
 pub(super) fn builtin(

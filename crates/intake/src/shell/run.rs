@@ -1,14 +1,13 @@
 //! Goes through statements, functions and the scripts that they call.
 
-use super::command::{Command, file_name, inline_script, is_shell, wrapped};
+use super::command::{Command, inline_script, wrapped};
 use super::conditions::{Status, matches};
 use super::files::{Text, is_script};
 use super::programs;
 use super::state::{Scope, Shell};
-use super::syntax::{Arm, Kind, Pipeline, Statement, is_complete, parse};
-use super::tokens::Token;
-use super::words::{Certainty, OUTPUT, UNKNOWN, Unset, is_name};
+use super::syntax::{Arm, Kind, Pipeline, Statement, Target, is_complete, parse};
 use crate::{Place, Source};
+use vaultquake_input::shell::{Certainty, OUTPUT, UNKNOWN, Unset, file_name, is_name, is_shell};
 
 const STEPS_MAX: usize = 20_000;
 const DEPTH_MAX: usize = 64;
@@ -135,8 +134,10 @@ impl Shell<'_> {
         let mut appends = false;
         for (operator, target) in redirections {
             match (*operator, target) {
-                (_, Token::Heredoc { body, is_literal: true }) => self.input = Some(Text::sure(body.clone())),
-                (_, Token::Heredoc { body, .. }) => {
+                (_, Target::Heredoc { body, is_literal: true }) => {
+                    self.input = Some(Text::sure(body.clone()))
+                }
+                (_, Target::Heredoc { body, .. }) => {
                     let text = self
                         .variables
                         .clone()
@@ -144,7 +145,7 @@ impl Shell<'_> {
                     let is_editable = body.is_editable && text.lines().count() == body.text.lines().count();
                     self.input = Some(Text::sure(Source { text, is_editable, ..body.clone() }));
                 }
-                ("<" | "<<<", Token::Word(word)) => {
+                ("<" | "<<<", Target::Word(word)) => {
                     let word = self.word(word, place);
                     self.input = if *operator == "<" {
                         self.files.find(&word, &place.file)
@@ -153,7 +154,7 @@ impl Shell<'_> {
                     };
                 }
                 (">&", _) => output = Some("/dev/stderr".into()),
-                (">" | ">>" | "&>" | "&>>", Token::Word(word)) => {
+                (">" | ">>" | "&>" | "&>>", Target::Word(word)) => {
                     output = Some(self.word(word, place));
                     appends = operator.ends_with(">>");
                 }

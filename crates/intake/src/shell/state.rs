@@ -4,11 +4,11 @@
 use super::command::Command;
 use super::files::{Files, Text, stem};
 use super::syntax::Statement;
-use super::words::{Certainty, Variables};
 use crate::{Place, Source};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use vaultquake_input::shell::{Certainty, Variables};
 
 /// What a statement leaves early. The innermost comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

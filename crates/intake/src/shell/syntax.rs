@@ -1,8 +1,8 @@
 //! The statements of a script. What is no shell is skipped.
 
-use super::tokens::{Token, tokens};
 use crate::{Place, Source};
 use std::rc::Rc;
+use vaultquake_input::shell::{Token, tokens};
 
 /// Protects the stack.
 const DEPTH_MAX: usize = 32;
@@ -18,8 +18,14 @@ pub(super) struct Pipeline {
 
 pub(super) struct Statement {
     pub kind: Kind,
-    pub redirections: Vec<(&'static str, Token)>,
+    pub redirections: Vec<(&'static str, Target)>,
     pub place: Place,
+}
+
+/// What follows the operator of a redirection.
+pub(super) enum Target {
+    Word(String),
+    Heredoc { body: Source, is_literal: bool },
 }
 
 pub(super) enum Kind {
@@ -57,12 +63,12 @@ pub(super) struct Arm {
 }
 
 pub(super) fn parse(source: &Source) -> Block {
-    Parser { source, tokens: tokens(source).all, next: 0, depth: 0 }.block(&[])
+    Parser { source, tokens: tokens(&source.text).all, next: 0, depth: 0 }.block(&[])
 }
 
 /// A shell runs nothing of a line that leaves a quote or a bracket open.
 pub(crate) fn is_complete(source: &Source) -> bool {
-    tokens(source).is_complete
+    tokens(&source.text).is_complete
 }
 
 struct Parser<'s> {
@@ -134,7 +140,7 @@ impl Parser<'_> {
         loop {
             let operators = [">", ">>", "&>", "&>>", ">&", "2>", "<", "<&", "<<", "<<-", "<<<"];
             if let Some(operator) = operators.into_iter().find(|operator| self.take(operator)) {
-                redirections.extend(self.tokens.get(self.next).map(|(target, _)| (operator, target.clone())));
+                redirections.extend(self.target().map(|target| (operator, target)));
                 self.next += 1;
             } else if let Kind::Words(words) = &mut kind
                 && let Some(word) = self.word()
@@ -143,6 +149,18 @@ impl Parser<'_> {
             } else {
                 return Statement { kind, redirections, place };
             }
+        }
+    }
+
+    fn target(&self) -> Option<Target> {
+        match self.tokens.get(self.next)?.0.clone() {
+            Token::Word(word) => Some(Target::Word(word)),
+            Token::Heredoc { body, first_line, is_literal } => {
+                let mut body = Source::implied(&self.source.place(first_line), body);
+                (body.indent, body.is_editable) = (self.source.indent, self.source.is_editable);
+                Some(Target::Heredoc { body, is_literal })
+            }
+            Token::Operator(_) | Token::OtherStream => None,
         }
     }
 

@@ -16,6 +16,7 @@ fn only_the_commands_that_are_reached_count() {
         ("\u{feff}A='x y'\r\nsudo -u a run $A \"${B:-b}\" \\\n c 2>&1 # no", "run x y b c"),
         ("f() { local A=2; run $1; }\ng() { never; }\nA=1; f x; run $A", "run x, run 1"),
         ("A=no; if [ $A = yes ]; then a; elif [[ -n $A && $A == n* ]]; then b; else c; fi; d", "b, d"),
+        ("A=abcd; a ${A:1:2} ${A:3} ${A:-1} ${B:0:1}", "a bc d abcd ${unknown}"),
         ("a; exit 0; b", "a"),
         ("set -- server; [ ${1:0:1} = - ] && set -- b; exec a \"$@\"; c", "a server"),
         ("on() { if [ $1 = y ]; then return 0; fi; return 1; }; on n && a; on y && b", "b"),

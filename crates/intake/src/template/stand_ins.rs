@@ -2,11 +2,10 @@
 
 use crate::server::ServerText;
 use vaultquake_configcheck::options::table;
+pub use vaultquake_input::UNKNOWN;
 
 /// Marks a gap in a text. No text file has this character.
 pub const GAP: char = '\u{1}';
-/// The rules of `check` do not judge such a value, and nodes do not get it.
-pub const UNKNOWN: &str = "${unknown}";
 const TYPES: [(&str, &str); 5] = [
     ("storage", "raft"),
     ("backend", "raft"),

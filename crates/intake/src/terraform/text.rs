@@ -4,9 +4,8 @@ use crate::{Place, Source};
 use base64::Engine;
 use std::io::Read;
 use std::rc::Rc;
+pub use vaultquake_input::UNKNOWN;
 
-/// Stands for a part that could not be evaluated.
-pub const UNKNOWN: &str = "${unknown}";
 pub const BYTES_MAX: usize = 1 << 20;
 
 #[derive(Clone, Default)]

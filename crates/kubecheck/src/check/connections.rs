@@ -2,12 +2,13 @@
 
 use super::finding::{IntoSubject, Subject};
 use super::process::environment::{Environment, is_hidden};
-use super::process::shell::{commands, file_name, script_of};
+use super::process::shell::{commands, script_of};
 use super::server::Server;
 use crate::resources::{items, named};
 use k8s_openapi::api::core::v1::{Container, Probe, Service};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use vaultquake_configcheck::Address;
+use vaultquake_input::shell::file_name;
 
 /// The last is that of the charts' injector.
 const ADDRESSES: [&str; 3] = ["BAO_ADDR", "VAULT_ADDR", "AGENT_INJECT_VAULT_ADDR"];
@@ -62,7 +63,7 @@ impl<'s> Server<'s> {
         let words = items(&probe.exec.as_ref()?.command);
         let Some(script) = script_of(words) else { return Some(words.to_vec()) };
         let [only] = &commands(script)?[..] else { return None };
-        Some(only.words.iter().map(|word| self.process.environment.text_of(word)).collect())
+        Some(self.process.environment.arguments(&only.words))
     }
 
     /// Where a probe connects to that runs `vault status` or `bao status`. What cannot be seen is left empty.

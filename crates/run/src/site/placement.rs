@@ -107,12 +107,17 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
     Ok(())
 }
 
-fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
+/// Stored drills of `assess` that list no hosts have only a part of the balancer's file.
+fn is_drill_with_excerpt(scenario: &Scenario, lists_hosts: bool) -> bool {
+    const BLUEPRINT_OF_DRILLS: &str = "assessed";
     let mut balancers = scenario.deployment.client_path.balancers.iter();
-    if !is_listed
-        && scenario.blueprint.name == "assessed"
-        && balancers.any(|own| users_file(&own.kind).is_some())
-    {
+    !lists_hosts
+        && scenario.blueprint.name == BLUEPRINT_OF_DRILLS
+        && balancers.any(|balancer| users_file(&balancer.kind).is_some())
+}
+
+fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
+    if is_drill_with_excerpt(scenario, is_listed) {
         bail!("the drill has only an excerpt of the balancer's file; run `assess` again");
     }
     let layout =

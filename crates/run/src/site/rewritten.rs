@@ -7,10 +7,8 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use vaultquake_cluster::backend::node_config;
 use vaultquake_input::Hcl;
-use vaultquake_input::client_path::{Directive, is_in, users_file};
+use vaultquake_input::client_path::{Directive, Sections, is_in, users_file};
 use vaultquake_model::{BalancerKind, ConfigFile, FileDifference, Placement, Scenario};
-
-const HAPROXY_SECTIONS: &str = "global defaults frontend backend listen resolvers userlist peers";
 
 struct Statement {
     lines: RangeInclusive<usize>,
@@ -116,15 +114,19 @@ fn of_hcl(text: &str) -> Vec<Statement> {
 }
 
 fn of_haproxy(text: &str) -> Vec<Statement> {
-    let (mut found, mut section) = (Vec::new(), "");
-    for (number, line) in (1..).zip(text.lines()) {
-        let words = Vec::from_iter(line.split_whitespace().take_while(|word| !word.starts_with('#')));
-        let Some(first) = words.first().copied() else { continue };
-        if is_in(HAPROXY_SECTIONS, first) {
-            section = first;
-        }
-        let (context, keyword) = (section.to_owned(), keyword(first));
-        found.push(Statement { lines: number..=number, context, keyword, value: words.join(" ") });
+    let mut found = Vec::new();
+    for section in Sections::parse(text).iter().flat_map(|sections| &sections.0) {
+        found.extend([&section.head].into_iter().chain(&section.lines).map(|line| Statement {
+            lines: line.number..=line.number,
+            context: section.kind().to_owned(),
+            keyword: keyword(line.word(0)),
+            value: line.words.join(" "),
+        }));
+    }
+    // The parser skips the directives of conditional blocks.
+    for (number, line) in (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| line.starts_with('.')) {
+        let keyword = keyword(line.split_whitespace().next().unwrap_or_default());
+        found.push(Statement { lines: number..=number, context: String::new(), keyword, value: line.into() });
     }
     found
 }

@@ -2,10 +2,10 @@
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, Origin, placed_text};
 use super::files::{File, Files, glob, names_server};
-use super::go_template::{UNKNOWN, render, rewrite};
 use super::kustomize::Kustomize;
 use super::repository;
 use crate::Source;
+use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ pub fn application(application: &Object, files: &Files) -> Option<Bundle> {
     for source in sources.iter().chain(spec.get("source").filter(|_| sources.is_empty())) {
         bundle.add(of_source(source, application, files).unwrap_or_default());
     }
-    bundle.default_namespace(spec.text("destination.namespace").filter(|name| !name.contains(UNKNOWN)));
+    bundle.default_namespace(spec.text("destination.namespace").filter(|name| !name.contains(ELLIPSIS)));
     let cluster = spec.text("destination.name").or(spec.text("destination.server"));
     let is_own = |cluster: &str| cluster == "in-cluster" || cluster.contains("kubernetes.default");
     let mut origin = application.origin.clone();
@@ -29,7 +29,7 @@ pub fn application(application: &Object, files: &Files) -> Option<Bundle> {
     origin
         .names
         .splice(..0, [application.name()].into_iter().chain(spec.text("destination.name")).map(Into::into));
-    origin.command = format!("argocd app manifests {}", application.name().replace(UNKNOWN, "NAME"));
+    origin.command = format!("argocd app manifests {}", application.name().replace(ELLIPSIS, "NAME"));
     bundle.origins().for_each(|own| own.inherit(&origin, files));
     Some(bundle)
 }
@@ -78,7 +78,7 @@ fn with_plugin(mut bundle: Bundle, source: &Node) -> Bundle {
 /// Leaves a gap unless `found` is what the source has under `path`.
 fn check_source(source: &Node, path: &str, found: &Path, files: &Files, origin: &mut Origin) {
     origin.gaps.extend(source.get("repoURL").and_then(|url| repository::doubt(url, path, found, files)));
-    if source.text("targetRevision").is_some_and(|name| !["HEAD", "main", "master", UNKNOWN].contains(&name))
+    if source.text("targetRevision").is_some_and(|name| !["HEAD", "main", "master", ELLIPSIS].contains(&name))
     {
         origin.gap(&source.place_of("targetRevision"), "names a revision, whose files may differ from these");
     }
@@ -104,7 +104,7 @@ fn install(chart: Chart, source: &Node, application: &Object, files: &Files) -> 
         let text = item.as_text().unwrap_or_default();
         let in_repository = |path| files.in_repository(&application.node.place, path);
         let reference = text.strip_prefix('$').and_then(|rest| rest.split_once('/'));
-        let path = match (reference.filter(|_| !text.starts_with(UNKNOWN)), &chart) {
+        let path = match (reference.filter(|_| !text.starts_with(ELLIPSIS)), &chart) {
             (Some((name, path)), _) => {
                 let sources = application.node.list("spec.sources").iter();
                 let found = in_repository(path);

@@ -2,9 +2,9 @@
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, clause, placed_text};
 use super::files::{self, File, Files, names_server};
-use super::go_template::{UNKNOWN, render, rewrite};
 use super::server::{Form, Release, Server, has_official_keys, product_named};
 use super::transform::NOT_GIVEN;
+use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::kubernetes::runs_servers;
 use crate::tree::normalised;
 use crate::yaml_tree::{Node, Value};
@@ -79,7 +79,7 @@ pub fn may_deploy(folder: &Path, files: &Files) -> bool {
 /// `values-$ENVIRONMENT.yaml` stands for one release with each file that fits.
 fn alternatives(install: &Install, files: &Files) -> Option<Vec<Install>> {
     let (index, path) = install.layers.iter().enumerate().find_map(|(index, layer)| match layer {
-        Layer::File(path) if path.value.to_string_lossy().contains(UNKNOWN) => Some((index, path)),
+        Layer::File(path) if path.value.to_string_lossy().contains(ELLIPSIS) => Some((index, path)),
         _ => None,
     })?;
     let with_file = |file: &File| {
@@ -87,7 +87,7 @@ fn alternatives(install: &Install, files: &Files) -> Option<Vec<Install>> {
         install.layers[index] = Layer::file(file.path.clone(), &path.place);
         for layer in &mut install.layers {
             if let Layer::File(other) = layer
-                && other.value.to_string_lossy().contains(UNKNOWN)
+                && other.value.to_string_lossy().contains(ELLIPSIS)
             {
                 *layer = Layer::Hidden(clause(&other.place, "names a file by a variable that is not known"));
             }
@@ -120,7 +120,7 @@ impl Opened {
             }
         }
         for marker in ["ENC[", "ref+"] {
-            let hide = |text: &str| if text.starts_with(marker) { UNKNOWN } else { text }.to_owned();
+            let hide = |text: &str| if text.starts_with(marker) { ELLIPSIS } else { text }.to_owned();
             rewrite(&mut opened.values, marker, &mut |source| hide(&source.text));
         }
         opened
@@ -260,7 +260,7 @@ impl Opened {
                 bundle.installs.extend(self.subchart(own, folder, files));
             }
         }
-        let namespace = self.install.namespace.as_deref().unwrap_or(UNKNOWN);
+        let namespace = self.install.namespace.as_deref().unwrap_or(ELLIPSIS);
         let release = serde_json::json!({ "Name": self.install.name, "Namespace": namespace });
         let about = serde_json::json!({ "Name": chart.text("name"), "AppVersion": chart.text("appVersion") });
         let mut context =

@@ -3,8 +3,8 @@
 use super::bundle::agree;
 use super::files::Files;
 use super::follow::{Found, Start, StartKind};
-use super::go_template::UNKNOWN;
 use super::server::{Form, Server};
+use crate::go_template::ELLIPSIS;
 use crate::location::environment_in;
 use crate::yaml_tree::Node;
 
@@ -87,7 +87,7 @@ fn prefer_outputs(mut servers: Vec<Server>, starts: &[Start], files: &Files) -> 
             _ => None,
         };
         let may_be_source = |(earlier, source): &(Stage, Server)| {
-            let has_no_name = source.origin.is_loose || source.name.contains(UNKNOWN);
+            let has_no_name = source.origin.is_loose || source.name.contains(ELLIPSIS);
 
             let has_its_name = source.name == output.name
                 || Some(&*source.name) == release
@@ -156,6 +156,6 @@ fn environment(server: &Server, all: &[Server], files: &Files) -> Option<String>
         [&server.origin.names[..], server.namespace.as_slice(), std::slice::from_ref(&server.name)].concat()
     };
     let taken: Vec<_> = twins.into_iter().flat_map(names).collect();
-    let own = names(server).into_iter().filter(|name| !taken.contains(name) && !name.contains(UNKNOWN));
+    let own = names(server).into_iter().filter(|name| !taken.contains(name) && !name.contains(ELLIPSIS));
     own.min_by_key(|name| environment_in(name).is_none())
 }

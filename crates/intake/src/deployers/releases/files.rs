@@ -1,6 +1,6 @@
 //! The user's files as YAML. Each is parsed at most once, and only if its text shows that it may matter.
 
-use super::go_template;
+use crate::go_template;
 use crate::kubernetes;
 pub(super) use crate::kubernetes::{kind, name};
 use crate::location::{Root, environment_in};
@@ -287,7 +287,7 @@ pub fn names_server(text: &str) -> bool {
 
 /// A test for a pattern with `*`, `**` and `{a,b}`. What was not evaluated counts as `*`.
 pub fn glob(pattern: &str) -> impl Fn(&str) -> bool + use<> {
-    let escaped = regex_lite::escape(&pattern.replace(go_template::UNKNOWN, "*"));
+    let escaped = regex_lite::escape(&pattern.replace(go_template::ELLIPSIS, "*"));
     let rules =
         [(r"\*\*/", "(.*/)?"), (r"\*\*", ".*"), (r"\*", "[^/]*"), (r"\{", "("), (r"\}", ")"), (",", "|")];
     let expression = rules.iter().fold(escaped, |text, (glob, regex)| text.replace(glob, regex));

@@ -2,9 +2,9 @@
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, Origin, agree, clause, placed_text};
 use super::files::{self, Files, folder_of};
-use super::go_template::{UNKNOWN, rewrite};
 use super::kustomize::Kustomize;
 use super::{repository, transform};
+use crate::go_template::{ELLIPSIS, rewrite};
 use crate::kubernetes;
 use crate::yaml_tree::Node;
 use std::collections::HashMap;
@@ -160,7 +160,7 @@ impl Cluster<'_> {
             match reference.text("targetPath") {
                 Some(path) => {
                     let value = values.filter(|_| files::kind(reference) != "Secret");
-                    let value = value.unwrap_or_else(|| Node::from_text(UNKNOWN, &reference.place));
+                    let value = value.unwrap_or_else(|| Node::from_text(ELLIPSIS, &reference.place));
                     targeted.push(Layer::Set(path.to_owned(), value));
                 }
                 None => install.layers.push(values.map_or_else(|| hidden(reference), Layer::Inline)),
@@ -239,8 +239,8 @@ fn check_suspension(spec: &Node, origin: &mut Origin) {
 }
 
 pub fn helm_get(name: &str, namespace: Option<&str>) -> String {
-    let option = namespace.map(|namespace| format!(" -n {}", namespace.replace(UNKNOWN, "NAMESPACE")));
-    format!("helm get manifest {}{}", name.replace(UNKNOWN, "NAME"), option.unwrap_or_default())
+    let option = namespace.map(|namespace| format!(" -n {}", namespace.replace(ELLIPSIS, "NAMESPACE")));
+    format!("helm get manifest {}{}", name.replace(ELLIPSIS, "NAME"), option.unwrap_or_default())
 }
 
 pub fn hidden(reference: &Node) -> Layer {
@@ -266,7 +266,7 @@ impl Variables {
     fn add(&mut self, section: &Node, is_secret: bool) {
         for (name, node) in section.entries() {
             let is_usable = |text: &&str| !is_secret && !text.contains("ENC[") && text.len() <= VARIABLE_MAX;
-            self.values.insert(name.clone(), node.as_text().filter(is_usable).unwrap_or(UNKNOWN).to_owned());
+            self.values.insert(name.clone(), node.as_text().filter(is_usable).unwrap_or(ELLIPSIS).to_owned());
         }
     }
 
@@ -282,7 +282,7 @@ impl Variables {
             match set.filter(|value| !value.is_empty()).or(default) {
                 _ if before.ends_with('$') => text.extend(["{", expression, "}"]),
                 Some(value) => text += value,
-                None => text += UNKNOWN,
+                None => text += ELLIPSIS,
             }
             rest = after;
         }

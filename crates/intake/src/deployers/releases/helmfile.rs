@@ -3,7 +3,7 @@
 use super::bundle::{Bundle, Chart, Install, Layer, Origin, clause, placed_text};
 use super::files::{self, File, Files};
 use super::flux::{helm_get, hidden};
-use super::go_template::{UNKNOWN, render, rewrite};
+use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
 
@@ -24,13 +24,13 @@ pub fn helmfile(file: &File, files: &Files) -> Bundle {
     bases.iter().flatten().copied().chain(file.documents()).for_each(|part| state.merge(part.clone()));
     let environments = state.get("environments").map_or(&[][..], Node::entries);
     // Another helmfile may include this one, and give it environments.
-    let unnamed = (UNKNOWN.to_owned(), Node::empty_map(&state.place));
+    let unnamed = (ELLIPSIS.to_owned(), Node::empty_map(&state.place));
     let mut bundle = Bundle::default();
     for (name, environment) in
         environments.iter().take(ENVIRONMENTS_MAX).chain(environments.is_empty().then_some(&unnamed))
     {
         let values = state_values(&state, environment, file, files);
-        let values = values.filter(|_| name != UNKNOWN && bases.iter().all(Option::is_some));
+        let values = values.filter(|_| name != ELLIPSIS && bases.iter().all(Option::is_some));
         let mut context = Node::empty_map(&state.place);
         context.set("Environment.Name", Node::from_text(name, &state.place));
         for key in ["Values", "StateValues", "Environment.Values"] {
@@ -44,7 +44,7 @@ pub fn helmfile(file: &File, files: &Files) -> Bundle {
         let documents = files::documents(&rendered.source).unwrap_or_default();
         for entry in documents.iter().flat_map(|document| document.list("releases")) {
             let Some(mut install) = release(entry, &state, context.clone(), file, files) else { continue };
-            let option = if name == UNKNOWN { String::new() } else { format!(" -e {name}") };
+            let option = if name == ELLIPSIS { String::new() } else { format!(" -e {name}") };
             install.origin.command = format!(
                 "helmfile -f {}{option} -l name={} template",
                 file.source.file.display(),
@@ -69,14 +69,14 @@ fn state_values(state: &Node, environment: &Node, file: &File, files: &Files) ->
             item.as_text().map_or(Some(std::slice::from_ref(item)), |path| named(path).map(File::documents));
         layers?.iter().for_each(|layer| values.merge(layer.clone()));
     }
-    ["ENC[", "{{"].iter().for_each(|marker| rewrite(&mut values, marker, &mut |_| UNKNOWN.into()));
+    ["ENC[", "{{"].iter().for_each(|marker| rewrite(&mut values, marker, &mut |_| ELLIPSIS.into()));
     Some(values)
 }
 
 fn release(entry: &Node, state: &Node, mut context: Node, file: &File, files: &Files) -> Option<Install> {
     let mut entry = entry.clone();
     for (key, field) in [("Release.Name", "name"), ("Release.Namespace", "namespace")] {
-        let value = entry.text(field).unwrap_or(UNKNOWN).to_owned();
+        let value = entry.text(field).unwrap_or(ELLIPSIS).to_owned();
         let marker = format!("<{key}>");
         rewrite(&mut entry, &marker, &mut |source| source.text.replace(&marker, &value));
         context.set(key, Node::from_text(value, &entry.place));
@@ -144,7 +144,7 @@ pub fn fleet(file: &File, files: &Files) -> Bundle {
             layers.extend(own.list("helm.valuesFiles").iter().filter_map(named));
         }
         layers.extend(helm.list("valuesFrom").iter().map(hidden));
-        let name = helm.text("releaseName").unwrap_or(UNKNOWN).to_owned();
+        let name = helm.text("releaseName").unwrap_or(ELLIPSIS).to_owned();
         let namespace = options.text("namespace").or(options.text("defaultNamespace"));
         let origin = Origin {
             command: helm_get(&name, namespace),

@@ -132,53 +132,74 @@ pub fn bare_values<'f>(
     reached: &HashSet<PathBuf>,
     servers: &[Server],
 ) -> Vec<(&'f File<'f>, Server)> {
-    let chart_of =
-        |file: &File| file.path.ancestors().take(4).find_map(|folder| files.get(&folder.join("Chart.yaml")));
-    let may_be_values = |file: &&File| {
-        let has_word = |words: &str| words.split(' ').any(|word| file.has(word));
-        file.is_data()
-            && has_word("server: \"server\" tlsDisable injector: ui:")
-            && (file.mentions_server
-                || has_word("raft standalone dataStorage auditStorage tlsDisable ha: dev:"))
-            && !file.has("openAPIV3Schema")
-            && chart_of(file).is_none_or(|chart| has_units(chart, files))
-    };
-
     let is_installed =
         |file: &File| servers.iter().any(|server| server.origin.files.contains(&file.source.file));
     // A chart of applications may pass its values on by templates that were not evaluated.
     let is_free =
-        |file: &File| !reached.contains(&file.path) || chart_of(file).is_some() && !is_installed(file);
+        |file: &File| !reached.contains(&file.path) || chart_of(file, files).is_some() && !is_installed(file);
     let candidates =
-        files.all.iter().filter(may_be_values).filter(|file| is_free(file) || is_installed(file));
-    let mut all: Vec<_> = candidates.filter_map(bare).collect();
-    // Other charts have some of these keys too.
-    let is_telling = |own: &Bare| {
-        let telling = ["server.ha.raft", "server.ha.config", "server.standalone.config", "global.tlsDisable"];
-        own.file.mentions_server || telling.iter().any(|key| own.values.at(key).is_some())
-    };
-    let folders: Vec<_> = all.iter().filter(|own| is_telling(own)).map(|own| own.file.folder()).collect();
-    let is_all = servers.is_empty() && folders.is_empty();
-    all.retain(|own| is_all || folders.iter().any(|folder| own.file.path.starts_with(folder)));
-    let bases: Vec<_> = all.iter().map(|own| base_of(own, &all, files)).collect();
+        files.all.iter().filter(|file| may_be_values(file, files) && (is_free(file) || is_installed(file)));
+    let all = without_other_charts(candidates.filter_map(bare).collect(), servers);
+    layered(&all, files, is_free)
+}
+
+fn chart_of<'f>(file: &File, files: &'f Files<'f>) -> Option<&'f File<'f>> {
+    file.path.ancestors().take(4).find_map(|folder| files.get(&folder.join("Chart.yaml")))
+}
+
+/// Takes `vault/values.yaml` with the key `server`, unless it lies in a chart that installs no other.
+fn may_be_values<'f>(file: &File, files: &'f Files<'f>) -> bool {
+    let has_word = |words: &str| words.split(' ').any(|word| file.has(word));
+    file.is_data()
+        && has_word("server: \"server\" tlsDisable injector: ui:")
+        && (file.mentions_server || has_word("raft standalone dataStorage auditStorage tlsDisable ha: dev:"))
+        && !file.has("openAPIV3Schema")
+        && chart_of(file, files).is_none_or(|chart| has_units(chart, files))
+}
+
+/// Other charts have some of the keys too. Beside `vault/values.yaml`, this keeps `vault/prod.yaml` and drops `consul/values.yaml`.
+fn without_other_charts<'f>(mut all: Vec<Bare<'f>>, servers: &[Server]) -> Vec<Bare<'f>> {
+    let keys = ["server.ha.raft", "server.ha.config", "server.standalone.config", "global.tlsDisable"];
+    let certain = all
+        .iter()
+        .filter(|bare| bare.file.mentions_server || keys.iter().any(|key| bare.values.at(key).is_some()));
+    let folders = Vec::from_iter(certain.map(|bare| bare.file.folder()));
+    if !servers.is_empty() || !folders.is_empty() {
+        all.retain(|bare| folders.iter().any(|folder| bare.file.path.starts_with(folder)));
+    }
+    all
+}
+
+/// Makes two servers of `values.yaml`, `values-dev.yaml` and `values-prod.yaml`: each overlay on top of the shared values.
+fn layered<'f>(
+    all: &[Bare<'f>],
+    files: &'f Files<'f>,
+    is_free: impl Fn(&File) -> bool,
+) -> Vec<(&'f File<'f>, Server)> {
+    let bases: Vec<_> = all.iter().map(|layer| base_of(layer, all, files)).collect();
     let overlays_of = |base: &Bare| -> Vec<&File> {
-        let pairs = all.iter().zip(&bases).filter(|(_, own)| own.is_some_and(|own| std::ptr::eq(own, base)));
+        let pairs =
+            all.iter().zip(&bases).filter(|(_, below)| below.is_some_and(|below| std::ptr::eq(below, base)));
         pairs.map(|(overlay, _)| overlay.file).collect()
     };
     let mut found = Vec::new();
-    for (own, base) in all.iter().zip(&bases).filter(|(own, _)| is_free(own.file)) {
-        let mut merged = base.unwrap_or(own).values.clone();
-        merged.merge(own.values.clone());
-        let is_only_shared = base.is_none() && overlays_of(own).iter().any(|file| replaces_base(file, files));
+    for (layer, base) in all.iter().zip(&bases).filter(|(layer, _)| is_free(layer.file)) {
+        let mut merged = base.unwrap_or(layer).values.clone();
+        merged.merge(layer.values.clone());
+        let is_only_shared =
+            base.is_none() && overlays_of(layer).iter().any(|file| replaces_base(file, files));
         if is_only_shared || !runs_servers(&merged) {
             continue;
         }
-        let mut server = server(own, *base);
-        doubt_fragments(own.file, &base.map(overlays_of).unwrap_or_default(), files, &mut server.origin);
-        if own.is_nested || chart_of(own.file).is_some() || base.is_some_and(|base| !is_free(base.file)) {
-            server.origin.gap(&own.values.place, UNREFERENCED);
+        let mut server = server(layer, *base);
+        doubt_fragments(layer.file, &base.map(overlays_of).unwrap_or_default(), files, &mut server.origin);
+        if layer.is_nested
+            || chart_of(layer.file, files).is_some()
+            || base.is_some_and(|base| !is_free(base.file))
+        {
+            server.origin.gap(&layer.values.place, UNREFERENCED);
         }
-        found.push((own.file, server));
+        found.push((layer.file, server));
     }
     found
 }

@@ -13,7 +13,6 @@ mod describe;
 mod files;
 mod flux;
 mod follow;
-mod go_template;
 mod helmfile;
 mod kustomize;
 mod loose;

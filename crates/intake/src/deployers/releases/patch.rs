@@ -51,7 +51,7 @@ pub fn is_in_namespace(target: &Node, object: &Object) -> bool {
 
 fn satisfies(labels: Option<&Node>, terms: &str) -> bool {
     let label = |key: &str| labels?.get(key.trim())?.as_text();
-    super::go_template::split(terms, |c| c == ',').into_iter().all(|term| {
+    crate::go_template::split(terms, |c| c == ',').into_iter().all(|term| {
         let operators = [(" notin ", false), (" in ", true), ("!=", false), ("==", true), ("=", true)];
         match operators.iter().find_map(|(sign, is_wanted)| Some((term.split_once(sign)?, *is_wanted))) {
             Some(((key, set), is_wanted)) => {

@@ -3,7 +3,7 @@
 use super::bundle::{Bundle, Chart, Install, Layer, Origin, clause};
 use super::files::{File, Files, mentions_server};
 use super::flux::helm_get;
-use super::go_template::{UNKNOWN, split};
+use crate::go_template::{ELLIPSIS, split};
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
 use crate::{Place, Placed};
@@ -80,7 +80,7 @@ impl Script<'_> {
             && !self.variables.contains_key(&found[1]);
         let is_plain =
             matches!(&found[2], "" | ":") && value.len() <= VALUE_MAX && !value.contains([' ', '(', ';']);
-        self.variables.insert(found[1].to_owned(), if is_only && is_plain { value } else { UNKNOWN.into() });
+        self.variables.insert(found[1].to_owned(), if is_only && is_plain { value } else { ELLIPSIS.into() });
     }
 
     fn expand(&self, text: &str) -> String {
@@ -89,16 +89,16 @@ impl Script<'_> {
         }
         let value = |found: &Captures| {
             let name = found.iter().skip(1).flatten().next();
-            name.and_then(|name| self.variables.get(name.as_str())).map_or(UNKNOWN, String::as_str)
+            name.and_then(|name| self.variables.get(name.as_str())).map_or(ELLIPSIS, String::as_str)
         };
         VARIABLE.replace_all(text, value).into_owned()
     }
 
     /// A script may run in its own folder or in one above it.
     fn path(&self, text: &str) -> Option<PathBuf> {
-        let text = text.strip_prefix(UNKNOWN).and_then(|rest| rest.strip_prefix('/')).unwrap_or(text);
+        let text = text.strip_prefix(ELLIPSIS).and_then(|rest| rest.strip_prefix('/')).unwrap_or(text);
         let folders = self.folder.as_deref().into_iter().chain(self.file.folder().ancestors());
-        let mut paths = folders.map(|folder| normalised(&folder.join(text))).filter(|_| text != UNKNOWN);
+        let mut paths = folders.map(|folder| normalised(&folder.join(text))).filter(|_| text != ELLIPSIS);
         paths.find(|path| !self.files.below(path).is_empty() || !self.files.matching(path).is_empty())
     }
 

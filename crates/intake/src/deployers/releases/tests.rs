@@ -1,6 +1,7 @@
 //! Each way to deploy, with one step that can be followed and one that cannot.
 
 use super::*;
+use crate::go_template;
 use crate::yaml_tree::Node;
 use crate::{Fact, Source};
 use proptest::prelude::*;

@@ -2,7 +2,6 @@
 //! depends on them. Each field has the place of the value that decides it.
 
 mod servers;
-mod template;
 mod values;
 mod versions;
 

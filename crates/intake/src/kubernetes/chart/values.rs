@@ -1,7 +1,7 @@
 //! The values of a release, with those defaults of the official charts that bear on a fact or a rule.
 
-use super::template::Scope;
 use super::versions::Chart;
+use crate::go_template;
 use crate::kubernetes::objects::{UNKNOWN, build, is_empty, is_unevaluated};
 use crate::kubernetes::stand_ins::UNDECIDED;
 use crate::yaml_tree::{self, Node};
@@ -9,6 +9,8 @@ use crate::{Fact, Place, Source};
 use serde_json::{Value, json};
 use vaultquake_model::Product;
 
+/// Under these keys the charts have defaults, of which only some are known here.
+const SECTIONS: [&str; 7] = ["global", "server", "injector", "ui", "csi", "serverTelemetry", "snapshotAgent"];
 /// The switches that are on by default.
 const ON: &str = "\
     global.enabled global.tlsDisable server.dataStorage.enabled server.ha.disruptionBudget.enabled \
@@ -166,17 +168,24 @@ impl Values {
     pub fn render(&self, source: &Source) -> Source {
         let product = self.chart.product.name();
         let namespace = self.namespace.as_deref().unwrap_or(UNKNOWN);
+        let place = &self.root.place;
+        let root = json!({ "Release": { "Name": self.instance, "Namespace": namespace }, "Chart": { "Name": product } });
+        let mut root = Node::from_json(&root, place);
+        root.set("Values", self.root.clone());
         let names = [
-            (".Release.Name".to_owned(), &*self.instance),
-            (".Release.Namespace".to_owned(), namespace),
-            (".Chart.Name".to_owned(), product),
-            (format!("{product}.name"), &self.name),
-            (format!("{product}.fullname"), &self.full_name),
-            (format!("{product}.namespace"), namespace),
-            (format!("{product}.scheme"), self.scheme()),
+            ("name", &*self.name),
+            ("fullname", &self.full_name),
+            ("namespace", namespace),
+            ("scheme", self.scheme()),
         ];
-        let names = names.map(|(name, text)| (name, text.to_owned()));
-        Source { text: Scope { values: &self.root, names: &names }.render(&source.text), ..source.clone() }
+        let templates = Value::from_iter(names.map(|(name, text)| (format!("{product}.{name}"), text)));
+        let chart =
+            go_template::Chart { templates: &Node::from_json(&templates, place), sections: &SECTIONS };
+        let mut rendered = go_template::render_in(Some(&chart), source, &root);
+        if rendered.gap.is_some() {
+            rendered.source.text.insert_str(0, UNDECIDED);
+        }
+        rendered.source
     }
 
     /// The keys whose values have a type that the charts' schemas refuse.

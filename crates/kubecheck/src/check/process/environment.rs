@@ -1,10 +1,10 @@
 //! The environment variables that a container gets.
 
-use super::shell::{Part, Word};
 use crate::installation::Installation;
 use crate::resources::{items, named};
 use k8s_openapi::api::core::v1::{Container, EnvVarSource};
 use std::collections::BTreeMap;
+use vaultquake_input::shell::{UNKNOWN, Unset, Variables};
 
 /// It has no `Debug`, because values may be secrets.
 #[derive(Clone, Default)]
@@ -70,18 +70,16 @@ impl Environment {
         expanded
     }
 
-    /// The text that a shell makes of a word.
-    pub fn text_of(&self, word: &Word) -> String {
-        let text = |part: &Part| match part {
-            Part::Text(text) => text.clone(),
-            Part::Variable(name, default) => match self.get(name) {
-                Some(value) if value.len() < TEXT_MAX => value.to_owned(),
-                None if self.unseen.is_empty() => default.clone(),
-                _ => format!("${{{name}}}"),
-            },
-            Part::Computed => "${}".to_owned(),
+    /// The arguments that a shell makes of these words.
+    pub fn arguments(&self, words: &[String]) -> Vec<String> {
+        let unset = if self.unseen.is_empty() { Unset::Empty } else { Unset::Unknown };
+        let shell = Variables {
+            values: self.values.clone(),
+            unset,
+            arguments: Some(Vec::new()),
+            ..Variables::default()
         };
-        word.iter().map(text).collect()
+        words.iter().flat_map(|word| shell.fields(word, &mut |_| UNKNOWN.to_owned())).collect()
     }
 }
 

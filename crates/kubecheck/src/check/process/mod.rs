@@ -11,9 +11,10 @@ use crate::resources::items;
 use environment::{Environment, TEXT_MAX, is_hidden};
 use mounts::{Content, File, absolute};
 use sed::Sed;
-use shell::{Command, file_name};
+use shell::Command;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use vaultquake_input::shell::{file_name, is_shell};
 
 /// They change no file that they name.
 const ONLY_READ: [&str; 10] = ["[", "test", "grep", "ls", "chmod", "chown", "cat", "echo", "printf", "touch"];
@@ -127,8 +128,7 @@ impl<'r> Process<'r> {
         // `holds` is the result of the command before, if it is known.
         let (mut depth, mut holds) = (0_usize, None);
         for command in commands.iter().flatten() {
-            let mut words: Vec<String> =
-                command.words.iter().map(|word| self.environment.text_of(word)).collect();
+            let mut words = self.environment.arguments(&command.words);
             while let Some(keyword) = words.first().map(String::as_str) {
                 match keyword {
                     "if" | "while" | "until" | "for" | "case" => depth += 1,
@@ -171,7 +171,7 @@ impl<'r> Process<'r> {
             matches!(file_name(&pair[0]), "vault" | "bao" | "docker-entrypoint.sh") && pair[1] == "server"
         };
         let paths: Vec<&String> = words[1..].iter().filter(|word| !word.starts_with('-')).collect();
-        let script = if shell::is_shell(program) { paths.first().copied() } else { words.first() };
+        let script = if is_shell(program) { paths.first().copied() } else { words.first() };
         if let Some(at) = words.windows(2).position(is_server) {
             self.start(&words[at + 2..], words[at].ends_with(".sh"));
         } else if let Some(script) = shell::script_of(words) {
@@ -207,7 +207,7 @@ impl<'r> Process<'r> {
     }
 
     fn write_output(&mut self, command: &Command, words: &[String], is_certain: bool) {
-        let path = command.output.as_ref().map(|word| self.environment.text_of(word));
+        let path = self.environment.arguments(command.output.as_slice()).pop();
         let Some(path) = path.filter(|path| !path.starts_with("/dev/") && !self.is_started) else { return };
         let of_script = |text: String| {
             let (object, key) = (self.installation.name().to_owned(), file_name(&path).to_owned());

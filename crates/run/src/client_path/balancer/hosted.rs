@@ -108,7 +108,8 @@ impl<'h> Hosting<'h> {
             replace_haproxy_secrets(&mut file);
             haproxy::needs(&file.text, section)?
         };
-        if ["{{", "{% ", "<%", "${unknown}", "\u{1}"].iter().any(|mark| file.text.contains(mark)) {
+        if ["{{", "{% ", "<%", vaultquake_input::UNKNOWN, "\u{1}"].iter().any(|mark| file.text.contains(mark))
+        {
             bail!("the balancer's file has a placeholder");
         }
         let port = nodes.nodes[0].process.launch.lock().unwrap().api.port();

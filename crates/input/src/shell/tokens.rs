@@ -1,35 +1,34 @@
 //! Splits a script into words and operators, and finds the bodies of its heredocs.
 
-use crate::Source;
-
 const OPERATORS: [&str; 19] = [
     "<<<", "<<-", "&>>", "&&", "||", ";;", "<<", ">>", ">&", "<&", "&>", ";", "&", "|", "(", ")", "<", ">",
     "\n",
 ];
 
 #[derive(Clone)]
-pub(super) enum Token {
+pub enum Token {
     /// With its quotes.
     Word(String),
     Operator(&'static str),
     /// A redirection of another stream than the standard input and output.
     OtherStream,
     Heredoc {
-        body: Source,
+        body: String,
+        first_line: usize,
         is_literal: bool,
     },
 }
 
-pub(super) struct Tokens {
+pub struct Tokens {
     /// Each with its line.
     pub all: Vec<(Token, usize)>,
     /// Whether every quote and bracket is closed.
     pub is_complete: bool,
 }
 
-pub(super) fn tokens(source: &Source) -> Tokens {
+pub fn tokens(script: &str) -> Tokens {
     let mut found = Tokens { all: Vec::new(), is_complete: true };
-    let mut rest = source.text.trim_start_matches('\u{feff}');
+    let mut rest = script.trim_start_matches('\u{feff}');
     let mut line = 1;
     let mut line_start = 0;
     let mut is_in_test = false;
@@ -50,7 +49,7 @@ pub(super) fn tokens(source: &Source) -> Tokens {
                 rest.len() - rest[1..].trim_start_matches(['>', '&']).len()
             }
         } else if operator == Some("\n") {
-            let length = take_heredocs(&mut found.all[line_start..], &rest[1..], source, line + 1);
+            let length = take_heredocs(&mut found.all[line_start..], &rest[1..], line + 1);
             found.all.extend((!is_in_test).then_some((Token::Operator("\n"), line)));
             line_start = found.all.len();
             1 + length
@@ -75,7 +74,7 @@ pub(super) fn tokens(source: &Source) -> Tokens {
 }
 
 /// Puts each body in the place of its delimiter, and returns the length of all bodies.
-fn take_heredocs(tokens: &mut [(Token, usize)], rest: &str, source: &Source, mut line: usize) -> usize {
+fn take_heredocs(tokens: &mut [(Token, usize)], rest: &str, mut line: usize) -> usize {
     let mut length = 0;
     for index in 1..tokens.len() {
         let (Token::Operator("<<" | "<<-"), Token::Word(word)) = (&tokens[index - 1].0, &tokens[index].0)
@@ -83,17 +82,16 @@ fn take_heredocs(tokens: &mut [(Token, usize)], rest: &str, source: &Source, mut
             continue;
         };
         let end = word.replace(['"', '\'', '\\'], "");
-        let empty = Source::implied(&source.place(line), String::new());
-        let mut body = Source { indent: source.indent, is_editable: source.is_editable, ..empty };
+        let (mut body, first_line) = (String::new(), line);
         for text in rest[length..].split_inclusive('\n') {
             length += text.len();
             line += 1;
             if text.trim() == end {
                 break;
             }
-            body.text += text;
+            body += text;
         }
-        tokens[index].0 = Token::Heredoc { body, is_literal: end != *word };
+        tokens[index].0 = Token::Heredoc { body, first_line, is_literal: end != *word };
     }
     length
 }

@@ -3,14 +3,14 @@
 use super::tokens::enclosed_length;
 use std::collections::BTreeMap;
 
-/// A setting that no file shows.
-pub(crate) const UNKNOWN: &str = "${unknown}";
+/// Stands for a part of a text that no file decides. The rules do not judge such a value, and nodes do not get it.
+pub const UNKNOWN: &str = "${unknown}";
 /// What a program prints.
-pub(crate) const OUTPUT: &str = "${unknown_output}";
+pub const OUTPUT: &str = "${unknown_output}";
 /// What `date` prints.
-pub(super) const DATE: &str = "${unknown_date}";
+pub const DATE: &str = "${unknown_date}";
 /// A longer text is no configuration or script, and becomes a gap.
-pub(super) const TEXT_MAX: usize = 128 << 10;
+pub const TEXT_MAX: usize = 128 << 10;
 /// Of an expression in braces. It bounds their nesting.
 const EXPRESSION_MAX: usize = 400;
 /// Stands between the arguments that one word becomes.
@@ -18,7 +18,7 @@ const SEPARATOR: &str = "\0";
 
 /// Whether something happens. The most certain comes first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Certainty {
+pub enum Certainty {
     #[default]
     Sure,
     /// It depends on the state of the machine, as on whether its node is the leader.
@@ -28,7 +28,7 @@ pub(crate) enum Certainty {
 }
 
 impl Certainty {
-    pub(super) fn of(text: &str) -> Self {
+    pub fn of(text: &str) -> Self {
         if !has_gap(text) {
             Self::Sure
         } else if has_gap(&text.replace(OUTPUT, "")) {
@@ -38,18 +38,18 @@ impl Certainty {
         }
     }
 
-    pub(super) fn gap(self) -> &'static str {
+    pub fn gap(self) -> &'static str {
         if self == Self::Doubtful { UNKNOWN } else { OUTPUT }
     }
 }
 
-pub(crate) fn has_gap(text: &str) -> bool {
+pub fn has_gap(text: &str) -> bool {
     ["${", "{{", "<%"].iter().any(|start| text.contains(start))
 }
 
 /// What a variable is that nothing has set.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Unset {
+pub enum Unset {
     /// The whole environment is known, as in a container.
     Empty,
     /// It is a gap, unless the script has a default for it.
@@ -60,21 +60,21 @@ pub(crate) enum Unset {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct Variables {
+pub struct Variables {
     pub values: BTreeMap<String, String>,
     pub unset: Unset,
     /// Whether programs get a variable that a script has created or exported.
-    pub(super) exports: BTreeMap<String, bool>,
+    pub exports: BTreeMap<String, bool>,
     /// `set -a` was seen.
-    pub(super) exports_all: bool,
+    pub exports_all: bool,
     /// `None` if it is not known how the script is called.
-    pub(super) arguments: Option<Vec<String>>,
+    pub arguments: Option<Vec<String>>,
 }
 
 /// Gives the output of the commands in `$(…)`.
 type Substitute<'s> = &'s mut dyn FnMut(&str) -> String;
 
-pub(super) fn is_name(text: &str) -> bool {
+pub fn is_name(text: &str) -> bool {
     !text.is_empty() && name_length(text) == text.len()
 }
 
@@ -106,14 +106,14 @@ impl Variables {
     }
 
     /// The arguments that a word becomes.
-    pub(super) fn fields(&self, word: &str, substitute: Substitute) -> Vec<String> {
+    pub fn fields(&self, word: &str, substitute: Substitute) -> Vec<String> {
         let keeps_empty = word.contains(['"', '\'']) && !word.contains('@');
         let text = self.expand(word, true, substitute);
         text.split(SEPARATOR).filter(|field| keeps_empty || !field.is_empty()).map(str::to_owned).collect()
     }
 
     /// Quotes count in a word, and not in a heredoc.
-    pub(super) fn expand(&self, mut rest: &str, is_word: bool, substitute: Substitute) -> String {
+    pub fn expand(&self, mut rest: &str, is_word: bool, substitute: Substitute) -> String {
         let is_assignment = rest.split_once('=').is_some_and(|(name, _)| is_name(name));
         let mut text = String::new();
         let mut is_quoted = !is_word;
@@ -199,6 +199,12 @@ impl Variables {
         };
         let value = value.or((self.unset == Unset::Unknown).then_some(UNKNOWN));
         let filled = value.filter(|value| !value.is_empty());
+        if let Some((offset, length)) = slice(operation)
+            && let Some(value) =
+                value.or((self.unset == Unset::Empty).then_some("")).filter(|value| !has_gap(value))
+        {
+            return value.chars().skip(offset).take(length).collect();
+        }
         let mut operation = operation.trim_start_matches(':').chars();
         match (operation.next(), filled) {
             (None | Some('-' | '=' | '?'), Some(value)) => value.into(),
@@ -208,16 +214,20 @@ impl Variables {
             }
             (Some('+'), None) => String::new(),
             (_, Some(value)) if has_gap(value) => value.into(),
-            (Some('0'), _) if operation.as_str() == ":1" => {
-                value.unwrap_or_default().chars().take(1).collect()
-            }
             _ => UNKNOWN.into(),
         }
     }
 }
 
+/// The offset and the length in `:2` or `:0:1`. After a sign, the text is a default or an alternative.
+fn slice(operation: &str) -> Option<(usize, usize)> {
+    let mut numbers =
+        operation.strip_prefix(':').filter(|rest| !rest.starts_with('+'))?.splitn(2, ':').map(str::parse);
+    Some((numbers.next()?.ok()?, numbers.next().unwrap_or(Ok(usize::MAX)).ok()?))
+}
+
 /// The words of a command line that no shell reads, without their quotes.
-pub(crate) fn split(line: &str) -> Vec<String> {
+pub fn split(line: &str) -> Vec<String> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
     let mut quote = None;
@@ -235,4 +245,12 @@ pub(crate) fn split(line: &str) -> Vec<String> {
     }
     words.extend(word);
     words
+}
+
+pub fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+pub fn is_shell(program: &str) -> bool {
+    matches!(file_name(program), "sh" | "bash" | "dash" | "ash" | "zsh" | "ksh")
 }

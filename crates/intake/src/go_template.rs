@@ -2,11 +2,20 @@
 
 use crate::yaml_tree::{Node, Value};
 use crate::{Place, Source};
+use vaultquake_input::UNKNOWN;
 
-/// Stands for a scalar that could not be evaluated.
-pub const UNKNOWN: &str = "${…}";
+/// Stands for a scalar of a manifest that could not be evaluated. Unlike [`UNKNOWN`], Flux takes it for no variable.
+pub const ELLIPSIS: &str = "${…}";
 const ACTION_MAX: usize = 400;
 const TEXT_MAX: usize = 4 << 20;
+
+/// An official chart that evaluates a text among its values, such as the server's configuration.
+pub struct Chart<'c> {
+    /// What `include` gives for a name such as `vault.fullname`.
+    pub templates: &'c Node,
+    /// Under these keys the chart has defaults, so a missing value need not be empty.
+    pub sections: &'c [&'c str],
+}
 
 pub struct Rendered {
     pub source: Source,
@@ -18,12 +27,18 @@ pub struct Rendered {
 struct Block {
     is_shown: bool,
     was_shown: bool,
+    is_loop: bool,
     /// What a `with` or a `range` has made of the dot.
     dot: Option<Node>,
 }
 
-/// Of a condition that cannot be evaluated, the first branch is kept.
+/// Of a condition that cannot be evaluated, the first branch is kept. The body of a loop is kept once.
 pub fn render(source: &Source, root: &Node) -> Rendered {
+    render_in(None, source, root)
+}
+
+pub fn render_in(chart: Option<&Chart>, source: &Source, root: &Node) -> Rendered {
+    let scope = Scope { root, dot: root, chart };
     let (mut text, mut rest) = (String::new(), source.text.as_str());
     let mut blocks: Vec<Block> = Vec::new();
     let (mut line, mut gap) = (1, None);
@@ -38,19 +53,24 @@ pub fn render(source: &Source, root: &Node) -> Rendered {
         }
         line += before.matches('\n').count();
         let action = tag.trim_matches(|c: char| c == '-' || c.is_whitespace());
+        // In a configuration, loops mostly repeat `retry_join`, which changes no fact.
+        let repeats_stanza = is_shown
+            && blocks.iter().any(|block| block.is_loop)
+            && ["seal", "storage", "listener", "audit"].iter().any(|word| before.contains(word));
+        let is_assignment = action.contains(":=") || action.split_whitespace().nth(1) == Some("=");
         let is_followed = match action.split_whitespace().next().unwrap_or_default() {
             _ if text.len() > TEXT_MAX || blocks.len() > 64 => false,
-            "if" | "with" | "range" | "define" | "block" => open(action, !is_shown, root, &mut blocks),
+            "if" | "with" | "range" | "define" | "block" => open(action, !is_shown, scope, &mut blocks),
             "else" => {
                 let was_shown = blocks.pop().is_some_and(|block| block.was_shown);
                 let condition = Some(action["else".len()..].trim()).filter(|rest| !rest.is_empty());
-                open(condition.unwrap_or("if true"), was_shown, root, &mut blocks)
+                open(condition.unwrap_or("if true"), was_shown, scope, &mut blocks)
             }
             "end" => blocks.pop().is_some(),
-            _ if !is_shown || action.starts_with("/*") || action.contains(":=") => true,
-            _ => print(Scope::of(root, &blocks).pipeline(action), action, &mut text),
+            _ if !is_shown || action.starts_with("/*") || is_assignment => true,
+            _ => print(scope.inside(&blocks), action, &mut text),
         };
-        if !is_followed {
+        if !is_followed || repeats_stanza {
             gap.get_or_insert_with(|| source.place(line));
         }
         line += tag.matches('\n').count();
@@ -60,53 +80,64 @@ pub fn render(source: &Source, root: &Node) -> Rendered {
     Rendered { source: Source { text: text + rest, ..source.clone() }, gap }
 }
 
-/// Returns whether the condition was evaluated.
-fn open(action: &str, is_skipped: bool, root: &Node, blocks: &mut Vec<Block>) -> bool {
+/// Returns whether the structure of the text is still certain.
+fn open(action: &str, is_skipped: bool, scope: Scope, blocks: &mut Vec<Block>) -> bool {
     let (keyword, condition) = action.split_once(char::is_whitespace).unwrap_or((action, ""));
     if is_skipped || keyword == "define" {
-        blocks.push(Block { is_shown: false, was_shown: true, dot: None });
+        blocks.push(Block { is_shown: false, was_shown: true, is_loop: false, dot: None });
         return true;
     }
-    let value = Scope::of(root, blocks).pipeline(condition);
+    let value = scope.inside(blocks).pipeline(condition);
     let value = value.filter(|value| matches!(keyword, "if" | "with") || !is_true(value));
     let is_shown = value.as_ref().is_none_or(is_true);
-    let dot =
-        (keyword != "if").then(|| value.clone().unwrap_or_else(|| Node::from_text(UNKNOWN, &root.place)));
-    blocks.push(Block { is_shown, was_shown: is_shown, dot });
-    value.is_some()
+    let dot = (keyword != "if").then(|| value.clone().unwrap_or_else(|| scope.text(ELLIPSIS)));
+    let is_loop = keyword == "range";
+    blocks.push(Block { is_shown, was_shown: is_shown, is_loop, dot });
+    value.is_some() || is_loop && scope.chart.is_some()
 }
 
 /// Returns whether the structure of the text is still certain.
-fn print(value: Option<Node>, action: &str, text: &mut String) -> bool {
+fn print(scope: Scope, action: &str, text: &mut String) -> bool {
     let line = text.rsplit('\n').next().unwrap_or_default();
     let is_alone = line.trim().is_empty() && !text.is_empty();
-    match value.map(|node| node.value) {
+    match scope.pipeline(action).map(|node| node.value) {
         Some(Value::Null) => {}
         Some(Value::Text(value)) if !value.text.contains('\n') => *text += &value.text,
+        _ if scope.chart.is_some() => *text += UNKNOWN,
         _ if is_alone || action.contains("indent") || action.contains("toYaml") => return false,
-        _ => *text += UNKNOWN,
+        _ => *text += ELLIPSIS,
     }
     true
+}
+
+fn is_known(node: &Node) -> bool {
+    node.as_text().is_none_or(|text| !text.contains("${"))
 }
 
 fn is_true(node: &Node) -> bool {
     node.as_text().map_or(node.children().next().is_some(), |text| !matches!(text, "" | "false" | "0"))
 }
 
+#[derive(Clone, Copy)]
 struct Scope<'n> {
     root: &'n Node,
     dot: &'n Node,
+    chart: Option<&'n Chart<'n>>,
 }
 
 impl<'n> Scope<'n> {
-    fn of(root: &'n Node, blocks: &'n [Block]) -> Self {
-        Self { root, dot: blocks.iter().rev().find_map(|block| block.dot.as_ref()).unwrap_or(root) }
+    fn inside(self, blocks: &'n [Block]) -> Self {
+        Self { dot: blocks.iter().rev().find_map(|block| block.dot.as_ref()).unwrap_or(self.root), ..self }
     }
 
     fn pipeline(&self, text: &str) -> Option<Node> {
         let mut piped = None;
         for command in split(Some(text).filter(|text| text.len() <= ACTION_MAX)?, |c| c == '|') {
             let words = split(command, char::is_whitespace);
+            if let ["include" | "template", name, "." | "$"] = words[..] {
+                piped = Some(self.chart?.templates.get(name.trim_matches('"')).cloned().filter(is_known)?);
+                continue;
+            }
             let (first, rest) = words.split_first()?;
             let arguments = rest.iter().map(|word| self.operand(word)).chain(piped.map(Some));
             let arguments: Vec<_> = arguments.collect::<Option<_>>()?;
@@ -126,29 +157,44 @@ impl<'n> Scope<'n> {
         }
         let (start, path) = word.strip_prefix("$.").map_or((self.dot, word), |path| (self.root, path));
         let path = path.trim_start_matches('.');
+        if let Some((path, values)) = path.strip_prefix("Values.").zip(start.get("Values")) {
+            return self.value(values, path);
+        }
         // An ApplicationSet may have dots in its keys.
         let found = if path.is_empty() { Some(start) } else { start.get(path).or(start.at(path)) };
-        // Only values are known in full, so that one which is missing is empty.
-        let is_complete =
-            path.starts_with("Values.") && start.get("Values").is_some_and(|all| all.as_text().is_none());
-        let found = found.cloned().or_else(|| is_complete.then(|| self.null()));
-        found.filter(|node| node.as_text().is_none_or(|text| !text.contains("${")))
+        found.cloned().filter(is_known)
+    }
+
+    /// Only values are known in full, so that one which is missing is empty.
+    fn value(&self, values: &Node, path: &str) -> Option<Node> {
+        let section = path.split('.').next()?;
+        let mut node = values;
+        for key in path.split('.') {
+            let Some(child) = node.get(key) else {
+                let has_default = self.chart.is_some_and(|chart| chart.sections.contains(&section));
+                return (node.as_text().is_none() && !has_default).then(|| self.null());
+            };
+            node = child;
+        }
+        // Helm reads `yes` and `off` as switches.
+        let flag = values.flag(path).filter(|_| node.as_source().is_some_and(|source| !source.is_quoted));
+        Some(flag.map_or_else(|| node.clone(), |flag| self.text(flag))).filter(is_known)
     }
 
     fn call(&self, function: &str, arguments: &[Node]) -> Option<Node> {
         Some(match (function, arguments) {
-            ("quote" | "squote", [value]) => {
+            ("quote" | "squote", [value]) if value.children().next().is_none() => {
                 self.text(serde_json::json!(value.as_text().unwrap_or_default()))
             }
             ("toString" | "int", [value]) | ("required", [_, value]) => value.clone(),
             ("default", [default, value]) => if is_true(value) { value } else { default }.clone(),
             ("not" | "empty", [value]) => self.text(!is_true(value)),
-            ("eq" | "ne", [one, other]) => {
-                self.text((one.as_text() == other.as_text()) == (function == "eq"))
+            ("eq" | "ne", [one, others @ ..]) => {
+                self.text(others.iter().any(|other| one.as_text() == other.as_text()) == (function == "eq"))
             }
             ("or", [.., last]) => arguments.iter().find(|value| is_true(value)).unwrap_or(last).clone(),
             ("and", [.., last]) => arguments.iter().find(|value| !is_true(value)).unwrap_or(last).clone(),
-            ("index", [whole, keys @ ..]) => {
+            ("index", [whole, keys @ ..]) if self.chart.is_none() => {
                 let step = |node: Node, key: &Node| {
                     let key = key.as_text()?;
                     node.get(key).or_else(|| node.items().get(key.parse::<usize>().ok()?)).cloned()
