@@ -8,6 +8,7 @@
 
 mod address;
 mod balancer;
+mod budget;
 mod client;
 mod client_path;
 mod deployed;

@@ -24,9 +24,9 @@ pub struct Source {
     pub is_editable: bool,
     /// Whether it is a scalar of YAML in quotes, and so neither a number nor a switch.
     pub is_quoted: bool,
-    /// The line of the file from which each line of the text comes, if a template has repeated some. Otherwise
-    /// it is empty.
-    pub origins: Vec<usize>,
+    /// Where each line of the text comes from, if a template has repeated or inserted some. Otherwise it is
+    /// empty.
+    pub origins: Vec<Place>,
 }
 
 impl Source {
@@ -57,9 +57,16 @@ impl Source {
 
     /// The place of a line of the text, counted from 1.
     pub fn place(&self, line: usize) -> Place {
-        let offset = if self.is_editable { line.saturating_sub(1) } else { 0 };
-        let origin = self.origins.get(line.saturating_sub(1)).copied();
-        let origin = origin.or_else(|| Some(self.origins.last()? + line - self.origins.len()));
-        Place { file: self.file.clone(), line: origin.unwrap_or(self.first_line + offset) }
+        let known = line.min(self.origins.len()).max(1);
+        let first = || Place { file: self.file.clone(), line: self.first_line };
+        let mut place = self.origins.get(known - 1).cloned().unwrap_or_else(first);
+        place.line += if self.is_editable { line.saturating_sub(known) } else { 0 };
+        place
+    }
+
+    /// The origins of a part of the text that begins in this line, such as a heredoc.
+    pub fn origins_of(&self, part: &str, line: usize) -> Vec<Place> {
+        let count = if self.is_editable || self.origins.is_empty() { 0 } else { part.lines().count() };
+        self.origins.iter().skip(line.saturating_sub(1)).take(count).cloned().collect()
     }
 }

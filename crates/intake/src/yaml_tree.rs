@@ -103,7 +103,7 @@ impl Builder<'_> {
             text: text.to_owned(),
             is_editable: self.source.is_editable && block.is_some(),
             is_quoted: matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted),
-            origins: Vec::new(),
+            origins: block.map_or_else(Vec::new, |_| self.source.origins_of(text, line)),
         })
     }
 

@@ -99,7 +99,7 @@ impl GivenHost {
 pub fn hosts(deployment: &Deployment, owner: Owner) -> Vec<GivenHost> {
     let prefix = if owner == Owner::NextServer { "next" } else { "server" };
     let all = &deployment.server.hosts;
-    let given = |(index, mut host): (usize, ServerHost)| {
+    let given = |(index, (mut host, mut stand_ins)): (usize, (ServerHost, StandIns))| {
         let name = |part| match part {
             1 => format!("files/{prefix}-{}.hcl", index + 1),
             _ => format!("files/{prefix}-{}-{part}.hcl", index + 1),
@@ -108,12 +108,16 @@ pub fn hosts(deployment: &Deployment, owner: Owner) -> Vec<GivenHost> {
         let mut files = Vec::from_iter(
             parts.map(|(part, source)| GivenFile::new(owner, name(part), source, replace_hcl_secrets)),
         );
-        let mut stand_ins = StandIns::new(all, index, deployment.facts.node_count());
         files.iter_mut().for_each(|file| stand_ins.fill_file(&mut file.edited));
         stand_ins.fill_process(&mut host.process);
         GivenHost { files, host }
     };
-    all.iter().cloned().enumerate().map(given).collect()
+    all.iter()
+        .cloned()
+        .zip(StandIns::of_all(all, deployment.facts.node_count()))
+        .enumerate()
+        .map(given)
+        .collect()
 }
 
 /// What the drills do not follow of the units, containers and pods. Each has all its lines.

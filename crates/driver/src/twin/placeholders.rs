@@ -28,7 +28,8 @@ pub struct StandIns {
 }
 
 impl StandIns {
-    pub fn new(hosts: &[ServerHost], index: usize, nodes: u8) -> Self {
+    /// The stand-ins of each host.
+    pub fn of_all(hosts: &[ServerHost], nodes: u8) -> Vec<Self> {
         let known = |text: &String| {
             Some(Address::parse(&marked(text))?.host).filter(|own| !own.contains(GAP) && !own.contains('{'))
         };
@@ -44,12 +45,17 @@ impl StandIns {
             });
             own.or(peers.get(node).cloned()).unwrap_or_else(|| format!("10.231.88.{}", node + 1))
         };
-        let of_listener = |key| values(&hosts[index], "listener", key);
+        let names = Vec::from_iter((0..hosts.len().max(nodes.into())).map(name));
+        Vec::from_iter(hosts.iter().enumerate().map(|(index, host)| Self::new(host, index, names.clone())))
+    }
+
+    fn new(host: &ServerHost, index: usize, hosts: Vec<String>) -> Self {
+        let of_listener = |key| values(host, "listener", key);
         let is_plain = of_listener("tls_cert_file").is_empty()
             || of_listener("tls_disable").first().is_some_and(|off| matches!(&**off, "true" | "True" | "1"));
         let port = of_listener("address").first().and_then(|text| Address::parse(text)?.port);
         Self {
-            hosts: (0..hosts.len().max(nodes.into())).map(name).collect(),
+            hosts,
             index,
             peers: 0,
             scheme: if is_plain { "http" } else { "https" },

@@ -92,6 +92,7 @@ fn take_heredocs(tokens: &mut [(Token, usize)], rest: &str, source: &Source, mut
                 break;
             }
             body.text += text;
+            body.origins.extend(source.origins_of(text, line - 1));
         }
         tokens[index].0 = Token::Heredoc { body, is_literal: end != *word };
     }

@@ -13,6 +13,7 @@ mod data;
 mod hazard_tests;
 mod hints;
 mod hosts;
+mod limits;
 #[cfg(test)]
 mod machine_tests;
 mod nodes;
@@ -136,6 +137,8 @@ pub fn survey_with(
 ) -> Result<Survey, IntakeError> {
     let walked = walk::walk(paths)?;
     let root = Root::of(&walked);
+    // An earlier survey has read other files.
+    crate::budget::Budget::take_exceeded();
     let (mut files, tree) = read(&walked, paths, &root, edits)?;
     let scopes = Scopes::of(&files);
     let deployed = deployers::find(&tree);
@@ -213,7 +216,10 @@ fn all_clusters(
         }));
     }
     if !all.is_empty() {
+        limits::add_to(&mut all);
         Ok((all, failures))
+    } else if let Some(refusal) = limits::refusal() {
+        Err(refusal.into())
     } else if failures.is_empty() {
         Err(IntakeError::NoServer { seen: refusal::seen(files) })
     } else {

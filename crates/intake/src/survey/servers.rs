@@ -57,18 +57,18 @@ fn fill(facts: &mut Facts, node: &Node, doubt: Option<&str>) {
     }
     let doubt = doubt.or(node.is_uncertain().then_some("the files do not decide every part of that text"));
     let doubt_of = |stanza: &str| {
-        let has_stand_in = |text: &ServerText| {
-            let mut guessed =
-                (1..).zip(text.source.text.lines()).filter(|(number, _)| text.guessed_lines.contains(number));
-            guessed.any(|(_, line)| line.split([' ', '\t', '"']).any(|word| word == stanza))
-        };
+        let has_stand_in = |text: &ServerText| text.has_guess_about(&[stanza]);
         doubt.or(node.texts.iter().any(has_stand_in).then_some("that line has a placeholder"))
     };
     let Placed { value: storage, place } = node.storage.clone();
     let seal = node.config.seal.clone().unwrap_or_else(|| SHAMIR.to_owned());
     let beginning = node.texts[0].source.place(1);
     set(&mut facts.storage, Fact::Read(storage, place), doubt_of("storage").or(doubt_of("backend")));
-    set(&mut facts.seal, Fact::Read(seal, node.seal_place().unwrap_or(beginning.clone())), doubt_of("seal"));
+    set(
+        &mut facts.seal,
+        Fact::Read(seal, node.seal_place().unwrap_or(beginning.clone())),
+        doubt_of("seal").or(doubt_of("disabled")),
+    );
     set(&mut facts.configuration, Fact::Read(Configuration::Files, beginning), doubt);
 }
 

@@ -17,7 +17,7 @@ pub fn render(source: &Source, variables: &Variables) -> ServerText {
         return ServerText::plain(source.clone());
     }
     let has_any = |marks: &[&str]| marks.iter().any(|mark| source.text.contains(mark));
-    if has_any(&["%{ ", "%{~", "%{if", "%{for"]) || source.file.extension().is_some_and(|own| own == "tftpl")
+    if has_any(&["%{ ", "%{~", "%{if", "%{for"]) || source.file.extension().is_some_and(|end| end == "tftpl")
     {
         return terraform::render(source, variables);
     }

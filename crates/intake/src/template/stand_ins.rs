@@ -63,6 +63,15 @@ pub fn fill(text: &str, result: &mut ServerText) {
     result.source.text = lines.join("\n");
 }
 
+impl ServerText {
+    /// Whether a line with one of these words has a guess or a stand-in.
+    pub fn has_guess_about(&self, words: &[&str]) -> bool {
+        let mut guessed =
+            (1..).zip(self.source.text.lines()).filter(|(number, _)| self.guessed_lines.contains(number));
+        guessed.any(|(_, line)| line.split([' ', '\t', '"', '=']).any(|word| words.contains(&word)))
+    }
+}
+
 /// The option of a gap, and the stand-in that it got if it cannot do without one.
 type Gap = (&'static str, Option<&'static str>);
 

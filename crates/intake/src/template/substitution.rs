@@ -100,7 +100,7 @@ fn tag(text: &str, braces: Braces) -> Tag<'_> {
     }
 }
 
-/// That of a name such as `app.port`, `@port` or `PORT:-8200`.
+/// The value of a name such as `app.port`, `@port` or `PORT:-8200`.
 fn value(inside: &str, variables: &Variables) -> Option<String> {
     let (name, default) = inside.split_once(":-").map_or((inside, None), |(name, rest)| (name, Some(rest)));
     let mut keys = name.trim().trim_start_matches(['@', '.', '$']).trim_start_matches("var.").split('.');

@@ -17,6 +17,9 @@ pub(crate) fn filled(source: &Source, rendered: &Value) -> ServerText {
         return ServerText { is_uncertain: true, ..ServerText::plain(source.clone()) };
     };
     let mut result = ServerText::plain(text.source(&source.place(1)));
+    if !source.is_editable && result.source.text.lines().count() == source.text.lines().count() {
+        result.source.origins.clone_from(&source.origins);
+    }
     result.is_uncertain = rendered.doubt.is_some();
     let file = source.file.display();
     result

@@ -19,7 +19,7 @@ impl VariableFile {
     pub fn read(source: &Source) -> Option<Self> {
         let (path, text) = (&source.file, &source.text);
         let name = path.file_name()?.to_str()?;
-        let folders: Vec<_> = path.parent()?.iter().rev().take(2).filter_map(|it| it.to_str()).collect();
+        let folders: Vec<_> = path.parent()?.iter().rev().take(2).filter_map(|name| name.to_str()).collect();
         let is_yaml = name.ends_with(".yml") || name.ends_with(".yaml");
         let yaml = || serde_saphyr::from_str::<Variables>(text).ok();
         let (rank, variables) = if name.ends_with(".tf") {
@@ -86,6 +86,7 @@ fn literal(text: &str) -> Option<Value> {
 }
 
 fn terraform_defaults(source: &Source) -> Option<Variables> {
+    source.text.find("variable")?;
     let stack = terraform::stacks(&Tree::from_iter([source.clone()])).pop()?;
     let known = stack.modules.first()?.variables.iter().filter(|(_, value)| value.is_wholly_known());
     Some(known.map(|(name, value)| (name.clone(), value.to_json())).collect())

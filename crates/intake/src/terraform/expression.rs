@@ -5,18 +5,15 @@ use super::syntax::Lines;
 use super::text::Text;
 use super::value::{Data, Entries, Value};
 use crate::Source;
+use crate::budget::Budget;
 use hcl::edit::expr::{
     BinaryOperator, Conditional, Expression, ForExpr, FuncCall, Object, ObjectKey, Traversal,
     TraversalOperator, UnaryOperator,
 };
 use hcl::edit::structure::{Block, Body};
 use hcl::edit::{Decorated, Ident};
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-
-const STEPS_MAX: usize = 2_000_000;
-const DEPTH_MAX: usize = 80;
 
 /// What lies outside an expression.
 pub trait Scope {
@@ -28,35 +25,13 @@ pub trait Scope {
     fn names_in(&self, _folder: &str) -> Vec<&str> {
         Vec::new()
     }
-    fn budget(&self) -> &Budget;
 }
 
-/// Bounds the time, the memory and the stack. Beyond it, values are unknown.
-#[derive(Default)]
-pub struct Budget {
-    steps: Cell<usize>,
-    depth: Cell<usize>,
-}
-
-impl Budget {
-    pub fn is_spent(&self) -> bool {
-        self.steps.get() > STEPS_MAX
-    }
-
-    pub fn charge(&self, steps: usize) {
-        self.steps.set(self.steps.get().saturating_add(steps));
-    }
-
-    pub fn spend(&self, work: impl FnOnce() -> Value) -> Value {
-        if self.is_spent() || self.depth.get() >= DEPTH_MAX {
-            return Value::default();
-        }
-        self.depth.set(self.depth.get() + 1);
-        let value = work();
-        self.depth.set(self.depth.get() - 1);
-        self.charge(1 + value.weight() / 256);
-        value
-    }
+/// A large value takes more steps, which bounds the memory too.
+fn within_budget(work: impl FnOnce() -> Value) -> Value {
+    let value = Budget::nested(1, work).unwrap_or_default();
+    Budget::spend(value.weight() / 256);
+    value
 }
 
 #[derive(Clone)]
@@ -69,7 +44,7 @@ pub struct Evaluator<'e> {
 
 impl Evaluator<'_> {
     pub fn value(&self, expression: &Expression) -> Value {
-        let value = self.scope.budget().spend(|| self.unplaced(expression));
+        let value = within_budget(|| self.unplaced(expression));
         if value.place.is_some() { value } else { value.placed(self.lines.place(expression)) }
     }
 
@@ -136,6 +111,7 @@ impl Evaluator<'_> {
         let mut groups = BTreeMap::<String, Vec<Value>>::new();
         let Some(pairs) = collection.pairs() else { return Some(Value::unknown_from(&[collection])) };
         for pair in pairs {
+            Budget::spend(self.bound.len()).then_some(())?;
             let inner = self.in_loop(each.intro.key_var.as_ref(), &each.intro.value_var, pair);
             let condition = each.cond.as_ref().map_or(true.into(), |filter| inner.value(&filter.expr));
             doubt = doubt.or(condition.any_doubt());
@@ -181,7 +157,7 @@ impl Evaluator<'_> {
                     let index = rest.iter().position(|step| matches!(**step, TraversalOperator::Index(_)));
                     let end = index.filter(|_| matches!(splat, TraversalOperator::AttrSplat(_)));
                     let (of_each, after) = rest.split_at(end.unwrap_or(rest.len()));
-                    value = self.scope.budget().spend(|| self.splat(&value, of_each));
+                    value = within_budget(|| self.splat(&value, of_each));
                     steps = after;
                     continue;
                 }
@@ -225,7 +201,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Only for a pattern with one `*`, in the name of the file. Without a match, files may be missing.
+    /// The pattern must have one `*`, in the name of the file. Without a match, files may be missing.
     fn fileset(&self, folder: &Value, pattern: &Value) -> Option<Value> {
         let text = pattern.text()?;
         let (inner, name) = text.split_at(text.rfind('/').map_or(0, |slash| slash + 1));
@@ -254,16 +230,16 @@ impl Evaluator<'_> {
         let blocks =
             blocks.into_iter().map(|(name, lists)| (name.to_owned(), functions::call("concat", &lists)));
         let attributes = body.attributes().filter(|attribute| !attribute.has_key("depends_on"));
-        let entries = attributes.map(|own| match own.key.as_str() {
+        let entries = attributes.map(|attribute| match attribute.key.as_str() {
             // It lists names, which have no values.
-            key @ "ignore_changes" => (key.to_owned(), own.value.to_string().into()),
-            key => (key.to_owned(), self.value(&own.value)),
+            key @ "ignore_changes" => (key.to_owned(), attribute.value.to_string().into()),
+            key => (key.to_owned(), self.value(&attribute.value)),
         });
         entries.chain(blocks).collect()
     }
 
     fn block(&self, block: &Block, address: &Rc<str>) -> Value {
-        let mut value = self.scope.budget().spend(|| {
+        let mut value = within_budget(|| {
             let mut entries = self.body(&block.body, address);
             // The file that a provisioner copies or runs.
             if block.has_ident("provisioner")
@@ -303,7 +279,7 @@ pub fn key_and_value(pair: [Value; 2]) -> Value {
 pub fn file_content(source: &Source) -> Value {
     let content = source.text.trim_start_matches('\u{feff}').to_owned();
     let lines = (source.first_line..).take(if source.is_editable { content.lines().count() } else { 0 });
-    let text = Text { lines: lines.collect(), content, indent: source.indent, doubt: None };
+    let text = Text { lines: lines.collect(), content, indent: source.indent, ..Text::default() };
     Value::from(Data::Text(text.into())).placed(source.place(1))
 }
 

@@ -1,21 +1,25 @@
 //! Evaluates a root module and the modules that it calls. Each name is evaluated once, when it is first
 //! needed.
 
-use super::expression::{Budget, Evaluator, Scope, key_and_value};
+use super::expression::{Evaluator, Scope, key_and_value};
 use super::providers::Features;
 use super::stack::{ModuleInputs, REMOTE_MODULE, Resource, Stack};
 use super::syntax::{Declaration, File, Lines, Module, Modules, file_name, folder_of};
 use super::types::convert;
 use super::value::{Data, Doubt, Entries, Value};
+use crate::budget::{Budget, ITEM_STEPS};
 use crate::{Place, Source, Tree};
+use hcl::edit::expr::Expression;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::rc::Rc;
 
 const INSTANCES_MAX: usize = 255;
-const MODULES_MAX: usize = 1000;
-const RESOURCES_MAX: usize = 10_000;
+const MODULE_STEPS: usize = 20 * ITEM_STEPS;
+/// The arguments of `lifecycle` that are known to leave the number of instances as it is.
+const LIFECYCLE: [&str; 4] =
+    ["create_before_destroy", "prevent_destroy", "ignore_changes", "replace_triggered_by"];
 
 /// The variables that a root module gets.
 #[derive(Clone, Default)]
@@ -23,21 +27,23 @@ pub struct Inputs {
     pub values: Entries,
     /// Why the others may not have their defaults.
     pub doubt: Doubt,
-    /// Those that a command may set, each with the file of that command.
+    /// The variables that a command may set, each with the file of that command.
     pub passed: BTreeMap<String, PathBuf>,
 }
 
 pub fn evaluate(root: &Module, inputs: &Inputs, modules: &Modules, tree: &Tree) -> Stack {
     let run = Run::new(root, inputs, modules, tree);
-    // Evaluating a module adds those that it calls.
-    for frame in (0..).map_while(|index| run.frame(index)) {
-        frame.evaluate_all();
-    }
+    let start = root.files.first().map(|file| &file.lines.start);
+    let is_cut_short = Budget::for_file(start.map_or(&root.folder, |start| &start.file), || {
+        // Evaluating a module adds those that it calls.
+        for frame in (0..).map_while(|index| run.frame(index)) {
+            frame.evaluate_all();
+        }
+        Budget::is_spent()
+    });
     let mut stack = run.stack.take();
     stack.providers.add_lock_file(root, tree);
-    if run.budget.is_spent() {
-        stack.skipped.extend(root.files.first().map(|file| file.lines.start.clone()));
-    }
+    stack.skipped.extend(start.filter(|_| is_cut_short).cloned());
     stack
 }
 
@@ -49,7 +55,9 @@ pub fn plain_body(source: &Source, tree: &Tree) -> Option<Value> {
     let modules = Modules::new();
     let run = Run::new(&module, &inputs, &modules, tree);
     let file = &module.files[0];
-    Some(run.frame(0)?.evaluator(&file.lines).body(&file.body, &"".into()).into())
+    Budget::for_file(&source.file, || {
+        Some(run.frame(0)?.evaluator(&file.lines).body(&file.body, &"".into()).into())
+    })
 }
 
 struct Run<'m> {
@@ -57,7 +65,6 @@ struct Run<'m> {
     inputs: &'m Inputs,
     modules: &'m Modules,
     tree: &'m Tree,
-    budget: Budget,
     instances: RefCell<Vec<Rc<Instance<'m>>>>,
     stack: RefCell<Stack>,
 }
@@ -66,7 +73,31 @@ struct Instance<'m> {
     module: &'m Module,
     prefix: String,
     call: Option<Call<'m>>,
+    /// The module's blocks by their type and labels, such as `variable.nodes`.
+    declared: HashMap<String, Declaration<'m>>,
+    locals: HashMap<&'m str, (&'m Lines, &'m Expression)>,
     known: RefCell<HashMap<String, Value>>,
+}
+
+impl<'m> Instance<'m> {
+    fn new(module: &'m Module, prefix: String, call: Option<Call<'m>>) -> Rc<Self> {
+        let (mut declared, mut locals) = (HashMap::new(), HashMap::new());
+        for File { lines, body } in &module.files {
+            for block in body.blocks() {
+                let name = block
+                    .labels
+                    .iter()
+                    .fold(block.ident.as_str().to_owned(), |name, label| name + "." + label.as_str());
+                if name == "locals" {
+                    locals.extend(
+                        block.body.attributes().map(|local| (local.key.as_str(), (lines, &local.value))),
+                    );
+                }
+                declared.entry(name).or_insert(Declaration { lines, block });
+            }
+        }
+        Rc::new(Self { module, prefix, call, declared, locals, known: RefCell::default() })
+    }
 }
 
 struct Call<'m> {
@@ -86,10 +117,8 @@ struct Frame<'r, 'm> {
 
 impl<'m> Run<'m> {
     fn new(root: &'m Module, inputs: &'m Inputs, modules: &'m Modules, tree: &'m Tree) -> Self {
-        let instance =
-            Instance { module: root, prefix: String::new(), call: None, known: RefCell::default() };
-        let instances = vec![instance.into()].into();
-        Self { root, inputs, modules, tree, instances, budget: Budget::default(), stack: RefCell::default() }
+        let instances = vec![Instance::new(root, String::new(), None)].into();
+        Self { root, inputs, modules, tree, instances, stack: RefCell::default() }
     }
 
     fn frame(&self, index: usize) -> Option<Frame<'_, 'm>> {
@@ -121,11 +150,11 @@ impl Scope for Frame<'_, '_> {
     }
 
     fn names_in(&self, folder: &str) -> Vec<&str> {
-        self.run.tree.children(&self.run.root.folder.join(folder)).map(|own| file_name(&own.file)).collect()
-    }
-
-    fn budget(&self) -> &Budget {
-        &self.run.budget
+        self.run
+            .tree
+            .children(&self.run.root.folder.join(folder))
+            .map(|source| file_name(&source.file))
+            .collect()
     }
 }
 
@@ -148,7 +177,7 @@ impl<'m> Frame<'_, 'm> {
         for call in module.blocks("module") {
             self.named(&["module", call.label(0)]);
         }
-        let features = Vec::from_iter(module.blocks("provider").filter_map(|own| self.features(own)));
+        let features = Vec::from_iter(module.blocks("provider").filter_map(|block| self.features(block)));
         let mut stack = self.run.stack.borrow_mut();
         stack.providers.features.extend(features);
         stack.providers.add_constraints(module);
@@ -162,7 +191,7 @@ impl<'m> Frame<'_, 'm> {
 
     fn features(&self, provider: Declaration) -> Option<Features> {
         let block = provider.block.body.get_blocks("features").next()?;
-        let (name, alias) = (provider.label(0), provider.argument("alias").and_then(|own| own.as_str()));
+        let (name, alias) = (provider.label(0), provider.argument("alias").and_then(|alias| alias.as_str()));
         Some(Features {
             provider: alias.map_or_else(|| name.to_owned(), |alias| format!("{name}.{alias}")),
             values: self.evaluator(provider.lines).body(&block.body, &"".into()).into(),
@@ -171,11 +200,15 @@ impl<'m> Frame<'_, 'm> {
 
     fn resolve(&self, name: &[&str]) -> Option<Value> {
         let module = self.instance.module;
-        let find = |kind, labels: &[&str]| module.blocks(kind).find(|own| own.block.has_exact_labels(labels));
+        let find = |kind, labels: &[&str]| {
+            self.instance.declared.get(&format!("{kind}.{}", labels.join("."))).copied()
+        };
         let argument = |of: Declaration, name| Some(self.evaluator(of.lines).value(of.argument(name)?));
         match *name {
             ["var", name] => self.variable(find("variable", &[name])?),
-            ["local", name] => module.blocks("locals").find_map(|locals| argument(locals, name)),
+            ["local", name] => {
+                self.instance.locals.get(name).map(|(lines, local)| self.evaluator(lines).value(local))
+            }
             ["output", name] => argument(find("output", &[name])?, "value"),
             ["path", "module"] => Some(module.folder.to_str()?.into()),
             ["path", _] => Some(self.run.root.folder.to_str()?.into()),
@@ -220,6 +253,12 @@ impl<'m> Frame<'_, 'm> {
     /// Makes the instances that `count` or `for_each` asks for.
     fn repeat(&self, kind: &str, name: &str, declaration: Declaration<'m>) -> Value {
         let evaluator = self.evaluator(declaration.lines);
+        let mut lifecycle =
+            declaration.block.body.get_blocks("lifecycle").flat_map(|block| block.body.attributes());
+        let unmodelled =
+            lifecycle.find(|argument| !LIFECYCLE.contains(&argument.key.as_str())).map(|argument| {
+                format!("the effect of {} is not modelled", declaration.lines.place(argument)).into()
+            });
         let make = |key: &str, evaluator: &Evaluator, count: &Value| {
             let resource = Resource {
                 address: format!("{}{kind}.{name}{key}", self.instance.prefix).into(),
@@ -231,12 +270,15 @@ impl<'m> Frame<'_, 'm> {
                 values: Value::default(),
                 count: count
                     .clone()
+                    .doubted(&unmodelled)
                     .doubted(&self.instance.call.as_ref().and_then(|call| call.doubt.clone())),
             };
             self.instantiate(resource, declaration, evaluator)
         };
         if let Some(count) = declaration.argument("count").map(|count| evaluator.value(count)) {
-            if let Some(number) = count.parsed::<usize>().filter(|number| *number <= INSTANCES_MAX) {
+            if let Some(number) =
+                count.parsed::<usize>().filter(|number| Budget::fits(*number, INSTANCES_MAX, "instances"))
+            {
                 let one = |at: usize| {
                     make(
                         &format!("[{at}]"),
@@ -248,7 +290,8 @@ impl<'m> Frame<'_, 'm> {
             }
         } else if let Some(each) = declaration.argument("for_each").map(|each| evaluator.value(each)) {
             let can_count = |pairs: &Vec<[Value; 2]>| {
-                pairs.len() <= INSTANCES_MAX && pairs.iter().all(|[key, _]| key.text().is_some())
+                Budget::fits(pairs.len(), INSTANCES_MAX, "instances")
+                    && pairs.iter().all(|[key, _]| key.text().is_some())
             };
             if let Some(pairs) = each.pairs().filter(can_count) {
                 let count = Value::from(pairs.len()).within(&each);
@@ -270,8 +313,7 @@ impl<'m> Frame<'_, 'm> {
 
     fn instantiate(&self, resource: Resource, declaration: Declaration<'m>, evaluator: &Evaluator) -> Value {
         let index = self.run.instances.borrow().len();
-        if index >= MODULES_MAX || self.run.stack.borrow().resources.len() >= RESOURCES_MAX {
-            self.run.budget.charge(usize::MAX);
+        if !Budget::spend(ITEM_STEPS) {
             return Value::default();
         }
         let callee = self.instance.module.callee(declaration).filter(|_| resource.kind == REMOTE_MODULE);
@@ -285,8 +327,8 @@ impl<'m> Frame<'_, 'm> {
                 entry: resource.entry,
             };
             let prefix = format!("{}.", resource.address);
-            let instance = Instance { module, prefix, call: Some(call), known: RefCell::default() };
-            self.run.instances.borrow_mut().push(instance.into());
+            Budget::spend(MODULE_STEPS);
+            self.run.instances.borrow_mut().push(Instance::new(module, prefix, Some(call)));
             return Data::Module(index).into();
         }
         let mut entries = evaluator.body(&declaration.block.body, &resource.address);

@@ -8,7 +8,7 @@ use crate::yaml_tree::{self, Node};
 /// The blocks that are a list in an object, under their plural.
 const PLURALS: &str = "container init_container port volume volume_mount volume_claim_template toleration \
                        topology_spread_constraint rule path http_header node_selector_term subject";
-/// Those that keep their name.
+/// The blocks that are a list under their own name.
 const LISTS: &str = "env env_from match_expressions items tls sources ingress egress ports from to \
                      required_during_scheduling_ignored_during_execution \
                      preferred_during_scheduling_ignored_during_execution";

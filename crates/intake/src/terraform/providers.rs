@@ -26,8 +26,9 @@ pub struct Features {
 
 impl Providers {
     pub(super) fn add_constraints(&mut self, module: &Module) {
-        let lists =
-            module.blocks("terraform").flat_map(|own| own.block.body.get_blocks("required_providers"));
+        let lists = module
+            .blocks("terraform")
+            .flat_map(|settings| settings.block.body.get_blocks("required_providers"));
         for required in lists.flat_map(|list| list.body.attributes()) {
             let mut entries = required.value.as_object().into_iter().flat_map(|object| object.iter());
             let version = entries.find(|(key, _)| {
@@ -38,7 +39,7 @@ impl Providers {
             self.constrain(required.key.as_str(), version.as_str());
         }
         for provider in module.blocks("provider") {
-            self.constrain(provider.label(0), provider.argument("version").and_then(|own| own.as_str()));
+            self.constrain(provider.label(0), provider.argument("version").and_then(|value| value.as_str()));
         }
     }
 
@@ -49,8 +50,8 @@ impl Providers {
         };
         for block in file.body.get_blocks("provider") {
             let name =
-                block.labels.first().and_then(|own| own.as_str().rsplit('/').next()).unwrap_or_default();
-            let version = block.body.get_attribute("version").and_then(|own| own.value.as_str());
+                block.labels.first().and_then(|label| label.as_str().rsplit('/').next()).unwrap_or_default();
+            let version = block.body.get_attribute("version").and_then(|entry| entry.value.as_str());
             if version.and_then(allowed).is_some_and(|locked| self.versions(name).contains(&locked.start)) {
                 self.constrain(name, version);
             }
@@ -71,7 +72,7 @@ impl Providers {
 }
 
 fn allowed(constraint: &str) -> Option<Range<Numbers>> {
-    let (operator, version) = constraint.split_at(constraint.find(|own: char| own.is_ascii_digit())?);
+    let (operator, version) = constraint.split_at(constraint.find(|letter: char| letter.is_ascii_digit())?);
     let parts = version.trim().split('-').next()?.split('.');
     let parts: Vec<u32> = parts.map(|part| part.parse().ok()).collect::<Option<_>>()?;
     let [major, minor, patch] = [0, 1, 2].map(|index| parts.get(index).copied().map_or(0, u64::from));

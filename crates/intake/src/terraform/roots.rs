@@ -25,7 +25,7 @@ struct Root<'m> {
     skipped: Vec<Place>,
 }
 
-/// One for each environment of each root module. A plan or a state takes the place of its sources.
+/// One stack for each environment of each root module. A plan or a state replaces its sources.
 pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let modules = modules(tree);
     let ends = [tree.sources().next(), tree.sources().last()].map(|end| end.map(|end| folder_of(&end.file)));
@@ -107,7 +107,7 @@ fn owner(shown: &Shown, text: &str, roots: &[Root]) -> Option<usize> {
     let mut ranked = BTreeMap::<_, Vec<usize>>::new();
     for (index, root) in roots.iter().enumerate() {
         let resources =
-            root.module.blocks("resource").map(|own| format!("{}.{}", own.label(0), own.label(1)));
+            root.module.blocks("resource").map(|block| format!("{}.{}", block.label(0), block.label(1)));
         let calls = root.module.blocks("module").map(|call| format!("module.{}", call.label(0)));
         let declared: BTreeSet<_> = resources.chain(calls).collect();
         let is_declared = |resource: &&Resource| {
@@ -118,7 +118,7 @@ fn owner(shown: &Shown, text: &str, roots: &[Root]) -> Option<usize> {
             continue;
         }
         let agrees = shown.variables.iter().flatten().all(|(name, value)| {
-            root.inputs.values.get(name).is_none_or(|own| own.equals(value) != Some(false))
+            root.inputs.values.get(name).is_none_or(|input| input.equals(value) != Some(false))
         });
         let name = root.environment.clone().unwrap_or_else(|| file_name(&root.folder()).to_owned());
         let is_named = path.split(['/', '.']).any(|word| word == name);
@@ -305,6 +305,9 @@ fn of_terragrunt<'m>(
     let mut skipped: Vec<_> =
         beside.filter(|file| file_name(&file.file).ends_with(".tfvars")).map(|file| file.place(1)).collect();
     skipped.extend(body.get("terraform.extra_arguments").map(|_| place.clone()));
+    let may_override =
+        |path: &Value| path.text().is_none_or(|path| path.contains("override") || path.contains(".tfvars"));
+    skipped.extend(body.all("generate.path").iter().any(may_override).then(|| place.clone()));
     let files = vec![unit.file.clone()];
     let root = Root {
         inputs: Inputs { values, doubt, ..Inputs::default() },

@@ -18,20 +18,20 @@ const SCRIPTS: [&str; 5] = ["user_data", "user_data_base64", "custom_data", "use
 pub struct Shown {
     pub place: Place,
     pub resources: Vec<Resource>,
-    /// Only a plan has them.
+    /// Only a plan has variables.
     pub variables: Option<Entries>,
 }
 
 /// An instance of a resource, as any of the formats lists it.
 struct Listed<'j> {
-    /// With `mode`, `type` and `name`.
+    /// The object with `mode`, `type` and `name`.
     head: &'j Json,
     module: &'j Json,
     key: &'j Json,
     values: &'j Json,
     /// `true` in the place of each value that is known only after `apply`.
     unknown: &'j Json,
-    /// The same for secrets, or a list of their paths.
+    /// `true` in the place of each secret, or a list of their paths.
     sensitive: &'j Json,
 }
 
@@ -47,8 +47,8 @@ impl Shown {
         let heads: Vec<_> = listed.iter().map(|listed| listed.resource(&place)).collect();
         let reader = Reader {
             root: &json["configuration"]["root_module"],
-            secrets: secrets(&json, &listed),
-            heads: &heads,
+            secrets: Secrets::new(secrets(&json, &listed)),
+            addresses: heads.iter().map(|head| head.address.clone()).collect(),
         };
         let resources =
             heads.iter().zip(&listed).map(|(head, listed)| reader.resource(head, listed)).collect();
@@ -65,14 +65,14 @@ impl Shown {
     /// made.
     pub fn over(mut self, mut sources: Stack) -> Stack {
         let mut written: HashMap<_, _> =
-            sources.resources.iter().map(|own| (own.address.clone(), own)).collect();
+            sources.resources.iter().map(|resource| (resource.address.clone(), resource)).collect();
         for resource in &mut self.resources {
             if let Some(own) = written.remove(&resource.address).filter(|_| sources.skipped.is_empty()) {
                 resource.values = filled(&resource.values, &own.values);
             }
         }
-        let data = sources.resources.iter().filter(|own| own.kind.starts_with("data."));
-        self.resources.extend(data.filter(|own| written.contains_key(&own.address)).cloned());
+        let data = sources.resources.iter().filter(|resource| resource.kind.starts_with("data."));
+        self.resources.extend(data.filter(|data| written.contains_key(&data.address)).cloned());
         sources.files.extend(std::mem::take(&mut sources.skipped).into_iter().map(|place| place.file));
         sources.files.insert(self.place.file.clone());
         Stack { resources: self.resources, entry: Some(self.place), ..sources }
@@ -96,12 +96,14 @@ fn filled(shown: &Value, written: &Value) -> Value {
             items.iter().enumerate().map(fill).collect()
         }
         (Data::Map(entries), _, Some(others)) => {
-            let fill =
-                |key, own: &Value| others.get(key).map_or_else(|| own.clone(), |other| filled(own, other));
+            let fill = |key, value: &Value| {
+                others.get(key).map_or_else(|| value.clone(), |other| filled(value, other))
+            };
             // Neither provisioners nor the references of dynamic blocks are shown.
             let missing = others.iter().filter(|(key, other)| *key == "provisioner" || other.is_unknown());
             let missing = missing.map(|(key, other)| (key, other.clone()));
-            Value::map(missing.chain(entries.iter().map(|(key, own)| (key, fill(key, own))))).within(shown)
+            Value::map(missing.chain(entries.iter().map(|(key, value)| (key, fill(key, value)))))
+                .within(shown)
         }
         _ => shown.clone(),
     }
@@ -146,16 +148,16 @@ fn list(json: &Json) -> Vec<Listed<'_>> {
         }));
     }
     for head in items(&json["resources"]) {
-        listed.extend(items(&head["instances"]).iter().filter(|own| own["deposed"].is_null()).map(|own| {
-            Listed {
+        listed.extend(items(&head["instances"]).iter().filter(|instance| instance["deposed"].is_null()).map(
+            |instance| Listed {
                 head,
                 module: &head["module"],
-                key: &own["index_key"],
-                values: &own["attributes"],
+                key: &instance["index_key"],
+                values: &instance["attributes"],
                 unknown,
-                sensitive: &own["sensitive_attributes"],
-            }
-        }));
+                sensitive: &instance["sensitive_attributes"],
+            },
+        ));
     }
     listed
 }
@@ -196,13 +198,14 @@ fn secrets<'j>(json: &'j Json, listed: &[Listed<'j>]) -> BTreeSet<&'j str> {
         );
     }
     let declared = &json["configuration"]["root_module"]["variables"];
-    pending
-        .extend(members(&json["variables"]).map(|(name, own)| (&own["value"], &declared[name]["sensitive"])));
+    pending.extend(
+        members(&json["variables"]).map(|(name, given)| (&given["value"], &declared[name]["sensitive"])),
+    );
     let outputs = [json, &json["values"], &json["planned_values"]].map(|part| members(&part["outputs"]));
     pending.extend(outputs.into_iter().flatten().map(|(_, output)| (&output["value"], &output["sensitive"])));
     let mut secrets = BTreeSet::new();
     while let Some((value, mask)) = pending.pop() {
-        let inner = |own| if mask == ALL { ALL } else { own };
+        let inner = |part| if mask == ALL { ALL } else { part };
         pending.extend(items(value).iter().enumerate().map(|(at, item)| (item, inner(&mask[at]))));
         pending.extend(
             members(value).filter(|(key, _)| *key != "name").map(|(key, item)| (item, inner(&mask[key]))),
@@ -213,18 +216,56 @@ fn secrets<'j>(json: &'j Json, listed: &[Listed<'j>]) -> BTreeSet<&'j str> {
     secrets
 }
 
+/// Finds any number of secrets in one pass over a text.
+struct Secrets<'j> {
+    all: BTreeSet<&'j str>,
+    /// The lengths of the secrets, in a hash table by their last eight bytes.
+    lengths: Vec<BTreeSet<usize>>,
+}
+
+impl<'j> Secrets<'j> {
+    /// A prime, so that each of the eight bytes counts.
+    const SLOTS: u64 = 65_521;
+
+    fn new(all: BTreeSet<&'j str>) -> Self {
+        let mut lengths = vec![BTreeSet::new(); Self::SLOTS as usize];
+        for secret in &all {
+            let last_bytes = secret.bytes().fold(0, |bytes, byte| bytes << 8 | u64::from(byte));
+            lengths[(last_bytes % Self::SLOTS) as usize].insert(secret.len());
+        }
+        Self { all, lengths }
+    }
+
+    fn found_in(&self, text: &str) -> BTreeSet<&'j str> {
+        let (mut found, mut last_bytes) = (BTreeSet::new(), 0);
+        for (at, byte) in text.bytes().enumerate() {
+            last_bytes = last_bytes << 8 | u64::from(byte);
+            let lengths = &self.lengths[(last_bytes % Self::SLOTS) as usize];
+            if !lengths.is_empty() {
+                found.extend(lengths.iter().filter_map(|length| {
+                    self.all.get(text.get((at + 1).checked_sub(*length)?..=at)?).copied()
+                }));
+            }
+        }
+        found
+    }
+}
+
 struct Reader<'j> {
     /// The configuration that a plan has.
     root: &'j Json,
-    secrets: BTreeSet<&'j str>,
-    heads: &'j [Resource],
+    secrets: Secrets<'j>,
+    addresses: BTreeSet<Rc<str>>,
 }
 
 impl Reader<'_> {
     fn resource(&self, head: &Resource, listed: &Listed) -> Resource {
         let address = format!("{}.{}", head.kind, head.name);
+        let all = items(&self.module(&head.module)["resources"]);
+        // Terraform sorts them by address, but does not promise to.
+        let sorted = all.binary_search_by_key(&Some(&*address), |block| block["address"].as_str());
         let declared =
-            items(&self.module(&head.module)["resources"]).iter().find(|own| own["address"] == *address);
+            sorted.ok().map(|at| &all[at]).or_else(|| all.iter().find(|block| block["address"] == *address));
         let expressions = declared.map_or(&Json::Null, |declared| &declared["expressions"]);
         let values = self.value(listed.values, listed.unknown, expressions, &head.module);
         Resource { values: values.placed(head.place.clone()), ..head.clone() }
@@ -271,7 +312,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Some resources keep only a hash of it.
+    /// Some resources keep only a hash of their script.
     fn script(&self, text: &str) -> Value {
         let is_hash = !text.is_empty() && !text.contains(char::is_whitespace);
         match decoded(text) {
@@ -282,7 +323,7 @@ impl Reader<'_> {
     }
 
     fn redacted(&self, text: &str) -> Value {
-        let mut found: Vec<_> = self.secrets.iter().filter(|secret| text.contains(**secret)).collect();
+        let mut found = Vec::from_iter(self.secrets.found_in(text));
         found.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
         found.into_iter().fold(text.to_owned(), |text, secret| text.replace(secret, UNKNOWN)).into()
     }
@@ -314,10 +355,18 @@ impl Reader<'_> {
                         ));
                     }
                     _ => {
-                        let is_meant = |own: &Rc<str>| {
-                            **own == address || continues(own, &address) || continues(&address, own)
-                        };
-                        found.extend(self.heads.iter().map(|head| head.address.clone()).filter(is_meant));
+                        let ends =
+                            address.match_indices(['.', '[']).map(|(end, _)| end).chain([address.len()]);
+                        found.extend(ends.filter_map(|end| self.addresses.get(&address[..end])).cloned());
+                        for separator in ['.', '['] {
+                            let start = Rc::<str>::from(format!("{address}{separator}"));
+                            found.extend(
+                                self.addresses
+                                    .range(start..)
+                                    .take_while(|longer| continues(longer, &address))
+                                    .cloned(),
+                            );
+                        }
                     }
                 }
             }

@@ -3,7 +3,8 @@
 use super::providers::Providers;
 use super::value::{Doubt, Entries, Value};
 use crate::Place;
-use std::collections::BTreeSet;
+use std::cell::OnceCell;
+use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::rc::Rc;
 
@@ -47,7 +48,7 @@ impl Resource {
         IDENTIFIERS
             .iter()
             .filter_map(|key| self.values.text_at(key))
-            .any(|own| own == text || own.starts_with('/') && text.starts_with(&format!("{own}/")))
+            .any(|id| id == text || id.starts_with('/') && text.starts_with(&format!("{id}/")))
     }
 }
 
@@ -73,12 +74,32 @@ pub struct Stack {
     pub loaded: BTreeSet<PathBuf>,
     /// What could not be evaluated at all.
     pub skipped: BTreeSet<Place>,
+    /// The positions of the resources, by their addresses and identifiers.
+    pub(super) index: OnceCell<HashMap<String, Vec<usize>>>,
 }
 
 impl Stack {
     /// The resources that the value names, of those whose type has this in its name.
     pub fn named_by(&self, value: &Value, kind: &str) -> Vec<&Resource> {
-        self.resources.iter().filter(|other| other.kind.contains(kind) && other.is_named_by(value)).collect()
+        let index = self.index.get_or_init(|| {
+            let mut index = HashMap::<_, Vec<_>>::new();
+            for (position, resource) in self.resources.iter().enumerate() {
+                let identifiers = IDENTIFIERS.iter().filter_map(|key| resource.values.text_at(key));
+                for name in identifiers.chain([resource.address.to_string()]) {
+                    index.entry(name).or_default().push(position);
+                }
+            }
+            index
+        });
+        let text = value.written();
+        let parents = text.match_indices('/').map(|(end, _)| &text[..end]);
+        let names = value.references.iter().map(|address| &**address).chain(parents).chain([&*text]);
+        let positions: BTreeSet<_> = names.filter_map(|name| index.get(name)).flatten().collect();
+        positions
+            .into_iter()
+            .map(|position| &self.resources[*position])
+            .filter(|other| other.kind.contains(kind) && other.is_named_by(value))
+            .collect()
     }
 
     /// The arguments of the only such resource, with the doubt about the reference.

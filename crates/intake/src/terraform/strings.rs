@@ -8,20 +8,25 @@ use serde_json::Value as Json;
 /// The functions after which a text still has its gaps and its place.
 pub fn rewrap(name: &str, arguments: &[Value]) -> Option<Value> {
     let value = arguments.last()?;
-    let edited = |text: &Text, content: String| Data::Text(Text { content, ..text.clone() }.into());
+    let edited = |text: &Text, edit: &dyn Fn(&str) -> Option<String>| {
+        let certain_part = text.certain_part.as_deref().and_then(edit);
+        Some(Data::Text(Text { content: edit(&text.content)?, certain_part, ..text.clone() }.into()))
+    };
     let data = match (name, &value.data) {
         ("base64encode" | "base64gzip", Data::Text(text)) => {
             Data::Encoded { text: text.clone(), is_packed: name == "base64gzip" }
         }
         ("base64encode" | "base64gzip", Data::Unknown) => return Some(value.clone()),
         ("base64decode", Data::Encoded { text, .. }) => Data::Text(text.clone()),
-        ("chomp", Data::Text(text)) => edited(text, text.content.trim_end_matches(['\r', '\n']).to_owned()),
+        ("chomp", Data::Text(text)) => {
+            edited(text, &|text| Some(text.trim_end_matches(['\r', '\n']).to_owned()))?
+        }
         ("trimspace", Data::Text(text)) if !text.content.starts_with(char::is_whitespace) => {
-            edited(text, text.content.trim_end().to_owned())
+            edited(text, &|text| Some(text.trim_end().to_owned()))?
         }
         ("indent", Data::Text(text)) => {
             let spaces = " ".repeat(arguments[0].parsed::<u8>()?.into());
-            edited(text, replace(&text.content, "\n", &format!("\n{spaces}"))?)
+            edited(text, &|text| replace(text, "\n", &format!("\n{spaces}")))?
         }
         _ => return None,
     };

@@ -8,6 +8,10 @@ use hcl::edit::structure::{Block, Body};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+/// The blocks that are evaluated, or known to change no resource.
+const MODELLED: &str = "terraform provider variable locals output module resource data ephemeral moved import \
+                        removed check";
+
 /// Turns the offsets of the parser into places.
 pub struct Lines {
     pub start: Place,
@@ -35,7 +39,7 @@ pub struct File {
 }
 
 impl File {
-    /// It fails with the place alone, because the parser's message quotes the line.
+    /// The error is the place alone, because the parser's message quotes the line.
     pub fn parse(source: &Source) -> Result<Self, Place> {
         let text = source.text.trim_start_matches('\u{feff}');
         let body = text.parse::<Body>().map_err(|error| source.place(error.location().line()))?;
@@ -47,11 +51,11 @@ impl File {
 pub struct Module {
     pub folder: PathBuf,
     pub files: Vec<File>,
-    /// Files with an error, files in JSON, and those that override others.
+    /// Files with an error, files in JSON, files that override others, and blocks of unknown types.
     pub skipped: Vec<Place>,
 }
 
-/// By their normalised folders.
+/// The modules, by their normalised folders.
 pub type Modules = BTreeMap<PathBuf, Module>;
 
 #[derive(Clone, Copy)]
@@ -99,12 +103,21 @@ pub fn modules(tree: &Tree) -> Modules {
         }
         let folder = folder_of(&source.file);
         let module = modules.entry(folder.clone()).or_insert_with(|| Module { folder, ..Module::default() });
-        let has_effect = |block: &Block| !matches!(block.ident.as_str(), "terraform" | "provider");
+        let has_effect = |block: &Block| {
+            !matches!(block.ident.as_str(), "terraform" | "provider")
+                || block.body.has_blocks("features")
+                || block.body.has_blocks("required_providers")
+        };
         match File::parse(source) {
             Ok(file) if stem.rsplit('_').next() == Some("override") && file.body.blocks().any(has_effect) => {
                 module.skipped.push(source.place(1));
             }
-            Ok(file) => module.files.push(file),
+            Ok(file) => {
+                let unknown =
+                    file.body.blocks().find(|block| !MODELLED.split(' ').any(|kind| block.has_ident(kind)));
+                module.skipped.extend(unknown.map(|block| file.lines.place(&block.ident)));
+                module.files.push(file);
+            }
             Err(place) => module.skipped.push(place),
         }
     }

@@ -1,21 +1,21 @@
 //! Renders strings, heredocs and template files. An unknown value leaves a gap, and the rest stays readable.
 
-use super::expression::{Budget, Evaluator, Scope, file_content};
+use super::expression::{Evaluator, Scope, file_content};
 use super::syntax::Lines;
-use super::text::{BYTES_MAX, Text};
+use super::text::{BYTES_MAX, Text, UNKNOWN};
 use super::value::{Data, Doubt, Entries, Value};
 use crate::Source;
+use crate::budget::{Budget, Limit};
 use hcl::edit::template::{Directive, Element, ForDirective, IfDirective, Strip, Template};
 
 /// Renders a template outside any module. The result is unknown if the text is no template of Terraform.
 pub fn render(source: &Source, variables: &Value) -> Value {
     let lines = Lines::new(source.place(1), "");
-    let evaluator = Evaluator { scope: &Alone::default(), lines: &lines, bound: Entries::new() };
-    evaluator.template(&file_content(source), variables)
+    let evaluator = Evaluator { scope: &Alone, lines: &lines, bound: Entries::new() };
+    Budget::for_file(&source.file, || evaluator.template(&file_content(source), variables))
 }
 
-#[derive(Default)]
-struct Alone(Budget);
+struct Alone;
 
 impl Scope for Alone {
     fn named(&self, _name: &[&str]) -> Value {
@@ -28,10 +28,6 @@ impl Scope for Alone {
 
     fn file(&self, _path: &str) -> Option<&Source> {
         None
-    }
-
-    fn budget(&self) -> &Budget {
-        &self.0
     }
 }
 
@@ -55,12 +51,16 @@ impl Evaluator<'_> {
             return Value::default();
         };
         let Ok(parsed) = text.content.parse::<Template>() else { return Value::default() };
-        self.scope.budget().charge(text.content.len() / 64);
+        Budget::spend(text.content.len() / 8);
         let source = text.source(place);
         let lines = Lines::new(source.place(1), &text.content);
         let bound = variables.entries().into_iter().flatten();
         let bound = bound.map(|(name, value)| (name.clone(), value.clone().within(variables))).collect();
-        let mut result = Evaluator { scope: self.scope, lines: &lines, bound }.text(&parsed);
+        let inner = Evaluator { scope: self.scope, lines: &lines, bound };
+        let Some(mut result) = Budget::without_cycle(&text.content, || inner.text(&parsed)) else {
+            Budget::record(&place.file, Limit::Recursion);
+            return Value::from("").doubted(&Some(Limit::Recursion.to_string().into()));
+        };
         if !source.is_editable || text.lines.windows(2).any(|pair| pair[0] + 1 != pair[1]) {
             result.lines.clear();
         }
@@ -68,13 +68,13 @@ impl Evaluator<'_> {
     }
 
     fn text(&self, template: &Template) -> Text {
-        let mut text = Text::default();
+        let mut text = Text { certain_part: Some(String::new()), ..Text::default() };
         self.write(template, [Strip::None; 2], &mut text);
         text
     }
 
     fn is_full(&self, text: &Text) -> bool {
-        text.content.len() > BYTES_MAX || self.scope.budget().is_spent()
+        !Budget::fits(text.content.len(), BYTES_MAX, "bytes") || Budget::is_spent()
     }
 
     fn finish(&self, text: Text) -> Value {
@@ -99,13 +99,7 @@ impl Evaluator<'_> {
                     write_literal(literal, self.lines.line(element), [before, after], text);
                 }
                 Element::Interpolation(interpolation) => {
-                    let value = self.value(&interpolation.expr);
-                    for piece in value.embedded().split_inclusive('\n') {
-                        push(piece, self.lines.line(element), text);
-                    }
-                    if !value.is_unknown() {
-                        note(value.doubt, text);
-                    }
+                    insert(&self.value(&interpolation.expr), self.lines.line(element), text);
                 }
                 Element::Directive(directive) => match &**directive {
                     Directive::If(branches) => self.write_if(branches, text),
@@ -137,7 +131,9 @@ impl Evaluator<'_> {
         let pairs = collection.pairs();
         let doubt = if pairs.is_some() { collection.doubt } else { self.undecided(&each.collection_expr) };
         for pair in pairs.unwrap_or_else(|| vec![Default::default()]) {
-            self.scope.budget().charge(1);
+            if !Budget::spend(1 + self.bound.len()) {
+                break;
+            }
             let inner = self.in_loop(each.key_var.as_ref(), &each.value_var, pair);
             inner.write(&each.template, [each.strip, directive.endfor_expr.strip], text);
         }
@@ -149,7 +145,33 @@ impl Evaluator<'_> {
     }
 }
 
+fn insert(value: &Value, line: usize, text: &mut Text) {
+    let content = value.embedded();
+    let has_lines = content.trim_end().contains('\n');
+    let begins_line =
+        text.content.trim_end_matches([' ', '\t']).chars().next_back().is_none_or(|last| last == '\n');
+    let written = value.rendered().zip(value.place.as_deref()).filter(|_| has_lines);
+    let mut origins = written.into_iter().flat_map(|(inner, place)| inner.origins(place));
+    for piece in content.split_inclusive('\n') {
+        push(piece, line, text);
+        text.inserted.extend(origins.next().map(|origin| (text.lines.len() - 1, origin)));
+    }
+    let doubt = value.doubt.as_deref().filter(|_| !value.is_unknown());
+    let certain = match (doubt, &value.data) {
+        (None, _) => Some(content.as_str()),
+        (_, Data::Encoded { .. }) => None,
+        // Such a value stands for commands or options, and not for a word.
+        _ if has_lines || begins_line => value.certain_part(),
+        _ => Some(UNKNOWN),
+    };
+    text.certain_part = text.certain_part.take().zip(certain).map(|(before, certain)| before + certain);
+    // The reason is copied, because `Value::certain_part` tells it from any other by its address.
+    text.doubt = text.doubt.take().or_else(|| doubt.map(Into::into));
+}
+
+/// Notes a doubt about which lines the text has.
 fn note(doubt: Doubt, text: &mut Text) {
+    text.certain_part.take_if(|_| doubt.is_some());
     text.doubt = text.doubt.take().or(doubt);
 }
 
@@ -175,6 +197,7 @@ fn write_literal(literal: &str, first_line: usize, [before, after]: Edges, text:
             piece = piece.trim_end();
         }
         push(piece, first_line + index, text);
+        text.certain_part.iter_mut().for_each(|certain| *certain += piece);
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::{Place, Source};
 use base64::Engine;
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::rc::Rc;
 
@@ -15,20 +16,34 @@ pub struct Text {
     /// For each line of the content, the line of the file that it comes from. Empty if no file has it in
     /// lines.
     pub lines: Vec<usize>,
+    /// Where the lines of inserted files and heredocs come from, by their index in the content.
+    pub inserted: BTreeMap<usize, Place>,
     pub indent: usize,
     /// Why a part of it may be wrong.
     pub doubt: Option<Rc<str>>,
+    /// The content with a gap for each doubtful word. `None` if whole lines may be different.
+    pub certain_part: Option<String>,
 }
 
 impl Text {
-    /// It can be edited if empty lines are enough to bring each line to where the file has it.
+    /// The source can be edited if empty lines are enough to bring each line to where the file has it.
     pub fn source(&self, place: &Place) -> Source {
         let first_line = self.lines.first().copied().unwrap_or(place.line);
         let place = Place { file: place.file.clone(), line: first_line };
         match self.aligned() {
             Some(text) => Source { indent: self.indent, is_editable: true, ..Source::implied(&place, text) },
-            None => Source::implied(&place, self.content.replace("\r\n", "\n")),
+            None => Source {
+                origins: self.origins(&place).collect(),
+                ..Source::implied(&place, self.content.replace("\r\n", "\n"))
+            },
         }
+    }
+
+    /// Where each line comes from, for a text that is written at this place.
+    pub fn origins(&self, place: &Place) -> impl Iterator<Item = Place> {
+        self.lines.iter().enumerate().map(|(index, &line)| {
+            self.inserted.get(&index).cloned().unwrap_or_else(|| Place { file: place.file.clone(), line })
+        })
     }
 
     fn aligned(&self) -> Option<String> {

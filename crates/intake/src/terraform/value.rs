@@ -2,6 +2,7 @@
 //! it may be a secret.
 
 use super::text::{BYTES_MAX, Text, UNKNOWN, decoded};
+use crate::budget::Budget;
 use crate::{Fact, Place, Source};
 use serde_json::Value as Json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -57,7 +58,9 @@ impl From<Data> for Value {
         let keys: usize = value.entries().into_iter().flatten().map(|(key, _)| key.len()).sum();
         value.weight = own + keys + value.children().map(|child| child.weight + 16).sum::<usize>();
         value.height = value.children().map(|child| child.height + 1).max().unwrap_or(0);
-        if value.weight > WEIGHT_MAX || value.height > HEIGHT_MAX { Self::default() } else { value }
+        let fits = Budget::fits(value.weight, WEIGHT_MAX, "bytes")
+            && Budget::fits(value.height, HEIGHT_MAX, "levels");
+        if fits { value } else { Self::default() }
     }
 }
 
@@ -135,10 +138,28 @@ impl Value {
     }
 
     pub fn doubted(self, doubt: &Doubt) -> Self {
-        Self { doubt: self.doubt.or_else(|| doubt.clone()), ..self }
+        // A doubt about the whole replaces one about single words.
+        let is_replaced = doubt.is_some() && (self.doubt.is_none() || self.certain_part().is_some());
+        if is_replaced { Self { doubt: doubt.clone(), ..self } } else { self }
     }
 
-    /// With a gap for each text and number in it, so that no copy of a file can have them. As in a plan, a text of
+    /// The text with a gap for each doubtful word, if those words are the only doubt about the value.
+    pub fn certain_part(&self) -> Option<&str> {
+        let text = self.rendered()?;
+        Rc::ptr_eq(self.doubt.as_ref()?, text.doubt.as_ref()?).then_some(text.certain_part.as_deref()?)
+    }
+
+    /// The value as far as it is certain, or `None` if all of it is in doubt.
+    pub fn without_guesses(&self) -> Option<Self> {
+        if self.any_doubt().is_none() {
+            return Some(self.clone());
+        }
+        let text =
+            Text { content: self.certain_part()?.to_owned(), doubt: None, ..Text::clone(self.rendered()?) };
+        Some(Self { data: Data::Text(text.into()), doubt: None, ..self.clone() })
+    }
+
+    /// The value with gaps for its texts and numbers, so that no copy of a file can have them. As in a plan, a text of
     /// several lines stays: it is sensitive for a secret in it, and is needed for the rest.
     pub fn concealed(&self) -> Self {
         let data = match &self.data {
@@ -187,7 +208,7 @@ impl Value {
         }
     }
 
-    /// As a template writes it, with gaps.
+    /// The value as a template writes it, with gaps.
     pub fn written(&self) -> String {
         match &self.data {
             Data::Bool(flag) => flag.to_string(),
@@ -283,7 +304,7 @@ impl Value {
                 Vec::new()
             }
             None if path.is_empty() || self.is_unknown() => vec![self.clone()],
-            None => self.entries().and_then(|own| own.get(key)).map_or(Vec::new(), |inner| inner.all(rest)),
+            None => self.entries().and_then(|map| map.get(key)).map_or(Vec::new(), |inner| inner.all(rest)),
         };
         found.into_iter().map(|value| value.within(self)).collect()
     }
@@ -326,7 +347,7 @@ impl Value {
         }
     }
 
-    /// As a part of a script or of cloud-init, whose reader decodes it again.
+    /// The value as a part of a script or of cloud-init, whose reader decodes it again.
     pub fn embedded(&self) -> String {
         match &self.data {
             Data::Encoded { text, is_packed: false } => super::text::encoded(&text.content),

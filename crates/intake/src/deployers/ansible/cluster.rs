@@ -7,7 +7,7 @@ use super::task::UNDECIDED;
 use crate::Fact;
 use crate::template::jinja::Truth;
 
-/// It has at least one server.
+/// A cluster has at least one server.
 pub struct Cluster<'v> {
     pub servers: Vec<Server<'v>>,
     doubt: Option<&'static str>,
@@ -60,8 +60,9 @@ pub fn clusters<'v>(mut servers: Vec<Server<'v>>, inventory: &Inventory) -> Vec<
 fn connected(servers: Vec<Server<'_>>, is_linked: impl Fn(&Server, &Server) -> bool) -> Vec<Vec<Server<'_>>> {
     let mut sets = Vec::<Vec<Server>>::new();
     for server in servers {
-        let touched = sets
-            .extract_if(.., |set| set.iter().any(|own| is_linked(own, &server) || is_linked(&server, own)));
+        let touched = sets.extract_if(.., |set| {
+            set.iter().any(|member| is_linked(member, &server) || is_linked(&server, member))
+        });
         let mut merged: Vec<_> = touched.flatten().collect();
         merged.push(server);
         sets.push(merged);

@@ -57,7 +57,7 @@ impl Companions {
         };
         let disk = Disk::after(tasks, if is_server { |_| true } else { may_matter });
         let names_cluster = |text: &str| {
-            let mut words = text.split(|own: char| !own.is_alphanumeric() && !".-_".contains(own));
+            let mut words = text.split(|letter: char| !letter.is_alphanumeric() && !".-_".contains(letter));
             words.any(|word| cluster.servers.iter().any(|server| server.names.contains(word)))
         };
         let is_aimed_at_cluster = is_server
@@ -114,10 +114,10 @@ impl Companions {
                 |line: &&str| !text.source.is_editable || SETTINGS.iter().any(|word| line.contains(word));
             text.source.text.lines().filter(is_decisive).map(str::to_owned).collect()
         };
-        let is_same = |own: &&mut Text| {
-            own.source.place(1) == text.source.place(1)
-                && own.path == text.path
-                && decisive(own) == decisive(&text)
+        let is_same = |known: &&mut Text| {
+            known.source.place(1) == text.source.place(1)
+                && known.path == text.path
+                && decisive(known) == decisive(&text)
         };
         match self.texts.iter_mut().find(is_same) {
             Some(own) => own.doubt = own.doubt.and(text.doubt),
@@ -185,7 +185,7 @@ fn command(task: &Task) -> Option<Evaluated> {
             as_text(task.find("files", task.text(&["cmd"]).split(' ').next()?).first()?.text.clone(), true)
         }
         Module::Service => {
-            let flag = |name| task.argument(&[name]).map(|own| is_yes(&own.value));
+            let flag = |name| task.argument(&[name]).map(|flag| is_yes(&flag.value));
             let verb = match (flag("masked"), flag("enabled"), task.text(&["state"]).as_str()) {
                 (Some(true), ..) => "mask",
                 (_, Some(false), _) | (.., "stopped") => "disable",
@@ -217,10 +217,10 @@ fn command(task: &Task) -> Option<Evaluated> {
 /// A timer does nothing until a task enables it.
 fn is_started(file: &Written, tasks: &[Task]) -> bool {
     let path = Path::new(&file.path);
-    let enables = |own: Evaluated| {
-        own.is_sure() && own.text().contains("enable ") && own.text().contains(file_name(path))
+    let enables = |command: Evaluated| {
+        command.is_sure() && command.text().contains("enable ") && command.text().contains(file_name(path))
     };
-    path.extension().is_none_or(|own| own != "timer")
+    path.extension().is_none_or(|ending| ending != "timer")
         || tasks.iter().filter(|task| task.runs == Truth::Yes).filter_map(command).any(enables)
 }
 
@@ -242,7 +242,7 @@ fn lacks_permission(file: &Written, disk: &Disk, tasks: &[Task]) -> bool {
         && !tasks.iter().any(permits_later)
 }
 
-/// With a name of its own for each address of a balancer's file that only the hosts know.
+/// A balancer's file, with a distinct name for each address that only the hosts know.
 fn with_hosts(source: &Source) -> Source {
     let named = |(index, line): (usize, &str)| {
         let has_address =
@@ -257,7 +257,7 @@ fn is_local(source: &Source) -> bool {
 }
 
 fn loops_over(file: &Written, groups: &[&str]) -> bool {
-    let template = file.task.files.tree.get(&file.source.file).map_or("", |own| &own.text);
+    let template = file.task.files.tree.get(&file.source.file).map_or("", |source| &source.text);
     let after =
         template.split(" in groups").skip(1).map(|rest| rest.trim_start_matches(['[', '.', '\'', '"']));
     after.filter_map(|rest| rest.split(['\'', '"', ' ', '|']).next()).any(|name| groups.contains(&name))

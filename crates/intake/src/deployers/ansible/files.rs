@@ -1,13 +1,14 @@
 //! Reads the YAML of a project as Ansible does, each file once.
 
+use crate::budget::Budget;
 use crate::template::GAP;
-use crate::template::jinja::{Layer, Scope, Variable, unknown};
+use crate::template::jinja::{Layer, Scope, Variable, guess, unknown};
 use crate::tree::normalised;
 use crate::yaml_tree::{self, Node};
-use crate::{Source, Tree};
+use crate::{Place, Source, Tree};
 use minijinja::Value;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
@@ -17,16 +18,27 @@ pub struct Files<'t> {
     pub tree: &'t Tree,
     documents: RefCell<BTreeMap<PathBuf, Option<Rc<Node>>>>,
     variables: RefCell<BTreeMap<PathBuf, Scope>>,
+    /// The lines with a tag such as `!unsafe`, which the parser drops.
+    tagged: RefCell<BTreeSet<Place>>,
 }
 
 impl<'t> Files<'t> {
     pub fn new(tree: &'t Tree) -> Self {
-        Self { tree, documents: RefCell::default(), variables: RefCell::default() }
+        Self {
+            tree,
+            documents: RefCell::default(),
+            variables: RefCell::default(),
+            tagged: RefCell::default(),
+        }
     }
 
     /// `None` if it is encrypted or no YAML.
     pub fn document(&self, source: &Source) -> Option<Rc<Node>> {
         let parse = || {
+            let tagged = (1..)
+                .zip(source.text.lines())
+                .filter(|(_, line)| line.contains(" !unsafe") || line.contains(": !!"));
+            self.tagged.borrow_mut().extend(tagged.map(|(number, _)| source.place(number)));
             let first = yaml_tree::documents(source).ok()?.into_iter().next();
             let node = first.unwrap_or_else(|| Node::empty_map(&source.place(1)));
             node.as_text().is_none().then(|| Rc::new(node))
@@ -36,11 +48,19 @@ impl<'t> Files<'t> {
 
     /// The files of a name such as `defaults/main`, which may have an ending or be a folder.
     pub fn named(&self, folder: &Path, name: &str) -> Vec<&'t Source> {
-        let found = |ending| Vec::from_iter(self.tree.below(&folder.join(format!("{name}{ending}"))));
-        let is_read = |source: &&Source| {
-            is_yaml(source) || source.file.extension().is_none() || source.file.ends_with(name)
-        };
-        ENDINGS.into_iter().flat_map(found).filter(is_read).collect()
+        let path = self.first_named(folder, name);
+        self.tree.below(&path).filter(|source| is_read(&normalised(&source.file), &path)).collect()
+    }
+
+    /// Ansible reads only the first path that exists. It tries the bare name first, except for a role's `main`.
+    fn first_named(&self, folder: &Path, name: &str) -> PathBuf {
+        let endings = (!name.ends_with("/main")).then_some("").into_iter().chain(ENDINGS);
+        let mut paths = endings.map(|ending| folder.join(format!("{name}{ending}")));
+        normalised(
+            &paths
+                .find(|path| self.tree.below(path).next().is_some() || path.exists())
+                .unwrap_or_else(|| folder.join(name)),
+        )
     }
 
     /// The file of this name in the first folder that has one. A name with a gap gives all that it could
@@ -52,7 +72,10 @@ impl<'t> Files<'t> {
                 return self.tree.get(&path).into_iter().collect();
             }
             let pattern = file_name(&path).replace(GAP, "*");
-            self.tree.below(&folder_of(&path)).filter(|own| fits(&pattern, file_name(&own.file))).collect()
+            self.tree
+                .below(&folder_of(&path))
+                .filter(|source| fits(&pattern, file_name(&source.file)))
+                .collect()
         };
         // A name that is nothing but a gap would fit every file of the project.
         let searched = if name.trim_matches(GAP).is_empty() { 1 } else { folders.len() };
@@ -62,10 +85,12 @@ impl<'t> Files<'t> {
     pub fn variables(&self, folder: &Path, name: &str) -> Scope {
         let read = || {
             let mut layers = BTreeMap::from_iter(
-                self.named(folder, name).into_iter().map(|own| (normalised(&own.file), self.file_layer(own))),
+                self.named(folder, name)
+                    .into_iter()
+                    .map(|source| (normalised(&source.file), self.file_layer(source))),
             );
             // Environments share variables through links, and the tree has a linked folder only once.
-            for path in ENDINGS.iter().flat_map(|ending| on_disk(&folder.join(format!("{name}{ending}")))) {
+            for path in on_disk(&self.first_named(folder, name)) {
                 layers.entry(normalised(&path)).or_insert_with(|| {
                     let target = path.canonicalize().ok().and_then(|target| self.tree.get(&target));
                     target.map_or_else(Layer::open, |source| self.file_layer(source))
@@ -80,19 +105,24 @@ impl<'t> Files<'t> {
         self.document(source).map_or_else(Layer::open, |node| self.layer(Some(&node)))
     }
 
-    /// That of a mapping, or of a list of mappings.
+    /// The variables of a mapping, or of a list of mappings.
     pub fn layer(&self, node: Option<&Node>) -> Layer {
         let entries =
             node.into_iter().flat_map(|node| node.items().iter().chain([node])).flat_map(Node::entries);
         let variable = |node: &Node| Variable { value: self.value(node), place: Some(node.place.clone()) };
         Layer {
             variables: entries.map(|(name, node)| (name.clone(), variable(node))).collect(),
-            is_open: false,
+            ..Layer::default()
         }
     }
 
+    /// The value of a node with its templates rendered.
+    pub fn expanded(&self, node: &Node, scope: &Scope) -> Value {
+        Budget::for_file(&node.place.file, || scope.expand(&self.value(node)))
+    }
+
     pub fn value(&self, node: &Node) -> Value {
-        match &node.value {
+        let value = match &node.value {
             yaml_tree::Value::Null => ().into(),
             yaml_tree::Value::List(items) => items.iter().map(|item| self.value(item)).collect(),
             yaml_tree::Value::Map(entries) => {
@@ -105,40 +135,66 @@ impl<'t> Files<'t> {
                     "false" | "no" | "off" => Some(false.into()),
                     text => number(text),
                 };
-                typed.filter(|_| !self.is_quoted(scalar)).unwrap_or_else(|| (&scalar.text).into())
+                // To Jinja, `"false"` is true.
+                match typed.filter(|_| !scalar.is_quoted) {
+                    Some(octal)
+                        if octal.is_integer() && scalar.text.starts_with('0') && scalar.text.len() > 2 =>
+                    {
+                        guess(octal)
+                    }
+                    typed => typed.unwrap_or_else(|| (&scalar.text).into()),
+                }
             }
-        }
+        };
+        if self.tagged.borrow().contains(&node.place) { guess(value) } else { value }
     }
 
-    /// To Jinja, `"false"` is true.
-    fn is_quoted(&self, Source { file, first_line, text, .. }: &Source) -> bool {
-        let line = self.tree.get(file).and_then(|file| file.text.lines().nth(first_line.saturating_sub(1)));
-        let line = line.and_then(|line| line.split(" #").next()).unwrap_or_default();
-        line.contains(&format!("\"{text}\"")) || line.contains(&format!("'{text}'"))
+    /// The nearest ansible.cfg.
+    pub fn config(&self, folder: &Path) -> Option<&'t Source> {
+        folder.ancestors().find_map(|folder| self.tree.get(&folder.join("ansible.cfg")))
     }
 
     /// The paths of an option in the nearest ansible.cfg.
-    pub fn configured(&self, folder: &Path, option: &str) -> Vec<PathBuf> {
-        let Some(config) = folder.ancestors().find_map(|folder| self.tree.get(&folder.join("ansible.cfg")))
-        else {
-            return Vec::new();
-        };
-        let lines = config.text.lines().filter_map(|line| line.split_once('='));
-        let paths =
-            lines.filter(|(key, _)| key.trim() == option).flat_map(|(_, list)| list.split([':', ',']));
+    pub fn configured(&self, folder: &Path, name: &str) -> Vec<PathBuf> {
+        let Some(config) = self.config(folder) else { return Vec::new() };
+        let paths = options(config)
+            .filter(|option| option.name == name)
+            .flat_map(|option| option.value.split([':', ',']));
         paths.map(|path| normalised(&folder_of(&config.file).join(path.trim()))).collect()
     }
+}
+
+pub struct ConfigOption<'t> {
+    pub section: &'t str,
+    pub name: &'t str,
+    pub value: &'t str,
+    pub line: usize,
+}
+
+/// The options of an ansible.cfg.
+pub fn options(config: &Source) -> impl Iterator<Item = ConfigOption<'_>> {
+    let mut section = "";
+    (1..).zip(config.text.lines().map(str::trim)).filter_map(move |(line, text)| {
+        section = text.strip_prefix('[').and_then(|rest| rest.split(']').next()).unwrap_or(section);
+        let (name, value) = text.split(['#', ';']).next()?.split_once(['=', ':'])?;
+        Some(ConfigOption { section, name: name.trim(), value: value.trim(), line })
+    })
+}
+
+/// Whether Ansible reads a file that is at or below a path of variables.
+fn is_read(file: &Path, path: &Path) -> bool {
+    file.ancestors().take_while(|part| *part != path).all(|part| {
+        let name = file_name(part);
+        name.rfind('.')
+            .is_none_or(|dot| part == file && !name.starts_with('.') && ENDINGS.contains(&&name[dot..]))
+    })
 }
 
 /// The file of variables at this path, or those in this folder. None is opened.
 fn on_disk(path: &Path) -> Vec<PathBuf> {
     let children = path.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
-    let is_read = |child: &PathBuf| {
-        let name = file_name(child);
-        ENDINGS.contains(&name.rfind('.').map_or("", |dot| &name[dot..]))
-    };
-    let has_text = |file: &PathBuf| file.metadata().is_ok_and(|own| own.is_file() && own.len() > 0);
-    children.filter(is_read).chain([path.to_owned()]).filter(has_text).collect()
+    let has_text = |file: &PathBuf| file.metadata().is_ok_and(|found| found.is_file() && found.len() > 0);
+    children.filter(|child| is_read(child, path)).chain([path.to_owned()]).filter(has_text).collect()
 }
 
 pub fn number(text: &str) -> Option<Value> {
@@ -151,7 +207,7 @@ pub fn is_encrypted(text: &str) -> bool {
 }
 
 pub fn is_yaml(source: &Source) -> bool {
-    source.file.extension().is_some_and(|own| own == "yml" || own == "yaml" || own == "json")
+    source.file.extension().is_some_and(|ending| ending == "yml" || ending == "yaml" || ending == "json")
 }
 
 /// Whether the file's name, or one of the two folders above it, says that it is an example or a test.

@@ -42,11 +42,11 @@ impl<'v> MissingRole<'v> {
         let requirement = requirement(&name, task);
         let source = requirement.as_ref().map_or(&*name, source_of).to_lowercase();
         let last = source.rsplit(['/', '.']).next()?;
-        let is_server = last.split(['-', '_']).all(|word| SERVER_WORDS.split(' ').any(|own| own == word));
+        let is_server = last.split(['-', '_']).all(|word| SERVER_WORDS.split(' ').any(|known| known == word));
         (is_server && names_server(&source)).then(|| Self {
             task,
             requirement,
-            is_verified: COMMUNITY_ROLE.iter().any(|own| source.ends_with(own)),
+            is_verified: COMMUNITY_ROLE.iter().any(|role| source.ends_with(role)),
             product: if source.contains("bao") { Product::OpenBao } else { Product::Vault },
         })
     }
@@ -57,19 +57,21 @@ impl<'v> MissingRole<'v> {
 
     pub fn facts(&self) -> Facts {
         let usual = "that is the usual default of such a role, which is not among the files";
-        let is_on = |own: &Evaluated| is_yes(&own.value).then_some(());
-        let mut version = self.variable("vault_version", |own| version(&of_text(self.product, &own.text())?));
-        let enterprise = self.variable("vault_enterprise", |own| Some(is_yes(&own.value)));
+        let is_on = |flag: &Evaluated| is_yes(&flag.value).then_some(());
+        let mut version =
+            self.variable("vault_version", |given| version(&of_text(self.product, &given.text())?));
+        let enterprise = self.variable("vault_enterprise", |flag| Some(is_yes(&flag.value)));
         if enterprise.value() == Some(&true) {
-            version = version.map(|own| own.replace("+ent", "") + "+ent");
+            version = version.map(|number| number.replace("+ent", "") + "+ent");
         }
-        let kind = |own: &Evaluated| Some(own.text()).filter(|kind| all_types("storage").contains(&**kind));
+        let kind =
+            |given: &Evaluated| Some(given.text()).filter(|kind| all_types("storage").contains(&**kind));
         let mut storage = self.variable("vault_backend", kind);
         let seals = SEALS.map(|(name, kind)| self.variable(name, is_on).map(|()| kind.to_owned()));
         let mut seal = seals.into_iter().fold(Fact::Unknown, Fact::or);
         if ["vault_main_configuration_template", "vault_custom_configuration"]
             .iter()
-            .any(|own| self.task.scope.place(own).is_some())
+            .any(|name| self.task.scope.place(name).is_some())
         {
             let reason = "the role also gets a configuration of yours";
             (storage, seal) = (storage.doubted(reason), seal.doubted(reason));
@@ -95,8 +97,10 @@ impl<'v> MissingRole<'v> {
 
     pub fn unread(&self) -> UnreadFile {
         let (name, place) = (self.task.text(&["name"]), self.task.place());
-        let wanted =
-            self.requirement.as_ref().map_or(name.clone(), |own| format!("-r {}", own.place.file.display()));
+        let wanted = self
+            .requirement
+            .as_ref()
+            .map_or(name.clone(), |entry| format!("-r {}", entry.place.file.display()));
         let (kind, folder) =
             if name.matches('.').count() == 2 { ("collection", "collections") } else { ("role", "roles") };
         let wanted = if kind == "role" { &wanted } else { name.rsplit_once('.').unwrap_or_default().0 };
@@ -132,7 +136,8 @@ fn requirement(name: &str, task: &Task) -> Option<Node> {
     let near = folders.flat_map(|folder| task.files.tree.children(&folder));
     near.filter(|source| file_name(&source.file).contains("requirements")).find_map(|source| {
         let document = task.files.document(source)?;
-        let is_named = |own: &&Node| own.text("name").or(source_of(own).rsplit('/').next()) == Some(name);
+        let is_named =
+            |entry: &&Node| entry.text("name").or(source_of(entry).rsplit('/').next()) == Some(name);
         document.get("roles").unwrap_or(&document).items().iter().find(is_named).cloned()
     })
 }

@@ -1,16 +1,19 @@
 //! The hosts and groups of an inventory in INI or YAML, and the variables that it gives each host.
 
 use super::files::{Files, fits, folder_of, is_yaml, number, unquoted, words};
+use crate::budget::{Budget, ITEM_STEPS, STEPS_MAX};
 use crate::template::GAP;
 use crate::template::jinja::{Layer, Scope, Variable, guess, unknown};
 use crate::yaml_tree::Node;
 use crate::{Place, Source};
 use minijinja::Value;
 use minijinja::value::Serde;
+use regex_lite::Regex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-const RANGE_MAX: usize = 1_000;
+/// One name more than the budget covers.
+const RANGE_MAX: usize = STEPS_MAX / ITEM_STEPS + 1;
 /// The one host of an inventory whose hosts no file lists.
 pub const SOME_HOST: &str = "\u{1}";
 
@@ -18,12 +21,15 @@ pub const SOME_HOST: &str = "\u{1}";
 struct Group {
     hosts: Vec<String>,
     children: Vec<String>,
+    parents: Vec<String>,
     variables: Scope,
 }
 
 #[derive(Clone)]
 pub struct Host {
     pub place: Place,
+    /// The groups that list it themselves.
+    groups: Vec<String>,
     variables: Scope,
 }
 
@@ -39,13 +45,19 @@ pub struct Inventory {
 impl Inventory {
     pub fn add_file(&mut self, source: &Source, files: &Files) {
         self.files.push(source.file.clone());
-        match files.document(source).filter(|node| !node.entries().is_empty()) {
-            Some(node) if node.text("plugin").is_some() => self.is_dynamic = true,
-            Some(node) => node.entries().iter().for_each(|(name, group)| self.add_group(name, group, files)),
-            None if source.text.starts_with("#!") || source.text.starts_with('$') => self.is_dynamic = true,
-            None if is_yaml(source) && !source.text.lines().any(|line| line.starts_with('[')) => {}
-            None => self.add_ini(source),
-        }
+        Budget::for_file(&source.file, || {
+            match files.document(source).filter(|node| !node.entries().is_empty()) {
+                Some(node) if node.text("plugin").is_some() => self.is_dynamic = true,
+                Some(node) => {
+                    node.entries().iter().for_each(|(name, group)| self.add_group(name, group, files))
+                }
+                None if source.text.starts_with("#!") || source.text.starts_with('$') => {
+                    self.is_dynamic = true
+                }
+                None if is_yaml(source) && !source.text.lines().any(|line| line.starts_with('[')) => {}
+                None => self.add_ini(source),
+            }
+        });
     }
 
     /// Replaces the hosts by one that stands for all those of a pattern.
@@ -60,9 +72,16 @@ impl Inventory {
     }
 
     fn add_hosts(&mut self, group: &str, pattern: &str, variables: &Layer, place: &Place) {
-        for name in expanded(pattern) {
-            let new = || Host { place: place.clone(), variables: Scope::default() };
-            self.hosts.entry(name.clone()).or_insert_with(new).variables.push(variables.clone());
+        let names = if Budget::is_spent() { Vec::new() } else { expanded(pattern) };
+        if !Budget::spend(names.len() * ITEM_STEPS) {
+            self.is_dynamic = true;
+            return;
+        }
+        for name in names {
+            let new = || Host { place: place.clone(), groups: Vec::new(), variables: Scope::default() };
+            let host = self.hosts.entry(name.clone()).or_insert_with(new);
+            host.variables.push(variables.clone());
+            host.groups.push(group.to_owned());
             self.group("all").hosts.push(name.clone());
             self.group(group).hosts.push(name);
         }
@@ -72,13 +91,18 @@ impl Inventory {
         self.groups.entry(name.to_owned()).or_default()
     }
 
+    fn add_child(&mut self, parent: &str, child: &str) {
+        self.group(parent).children.push(child.to_owned());
+        self.group(child).parents.push(parent.to_owned());
+    }
+
     fn add_group(&mut self, name: &str, node: &Node, files: &Files) {
         self.group(name).variables.push(files.layer(node.get("vars")));
         for (pattern, host) in node.get("hosts").into_iter().flat_map(Node::entries) {
             self.add_hosts(name, pattern, &files.layer(Some(host)), &host.place);
         }
         for (child, node) in node.get("children").into_iter().flat_map(Node::entries) {
-            self.group(name).children.push(child.clone());
+            self.add_child(name, child);
             self.add_group(child, node, files);
         }
     }
@@ -93,9 +117,13 @@ impl Inventory {
                 section = name;
                 self.group(name.split(':').next().unwrap_or(name));
             } else if let Some(group) = section.strip_suffix(":vars") {
-                self.group(group).variables.push(assignments(&[&words.join(" ")], &place));
+                // Here only Python drops a comment, and only after one of its literals.
+                let bare = words.join(" ");
+                let is_cut = !line.contains(" ;")
+                    && bare.split_once('=').is_some_and(|(_, value)| is_literal(value.trim()));
+                self.group(group).variables.push(assignments(&[if is_cut { &bare } else { line }], &place));
             } else if let Some(group) = section.strip_suffix(":children") {
-                self.group(group).children.push((*first).to_owned());
+                self.add_child(group, first);
             } else if first.contains(['{', '$', '<', '%']) {
                 self.is_dynamic = true;
             } else if !first.contains('=') && rest.iter().all(|word| word.find('=').is_some_and(|at| at > 0))
@@ -105,13 +133,13 @@ impl Inventory {
         }
     }
 
-    /// The group and all below it.
-    fn descendants<'i>(&'i self, group: &'i str) -> Vec<&'i str> {
-        let (mut found, mut next) = (vec![group], 0);
+    /// These groups, and all that are reached from them through children or through parents.
+    fn reached<'i>(&'i self, mut found: Vec<&'i str>, links: fn(&Group) -> &Vec<String>) -> Vec<&'i str> {
+        let (mut seen, mut next) = (BTreeSet::from_iter(found.clone()), 0);
         while let Some(name) = found.get(next) {
-            for child in self.groups.get(*name).into_iter().flat_map(|group| &group.children) {
-                if !found.contains(&child.as_str()) {
-                    found.push(child);
+            for linked in self.groups.get(*name).into_iter().flat_map(links) {
+                if seen.insert(linked) {
+                    found.push(linked);
                 }
             }
             next += 1;
@@ -120,7 +148,10 @@ impl Inventory {
     }
 
     fn members(&self, group: &str) -> Vec<String> {
-        let groups = self.descendants(group).into_iter().filter_map(|name| self.groups.get(name));
+        let groups = self
+            .reached(vec![group], |group| &group.children)
+            .into_iter()
+            .filter_map(|name| self.groups.get(name));
         distinct(groups.flat_map(|group| group.hosts.clone()))
     }
 
@@ -130,33 +161,38 @@ impl Inventory {
         let added = if added.is_empty() { vec!["all"] } else { added };
         let mut hosts = distinct(added.into_iter().flat_map(|term| self.select_term(term)));
         for limit in limits {
-            let others = self.select_term(&limit[1..]);
+            let others = BTreeSet::from_iter(self.select_term(&limit[1..]));
             hosts.retain(|host| others.contains(host) == limit.starts_with('&'));
         }
         hosts
     }
 
     fn select_term(&self, term: &str) -> Vec<String> {
-        let (name, slice) = term.trim_end_matches(']').split_once('[').unwrap_or((term, ":"));
-        let of_groups = self.groups.keys().filter(|own| fits(name, own)).flat_map(|own| self.members(own));
-        let hosts = distinct(of_groups.chain(self.hosts.keys().filter(|own| fits(name, own)).cloned()));
+        let regex = term.strip_prefix('~').and_then(|pattern| Regex::new(&format!("^(?:{pattern})")).ok());
+        let (pattern, slice) =
+            term.trim_end_matches(']').split_once('[').filter(|_| regex.is_none()).unwrap_or((term, ":"));
+        let is_meant =
+            |name: &&String| regex.as_ref().map_or_else(|| fits(pattern, name), |regex| regex.is_match(name));
+        let of_groups = self.groups.keys().filter(is_meant).flat_map(|group| self.members(group));
+        let hosts = distinct(of_groups.chain(self.hosts.keys().filter(is_meant).cloned()));
         let (first, last) = slice.split_once(':').unwrap_or((slice, slice));
         let index = |text: &str| if text == "-1" { hosts.len().checked_sub(1) } else { text.parse().ok() };
         let end = index(last).unwrap_or(usize::MAX).saturating_add(1);
         hosts.iter().take(end).skip(index(first).unwrap_or(0)).cloned().collect()
     }
 
-    /// Without `all`, and the weakest first: parents before their children, and then by name.
+    /// A host's groups without `all`, the weakest first: parents before their children, and then by name.
     pub fn groups_of(&self, host: &str) -> Vec<&str> {
-        let lists =
-            |name: &str| self.groups.get(name).is_some_and(|group| group.hosts.iter().any(|own| own == host));
-        let has_host = |name: &&str| *name != "all" && self.descendants(name).into_iter().any(lists);
-        let mut left: Vec<_> = self.groups.keys().map(String::as_str).filter(has_host).collect();
+        let listing = self.hosts.get(host).into_iter().flat_map(|host| &host.groups).map(String::as_str);
+        let mut left = BTreeSet::from_iter(self.reached(listing.collect(), |group| &group.parents));
+        left.remove("all");
+        if left.len() > 1 {
+            left.remove("ungrouped");
+        }
         let mut sorted = Vec::new();
         loop {
-            let has_parent = |name: &&str| {
-                left.iter().any(|own| self.groups[*own].children.iter().any(|child| child == name))
-            };
+            let has_parent =
+                |name: &&str| self.groups[*name].parents.iter().any(|parent| left.contains(parent.as_str()));
             let (deeper, mut level): (Vec<_>, Vec<_>) = left.iter().copied().partition(has_parent);
             if level.is_empty() {
                 return sorted;
@@ -165,7 +201,7 @@ impl Inventory {
                 self.groups[*name].variables.get("ansible_group_priority").as_i64().unwrap_or(1)
             });
             sorted.extend(level);
-            left = deeper;
+            left = BTreeSet::from_iter(deeper);
         }
     }
 
@@ -186,8 +222,8 @@ impl Inventory {
         };
         let groups = self.groups_of(host);
         let inline = ["all"].iter().chain(&groups).filter_map(|name| self.groups.get(*name));
-        let short = host.split('.').next().filter(|own| number(own).is_none());
-        let hostname = short.map_or_else(unknown, |own| guess(own.into()));
+        let short = host.split('.').next().filter(|label| number(label).is_none());
+        let hostname = short.map_or_else(unknown, |label| guess(label.into()));
         let address =
             Scope::default().with(Layer::of([("ansible_host", host.into()), ("ansible_hostname", hostname)]));
         inline
@@ -196,7 +232,7 @@ impl Inventory {
             .then(&of_files("group_vars", &groups))
             // Such a host may be in more groups, and have variables of its own.
             .with(Layer { is_open: host == SOME_HOST, ..Layer::default() })
-            .then(&self.hosts[host].variables)
+            .then(self.hosts.get(host).map_or(&Scope::default(), |host| &host.variables))
             .then(&of_files("host_vars", &[host]))
     }
 
@@ -233,6 +269,12 @@ fn terms(pattern: &str) -> impl Iterator<Item = &str> {
     pattern.split(separates).filter(|term| !term.is_empty())
 }
 
+fn is_literal(text: &str) -> bool {
+    text.starts_with(['"', '\'', '[', '{']) && !text.starts_with("{{")
+        || matches!(text, "True" | "False" | "None")
+        || number(text).is_some()
+}
+
 /// Values are literals of Python, so `false` is a text.
 fn assignments(words: &[&str], place: &Place) -> Layer {
     let variable = |(name, text): (&str, &str)| {
@@ -240,6 +282,7 @@ fn assignments(words: &[&str], place: &Place) -> Layer {
             // Whether quotes make a text of these depends on the section.
             flag @ ("True" | "False") if flag != text.trim() => guess((flag == "True").into()),
             flag @ ("True" | "False") => (flag == "True").into(),
+            "None" => guess(().into()),
             data if data.starts_with(['[', '{']) && !data.starts_with("{{") => {
                 serde_saphyr::from_str::<serde_json::Value>(data)
                     .map_or(GAP.into(), |data| Serde(data).into())
@@ -250,7 +293,7 @@ fn assignments(words: &[&str], place: &Place) -> Layer {
     };
     Layer {
         variables: words.iter().filter_map(|word| word.split_once('=')).map(variable).collect(),
-        is_open: false,
+        ..Layer::default()
     }
 }
 
@@ -277,7 +320,7 @@ fn range(text: &str) -> Option<Vec<String>> {
     if let (Ok(start), Ok(end)) = (format!("0{first}").parse::<u32>(), last.parse()) {
         let width = first.len().min(10);
         return Some(
-            (start..=end).step_by(step).take(RANGE_MAX).map(|own| format!("{own:0width$}")).collect(),
+            (start..=end).step_by(step).take(RANGE_MAX).map(|number| format!("{number:0width$}")).collect(),
         );
     }
     Some(

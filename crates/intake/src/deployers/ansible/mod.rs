@@ -7,6 +7,8 @@ mod companions;
 mod files;
 mod galaxy;
 mod inventory;
+mod modelled;
+mod overrides;
 mod product;
 mod project;
 mod report;
@@ -23,6 +25,7 @@ use crate::tree::Tree;
 use crate::yaml_tree::Node;
 use files::{Files, file_name, folder_of, is_example};
 use inventory::Inventory;
+use overrides::Overrides;
 use project::{Play, Playbook};
 use serde_json::json;
 use std::path::Path;
@@ -33,23 +36,31 @@ pub fn find(tree: &Tree) -> Vec<Deployed> {
     let files = &Files::new(tree);
     let playbooks = project::playbooks(files);
     let inventories = if playbooks.is_empty() { Vec::new() } else { project::inventories(files) };
-    let fits =
-        |playbook: &Playbook, own: &Inventory| project::belong_together(playbook, own, &playbooks, files);
+    let fits = |playbook: &Playbook, inventory: &Inventory| {
+        project::belong_together(playbook, inventory, &playbooks, files)
+    };
+    let overrides = &Overrides::of(files);
     let mut found = Vec::new();
     for inventory in &inventories {
         let is_of_tests = inventory.files.iter().any(|file| is_example(file));
-        let meant =
-            playbooks.iter().filter(|own| fits(own, inventory) && (is_of_tests || !is_example(&own.file)));
-        found.extend(follow(&Vec::from_iter(meant.map(|own| Vec::from_iter(&own.plays))), inventory, files));
+        let meant = playbooks
+            .iter()
+            .filter(|playbook| fits(playbook, inventory) && (is_of_tests || !is_example(&playbook.file)));
+        found.extend(follow(
+            &Vec::from_iter(meant.map(|book| Vec::from_iter(&book.plays))),
+            inventory,
+            overrides,
+            files,
+        ));
     }
     for playbook in &playbooks {
-        let meant = Vec::from_iter(inventories.iter().filter(|own| fits(playbook, own)));
-        for deployed in with_unlisted_hosts(playbook, &meant, files) {
-            let is_same = |own: &Deployed| {
-                own.is_example == deployed.is_example
-                    && (own.environment == deployed.environment || deployed.environment.is_none())
-                    && own.facts.storage == deployed.facts.storage
-                    && own.facts.seal == deployed.facts.seal
+        let meant = Vec::from_iter(inventories.iter().filter(|inventory| fits(playbook, inventory)));
+        for deployed in with_unlisted_hosts(playbook, &meant, overrides, files) {
+            let is_same = |known: &Deployed| {
+                known.is_example == deployed.is_example
+                    && (known.environment == deployed.environment || deployed.environment.is_none())
+                    && known.facts.storage == deployed.facts.storage
+                    && known.facts.seal == deployed.facts.seal
             };
             if !found.iter().any(is_same) {
                 found.push(deployed);
@@ -59,60 +70,75 @@ pub fn find(tree: &Tree) -> Vec<Deployed> {
     // A role's own defaults say more than its tests do.
     if found.iter().all(|deployed| is_example(&deployed.place.file)) {
         let mains = tree.sources().filter(|source| source.file.with_extension("").ends_with("tasks/main"));
-        found.extend(mains.flat_map(|main| of_role_alone(&main.place(1), files)));
+        found.extend(mains.flat_map(|main| of_role_alone(&main.place(1), overrides, files)));
     }
-    if found.iter().any(|own| !own.is_example) {
-        let examples = Vec::from_iter(found.extract_if(.., |own| own.is_example));
+    if found.iter().any(|deployed| !deployed.is_example) {
+        let examples = Vec::from_iter(found.extract_if(.., |deployed| deployed.is_example));
         found[0].understood.extend(examples.iter().flat_map(Deployed::paths).cloned());
     }
-    let named = found.iter().filter(|own| own.environment.is_some());
-    let shared_plays: Vec<_> = named.map(|own| own.place.clone()).collect();
-    for deployed in found.iter_mut().filter(|own| shared_plays.contains(&own.place)) {
+    let named = found.iter().filter(|deployed| deployed.environment.is_some());
+    let shared_plays: Vec<_> = named.map(|deployed| deployed.place.clone()).collect();
+    for deployed in found.iter_mut().filter(|deployed| shared_plays.contains(&deployed.place)) {
         deployed.environment.get_or_insert_with(|| "default".to_owned());
     }
     found
 }
 
-fn follow(playbooks: &[Vec<&Play>], inventory: &Inventory, files: &Files) -> Vec<Deployed> {
-    let mut runs: Vec<_> = playbooks.iter().map(|plays| walk::visits(plays, inventory, files)).collect();
-    let found = report::deployments(&runs, inventory, files);
+fn follow(
+    playbooks: &[Vec<&Play>],
+    inventory: &Inventory,
+    overrides: &Overrides,
+    files: &Files,
+) -> Vec<Deployed> {
+    let mut runs: Vec<_> =
+        playbooks.iter().map(|plays| walk::visits(plays, inventory, overrides, files)).collect();
+    let Some(found) = report::deployments(&runs, inventory, files) else { return Vec::new() };
     if !found.is_empty() {
         return found;
     }
     let added: usize = runs.iter_mut().flat_map(|run| run.values_mut()).map(assume_templates).sum();
-    if added == 0 { found } else { report::deployments(&runs, inventory, files) }
+    if added == 0 { found } else { report::deployments(&runs, inventory, files).unwrap_or_default() }
 }
 
 /// Follows the plays whose hosts a dynamic inventory has, or no inventory at all.
-fn with_unlisted_hosts(playbook: &Playbook, inventories: &[&Inventory], files: &Files) -> Vec<Deployed> {
+fn with_unlisted_hosts(
+    playbook: &Playbook,
+    inventories: &[&Inventory],
+    overrides: &Overrides,
+    files: &Files,
+) -> Vec<Deployed> {
     let (mut found, mut patterns) = (Vec::new(), Vec::new());
     for play in &playbook.plays {
         let pattern = play.hosts.text();
         if patterns.contains(&pattern) {
             continue;
         }
-        let lacks_hosts = |own: &Inventory| own.select(&pattern).is_empty();
-        let mut open: Vec<Inventory> =
-            inventories.iter().copied().filter(|own| own.is_dynamic && lacks_hosts(own)).cloned().collect();
-        if open.is_empty() && inventories.iter().all(|own| lacks_hosts(own)) {
+        let lacks_hosts = |inventory: &Inventory| inventory.select(&pattern).is_empty();
+        let mut open: Vec<Inventory> = inventories
+            .iter()
+            .copied()
+            .filter(|hosts| hosts.is_dynamic && lacks_hosts(hosts))
+            .cloned()
+            .collect();
+        if open.is_empty() && inventories.iter().all(|inventory| lacks_hosts(inventory)) {
             open.push(Inventory::default());
         }
         for mut inventory in open {
             inventory.keep_only_some_host(&pattern, &play.node.place);
-            found.extend(follow(&[Vec::from_iter(&playbook.plays)], &inventory, files));
+            found.extend(follow(&[Vec::from_iter(&playbook.plays)], &inventory, overrides, files));
         }
         patterns.push(pattern);
     }
     found
 }
 
-fn of_role_alone(main: &crate::Place, files: &Files) -> Vec<Deployed> {
+fn of_role_alone(main: &crate::Place, overrides: &Overrides, files: &Files) -> Vec<Deployed> {
     let role = folder_of(&folder_of(&main.file));
     let node = Node::from_json(&json!({ "roles": [role.to_string_lossy()] }), main);
     let plays = vec![Play { node, imports: Vec::new(), hosts: Evaluated::of(&"all".into()) }];
-    let found = with_unlisted_hosts(&Playbook { file: main.file.clone(), plays }, &[], files);
+    let found = with_unlisted_hosts(&Playbook { file: main.file.clone(), plays }, &[], overrides, files);
     let sentence = format!("No play uses the role of {main}, so its variables have their defaults.");
-    let of_role = |own| Deployed { by: "an Ansible role", assumptions: vec![sentence.clone()], ..own };
+    let of_role = |found| Deployed { by: "an Ansible role", assumptions: vec![sentence.clone()], ..found };
     found.into_iter().map(of_role).collect()
 }
 

@@ -35,7 +35,7 @@ pub fn installed(tasks: &[&Task]) -> Facts {
             let names_product = task.runs == Truth::Yes && task.arguments.mentions("hashicorp.com/vault/");
             products.extend(release.product.map(|product| task.fact(product, is_sure || names_product)));
             if release.version.is_some() || task.module != Module::Download {
-                versions.push(version(&release).map_or(Fact::Unknown, |own| task.fact(own, is_sure)));
+                versions.push(version(&release).map_or(Fact::Unknown, |number| task.fact(number, is_sure)));
             }
         }
     }
@@ -50,7 +50,7 @@ pub fn by_variables(task: &Task) -> Facts {
             format!("{} sets `{name}`, which was not followed to a download", task.scope.place(name)?);
         let release = of_text(product, &Evaluated::of(&task.scope.get(name)).text());
         let version =
-            release.as_ref().and_then(version).map_or(Fact::Unknown, |own| Fact::guessed(own, &reason));
+            release.as_ref().and_then(version).map_or(Fact::Unknown, |number| Fact::guessed(number, &reason));
         Some(Facts { product: Fact::guessed(product, reason), version, ..Facts::default() })
     };
     VERSION_VARIABLES.into_iter().find_map(of_variable).unwrap_or_default()
@@ -66,7 +66,7 @@ pub fn is_server_container(task: &Task) -> bool {
 
 type ReadRelease = fn(&str) -> Option<Release>;
 
-/// Each with whether it is a guess.
+/// The releases that a task installs, each with whether it is a guess.
 fn releases(task: &Task) -> Vec<(Release, bool)> {
     let (names, read): (&[&str], ReadRelease) = match task.module {
         Module::Package => (&["name", "pkg", "deb"], of_package),
@@ -82,17 +82,18 @@ fn releases(task: &Task) -> Vec<(Release, bool)> {
     };
     let of_text = |text: &str| {
         let release = read(text.trim())?;
-        let may_go_on = release.version.as_ref().is_some_and(|own| text.contains(&format!("{own}{GAP}")));
+        let may_go_on =
+            release.version.as_ref().is_some_and(|number| text.contains(&format!("{number}{GAP}")));
         Some((release, given.is_guess || may_go_on || task.module == Module::Command))
     };
     texts.iter().flat_map(|text| text.split(',')).filter_map(of_text).collect()
 }
 
-/// That of a package such as `vault=1.2.3-1`, or of a file such as `bao_2.1.0_linux_amd64.deb`.
+/// The release of a package such as `vault=1.2.3-1`, or of a file such as `bao_2.1.0_linux_amd64.deb`.
 fn of_package(text: &str) -> Option<Release> {
     let file = text.rsplit('/').next()?;
-    let (name, rest) =
-        file.split_at(file.find(|own: char| own.is_ascii_digit() || own == GAP).unwrap_or(file.len()));
+    let (name, rest) = file
+        .split_at(file.find(|letter: char| letter.is_ascii_digit() || letter == GAP).unwrap_or(file.len()));
     let product = match name.trim_end_matches(['=', '-', '_', '>', '<', ' ', 'v']).trim_end_matches("-hsm") {
         "vault" | "vault-enterprise" => Product::Vault,
         "openbao" | "bao" => Product::OpenBao,

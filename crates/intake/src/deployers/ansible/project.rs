@@ -3,6 +3,7 @@
 use super::files::{Files, file_name, folder_of, is_example, is_yaml};
 use super::inventory::Inventory;
 use crate::Source;
+use crate::budget::{Budget, Limit};
 use crate::template::jinja::{Evaluated, Scope};
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
@@ -24,7 +25,7 @@ pub struct Playbook {
     pub plays: Vec<Play>,
 }
 
-/// Those that no other imports.
+/// Playbooks that no other playbook imports.
 pub fn playbooks(files: &Files) -> Vec<Playbook> {
     let may_be = |source: &&Source| {
         is_yaml(source)
@@ -35,7 +36,7 @@ pub fn playbooks(files: &Files) -> Vec<Playbook> {
     for source in files.tree.sources().filter(may_be) {
         let mut reached = Vec::new();
         all.push(Playbook { file: source.file.clone(), plays: plays(source, &[], files, &mut reached) });
-        imported.extend(reached.into_iter().filter(|own| *own != source.file && !is_example(&source.file)));
+        imported.extend(reached.into_iter().filter(|file| *file != source.file && !is_example(&source.file)));
     }
     all.retain(|playbook| !playbook.plays.is_empty() && !imported.contains(&playbook.file));
     all
@@ -44,16 +45,20 @@ pub fn playbooks(files: &Files) -> Vec<Playbook> {
 fn plays(source: &Source, imports: &[Node], files: &Files, reached: &mut Vec<PathBuf>) -> Vec<Play> {
     let mut all = Vec::new();
     for node in files.document(source).iter().flat_map(|document| document.items()) {
-        let is_new = |own: &&Source| imports.iter().all(|import| import.place.file != own.file);
+        let is_new = |other: &&Source| imports.iter().all(|import| import.place.file != other.file);
         if let Some(hosts) = node.get("hosts") {
             let layers = [node].into_iter().chain(imports).map(|node| files.layer(node.get("vars")));
             let scope = layers.fold(Scope::default(), Scope::with);
-            let hosts = Evaluated::of(&scope.expand(&hosts.words().into()));
+            let hosts =
+                Evaluated::of(&Budget::for_file(&source.file, || scope.expand(&hosts.words().into())));
             all.push(Play { node: node.clone(), imports: imports.to_vec(), hosts });
         } else if let Some(name) = IMPORTS.iter().find_map(|key| node.get(key)?.as_text())
             && let Some(other) = files.tree.get(&folder_of(&source.file).join(name)).filter(is_new)
-            && reached.len() < IMPORTS_MAX
         {
+            if reached.len() >= IMPORTS_MAX {
+                Budget::record(&source.file, Limit::Count(IMPORTS_MAX, "imported playbooks"));
+                break;
+            }
             reached.push(other.file.clone());
             all.extend(plays(other, &[imports, std::slice::from_ref(node)].concat(), files, reached));
         }
@@ -65,7 +70,7 @@ fn plays(source: &Source, imports: &[Node], files: &Files, reached: &mut Vec<Pat
 pub fn inventories(files: &Files) -> Vec<Inventory> {
     let configs = files.tree.sources().filter(|source| source.file.ends_with("ansible.cfg"));
     let configured: Vec<_> =
-        configs.flat_map(|own| files.configured(&folder_of(&own.file), "inventory")).collect();
+        configs.flat_map(|config| files.configured(&folder_of(&config.file), "inventory")).collect();
     let mut found = BTreeMap::<PathBuf, Inventory>::new();
     for source in files.tree.sources() {
         let (path, folder) = (normalised(&source.file), folder_of(&source.file));
@@ -120,8 +125,9 @@ pub fn belong_together(playbook: &Playbook, inventory: &Inventory, all: &[Playbo
 /// The folder of a role, as seen from that of a playbook or of another role.
 pub fn role_folder(name: &str, from: &Path, files: &Files) -> Option<PathBuf> {
     let has = |folder: &Path, part: &str| files.tree.below(&folder.join(part)).next().is_some();
-    let is_role =
-        |folder: &PathBuf| ["tasks", "meta", "templates", "defaults"].iter().any(|part| has(folder, part));
+    let is_role = |folder: &PathBuf| {
+        ["tasks", "meta", "templates", "defaults", "vars"].iter().any(|part| has(folder, part))
+    };
     let mut roots = vec![from.join("roles")];
     roots.extend(files.configured(from, "roles_path"));
     roots.extend(from.ancestors().take(4).flat_map(|folder| [folder.join("roles"), folder.to_owned()]));
@@ -131,7 +137,7 @@ pub fn role_folder(name: &str, from: &Path, files: &Files) -> Option<PathBuf> {
             candidates.push(
                 folder.join(format!("collections/ansible_collections/{namespace}/{collection}/roles/{role}")),
             );
-            let manifest = files.tree.get(&folder.join("galaxy.yml")).and_then(|own| files.document(own));
+            let manifest = files.tree.get(&folder.join("galaxy.yml")).and_then(|file| files.document(file));
             if manifest.is_some_and(|manifest| manifest.text("name") == Some(collection)) {
                 candidates.push(folder.join("roles").join(role));
             }

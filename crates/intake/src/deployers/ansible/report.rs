@@ -4,18 +4,23 @@ use super::cluster::{Cluster, clusters};
 use super::companions::Companions;
 use super::files::{Files, file_name, folder_of, is_encrypted, is_example, names_server};
 use super::inventory::{Inventory, SOME_HOST};
+use super::modelled;
 use super::product::{self, agreed};
 use super::server::Server;
 use super::task::Task;
 use super::walk::Visit;
 use super::written::{Disk, may_configure_server};
+use crate::budget::{Budget, Limit};
 use crate::deployed::Deployed;
+use crate::deployers::terraform::doubts::doubt_all;
 use crate::server::shape;
 use crate::{Fact, Facts, FileRole, UnreadFile};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+/// The servers of a playbook are compared in pairs.
+const SERVERS_MAX: usize = 255;
 /// The folders of a role that say what it does, and its other folders.
 const LOGIC: [&str; 5] = ["tasks", "handlers", "defaults", "vars", "meta"];
 const MATERIAL: [&str; 4] = ["templates", "files", "molecule", "tests"];
@@ -23,19 +28,34 @@ const MATERIAL: [&str; 4] = ["templates", "files", "molecule", "tests"];
 /// What one playbook does, by host.
 pub type Run<'f> = BTreeMap<String, Visit<'f>>;
 
-pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files) -> Vec<Deployed> {
-    let servers = |run: &'v Run| run.iter().filter_map(|(host, visit)| Server::on(host, visit)).collect();
-    let mut all: Vec<_> = runs.iter().flat_map(|run| clusters(servers(run), inventory)).collect();
-    all.sort_by_key(|own| {
-        (is_example(&own.servers[0].task.play.file), Reverse((own.servers.len(), own.servers[0].exists)))
+/// Returns `None` if there are too many servers.
+pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files) -> Option<Vec<Deployed>> {
+    let mut all = Vec::new();
+    for run in runs {
+        let servers = Vec::from_iter(
+            run.iter().filter_map(|(host, visit)| Server::on(host, visit)).take(SERVERS_MAX + 1),
+        );
+        if servers.len() > SERVERS_MAX {
+            Budget::record(inventory.files.first()?, Limit::Count(SERVERS_MAX, "servers"));
+            return None;
+        }
+        all.extend(clusters(servers, inventory));
+    }
+    all.sort_by_key(|cluster| {
+        (
+            is_example(&cluster.servers[0].task.play.file),
+            Reverse((cluster.servers.len(), cluster.servers[0].exists)),
+        )
     });
-    let server_hosts: BTreeSet<_> = all.iter().flat_map(|own| &own.servers).map(|own| own.host).collect();
+    let server_hosts: BTreeSet<_> =
+        all.iter().flat_map(|found| &found.servers).map(|found| found.host).collect();
     let mut found = Vec::new();
     while !all.is_empty() {
         let cluster = all.remove(0);
         // Several playbooks may configure the same hosts, and nothing says which ran last.
-        let rivals =
-            Vec::from_iter(all.extract_if(.., |other| other.servers.iter().any(|own| cluster.has(own.host))));
+        let rivals = Vec::from_iter(
+            all.extract_if(.., |other| other.servers.iter().any(|server| cluster.has(server.host))),
+        );
         let mut deployed = of_servers(&cluster, &rivals, inventory);
         let visits = || runs.iter().flatten().filter(|(host, _)| cluster.has(host)).map(|(_, visit)| visit);
         let installed = product::installed(&Vec::from_iter(visits().flat_map(|visit| &visit.tasks)));
@@ -48,8 +68,8 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         }
         let mut companions = Companions::default();
         for run in runs {
-            let configures = |own: &Cluster| {
-                run.values().any(|visit| visit.files.contains(&own.servers[0].task.play.file))
+            let configures = |cluster: &Cluster| {
+                run.values().any(|visit| visit.files.contains(&cluster.servers[0].task.play.file))
             };
             let doubt = (!rivals.iter().chain([&cluster]).any(configures))
                 .then_some("that is in a playbook of its own, which may not have been run");
@@ -62,6 +82,13 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
             }
         }
         companions.add_to(&mut deployed);
+        let playbook = &cluster.servers[0].task.play.file;
+        let unmodelled = visits()
+            .filter(|visit| visit.files.contains(playbook))
+            .find_map(|visit| visit.unmodelled.clone());
+        if let Some(place) = unmodelled.or_else(|| modelled::other_setting(playbook, files)) {
+            doubt_all(&mut deployed, &format!("the effect of {place} is not modelled"));
+        }
         visits().for_each(|visit| account_for(visit, &mut deployed, files));
         account_for_inventory(&cluster, inventory, &mut deployed, files);
         deployed.environment = environment(&cluster, inventory, found.is_empty() && all.is_empty());
@@ -71,7 +98,7 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         deployed.unread.retain(|file| seen.insert((file.path.clone(), file.why.clone())));
         found.push(deployed);
     }
-    found
+    Some(found)
 }
 
 fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> Deployed {
@@ -81,11 +108,12 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
     let all = || cluster.servers.iter().chain(rivals.iter().flat_map(|rival| &rival.servers));
     let of_all = |fact: fn(&Facts) -> &Fact<String>| {
         agreed(
-            &Vec::from_iter(all().map(|own| fact(&own.facts).clone())),
+            &Vec::from_iter(all().map(|server| fact(&server.facts).clone())),
             "another host or playbook has another",
         )
     };
-    let has_more = all().any(|own| !cluster.has(own.host)).then_some("another playbook has other hosts");
+    let has_more =
+        all().any(|server| !cluster.has(server.host)).then_some("another playbook has other hosts");
     deployed.facts = Facts {
         nodes: has_more.into_iter().fold(cluster.nodes(inventory), Fact::doubted),
         version: of_all(|facts| &facts.version),
@@ -99,7 +127,7 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
         deployed.configurations.extend((!server.texts.is_empty()).then(|| server.texts.clone()));
         deployed.unread.extend(server.unread.iter().cloned());
     }
-    deployed.understood.extend(all().flat_map(|own| &own.texts).map(|text| text.source.file.clone()));
+    deployed.understood.extend(all().flat_map(|server| &server.texts).map(|text| text.source.file.clone()));
     deployed
         .understood
         .extend(first.role.iter().filter_map(|role| Some(role.requirement.as_ref()?.place.file.clone())));
@@ -108,7 +136,7 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
 
 fn writes_seal(visit: &Visit) -> bool {
     let disk = Disk::after(&visit.tasks, may_configure_server);
-    disk.files.iter().any(|file| shape(&file.source.text).is_some_and(|own| own.has_seal))
+    disk.files.iter().any(|file| shape(&file.source.text).is_some_and(|shape| shape.has_seal))
         || disk.changes.iter().any(|(_, task)| task.arguments.mentions("seal "))
 }
 
@@ -144,7 +172,7 @@ fn account_for_inventory(cluster: &Cluster, inventory: &Inventory, deployed: &mu
         inventory.files.iter().chain([&deployed.place.file]).map(|file| folder_of(file)).collect();
     let paths = folders
         .iter()
-        .flat_map(|folder| ["group_vars", "host_vars", "ansible.cfg"].map(|own| folder.join(own)));
+        .flat_map(|folder| ["group_vars", "host_vars", "ansible.cfg"].map(|name| folder.join(name)));
     deployed
         .understood
         .extend(paths.flat_map(|path| files.tree.below(&path)).map(|source| source.file.clone()));
@@ -181,24 +209,28 @@ fn account_for_misplaced(folders: &BTreeSet<PathBuf>, deployed: &mut Deployed, f
     }
 }
 
-/// By the name of the inventory, and by a group if that has several clusters.
+/// The environment is named after the inventory, and after a group if the inventory has several clusters.
 fn environment(cluster: &Cluster, inventory: &Inventory, is_alone: bool) -> Option<String> {
     let common = "hosts inventory inventories vault openbao ini yml yaml json ansible";
     let telling = |path: &Path| {
-        let words =
-            file_name(path).split(['.', '-', '_']).filter(|word| common.split(' ').all(|own| own != *word));
+        let words = file_name(path)
+            .split(['.', '-', '_'])
+            .filter(|word| common.split(' ').all(|usual| usual != *word));
         Some(Vec::from_iter(words).join("-")).filter(|name| !name.is_empty())
     };
     let first = &cluster.servers[0];
     let file = inventory.files.first()?;
-    let folder = Some(folder_of(file)).filter(|own| !folder_of(&first.task.play.file).starts_with(own));
+    let folder = Some(folder_of(file)).filter(|folder| !folder_of(&first.task.play.file).starts_with(folder));
     let is_exact = |group: &&str| {
         let hosts = inventory.select(group);
         hosts.len() == cluster.servers.len() && hosts.iter().all(|host| cluster.has(host))
     };
     let group = (!is_alone)
         .then(|| inventory.groups_of(first.host).into_iter().find(is_exact).unwrap_or(first.host).to_owned());
-    let parts =
-        [folder.and_then(|own| telling(&own)), telling(file).filter(|_| inventory.files.len() == 1), group];
+    let parts = [
+        folder.and_then(|folder| telling(&folder)),
+        telling(file).filter(|_| inventory.files.len() == 1),
+        group,
+    ];
     Some(Vec::from_iter(parts.into_iter().flatten()).join("-")).filter(|name| !name.is_empty())
 }

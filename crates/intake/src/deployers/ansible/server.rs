@@ -2,6 +2,7 @@
 
 use super::files::{file_name, names_server, unquoted};
 use super::galaxy::MissingRole;
+use super::modelled::changed_paths;
 use super::product::is_server_container;
 use super::task::{Module, Task, UNDECIDED};
 use super::walk::Visit;
@@ -17,7 +18,7 @@ use std::path::Path;
 
 pub struct Server<'v> {
     pub host: &'v str,
-    /// The one that configures it.
+    /// The task that configures the server.
     pub task: &'v Task<'v>,
     /// Whether the host has it.
     pub exists: Truth,
@@ -70,9 +71,9 @@ impl<'v> Server<'v> {
         let mut parts: Vec<_> = disk.files.iter().filter_map(Part::of).collect();
         let named = if container.is_some() { Vec::new() } else { named_by_units(&disk) };
         let is_named = |path: &str| {
-            named
-                .iter()
-                .any(|own| [Some(Path::new(path)), Path::new(path).parent()].contains(&Some(Path::new(own))))
+            named.iter().any(|config| {
+                [Some(Path::new(path)), Path::new(path).parent()].contains(&Some(Path::new(config)))
+            })
         };
         let storages = parts.iter().rev().filter(|part| part.has_storage).map(|part| part.file);
         let main = storages.max_by_key(|file| (is_named(&file.path), file.exists))?;
@@ -114,12 +115,23 @@ impl<'v> Server<'v> {
                 .filter(|(path, _)| is_read(path) && !path.ends_with(GAP))
                 .map(|(_, task)| changed_by(task)),
         );
+        let later = visit.tasks.iter().skip_while(|earlier| !std::ptr::eq(*earlier, task));
+        for command in later.filter(|task| task.module == Module::Command) {
+            let folder = command.text(&["chdir"]);
+            let is_hit = |path: &str| {
+                !path.ends_with(GAP) && is_read(&Path::new(&folder).join(path).to_string_lossy())
+            };
+            server.unread.extend(
+                changed_paths(&command.text(&["cmd", "argv"])).any(is_hit).then(|| changed_by(command)),
+            );
+        }
         server.texts[0].is_uncertain |= !server.unread.is_empty() || !parts.iter().all(is_settled);
 
         let is_whole = server.unread.is_empty();
         let doubt = |words: &[&str], has: fn(&Part) -> bool| {
             let matters = |line: &str| {
-                line.split(|own: char| !own.is_alphanumeric() && own != '_').any(|word| words.contains(&word))
+                line.split(|letter: char| !letter.is_alphanumeric() && letter != '_')
+                    .any(|word| words.contains(&word))
             };
             let unsettled = parts.iter().find(|part| (has(part) || is_main(part)) && !is_settled(part));
             match unsettled.map(|part| part.file.exists) {
@@ -160,7 +172,7 @@ impl<'v> Server<'v> {
             let found = mentions(&text);
             self.variables.extend(found.variables);
             if let Some((kind, _)) =
-                found.seal.filter(|_| self.facts.seal.value().is_some_and(|own| own == "shamir"))
+                found.seal.filter(|_| self.facts.seal.value().is_some_and(|seal| seal == "shamir"))
             {
                 self.facts.seal = Fact::guessed(
                     kind.to_owned(),
@@ -207,7 +219,7 @@ fn may_write_storage(task: &Task) -> bool {
         || task.sources().iter().any(|source| is_telling(&source.text))
 }
 
-/// Such a file may quote a configuration.
+/// A file in another language may quote a configuration.
 fn is_other_language(path: &str) -> bool {
     [".yml", ".yaml", ".nomad", ".nomad.hcl", ".sh"]
         .iter()
@@ -236,7 +248,7 @@ fn named_by_units(disk: &Disk) -> Vec<String> {
             let path = rest
                 .trim_start_matches('-')
                 .strip_prefix("config")
-                .and_then(|own| own.trim_start_matches('=').split_whitespace().next());
+                .and_then(|value| value.trim_start_matches('=').split_whitespace().next());
             paths.extend(path.map(|path| unquoted(path).trim_end_matches(['\'', '"']).to_owned()));
         }
     }
@@ -245,7 +257,8 @@ fn named_by_units(disk: &Disk) -> Vec<String> {
 
 /// The hosts of those addresses that are known, and that tell one host from another.
 fn literal(addresses: impl IntoIterator<Item = String>) -> BTreeSet<String> {
-    let known = addresses.into_iter().filter(|own| !own.contains([GAP, '{'])).map(|own| Address::of(&own));
+    let known =
+        addresses.into_iter().filter(|text| !text.contains([GAP, '{'])).map(|text| Address::of(&text));
     known.filter(|address| !address.is_local()).map(|address| address.host).collect()
 }
 

@@ -3,12 +3,12 @@
 use super::files::{Files, folder_of, is_encrypted, unquoted, words};
 use crate::template::jinja::{self, Evaluated, Rendered, Scope, Truth};
 use crate::tree::normalised;
-use crate::yaml_tree::Node;
+use crate::yaml_tree::{self, Node};
 use crate::{Fact, Place, Source};
 use minijinja::Value;
 use std::path::PathBuf;
 
-pub const UNDECIDED: &str = "the files do not decide every variable and condition of its task";
+pub const UNDECIDED: &str = "its task has a variable, a condition or an option whose effect is not known";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Module {
@@ -28,12 +28,14 @@ pub enum Module {
     Cron,
     Service,
     Request,
+    /// A module that changes the hosts or the groups.
+    Inventory,
     /// No module, but a role that is not among the files.
     MissingRole,
 }
 
 impl Module {
-    fn named(name: &str) -> Option<Self> {
+    pub fn named(name: &str) -> Option<Self> {
         Some(match name.rsplit('.').next()? {
             "include" | "include_tasks" | "import_tasks" => Self::Tasks,
             "include_role" | "import_role" => Self::Role,
@@ -52,25 +54,42 @@ impl Module {
             "script" => Self::Script,
             "cron" => Self::Cron,
             "systemd" | "systemd_service" | "service" => Self::Service,
+            "add_host" | "group_by" => Self::Inventory,
             "uri" => Self::Request,
             _ => return None,
         })
     }
 
-    /// That of a task, with its arguments as a mapping. Those without a name are under `free_form`.
+    /// The module of a task, with its arguments as a mapping. An argument without a name is under `free_form`.
     pub fn of(task: &Node) -> Option<(Self, Node)> {
-        let (module, given) =
-            task.entries().iter().find_map(|(key, node)| Some((Self::named(key)?, node)))?;
+        let (module, given) = task.entries().iter().find_map(|(key, node)| {
+            if key == "action" || key == "local_action" {
+                let line = node.text("module").or(node.as_text())?;
+                let (name, rest) = line.split_once(' ').unwrap_or((line, ""));
+                let given = if rest.is_empty() { node.clone() } else { Node::from_text(rest, &node.place) };
+                return Some((Self::named(name)?, given));
+            }
+            // Any other module may write to its destination.
+            let has_destination =
+                node.get("dest").is_some() || node.as_text().is_some_and(|line| line.contains("dest="));
+            let writes = has_destination && !matches!(key.as_str(), "name" | "args" | "vars");
+            Some((Self::named(key).or(writes.then_some(Self::Edit))?, node.clone()))
+        })?;
         let mut arguments = Node::empty_map(&given.place);
         let entries = arguments.make_map();
-        entries.extend(task.get("args").into_iter().chain([given]).flat_map(Node::entries).cloned());
+        entries.extend(task.get("args").into_iter().chain([&given]).flat_map(Node::entries).cloned());
         if matches!(module, Self::Command | Self::Script) && given.as_text().is_some() {
             entries.push(("cmd".to_owned(), given.clone()));
         } else {
             for word in words(given.as_text().unwrap_or_default()) {
                 let (key, value) =
                     word.split_once('=').filter(|(key, _)| !key.contains('{')).unwrap_or(("free_form", word));
-                entries.push((key.to_owned(), Node::from_text(unquoted(value), &given.place)));
+                let is_quoted = module == Self::SetFact || unquoted(value) != value;
+                let text = Source { is_quoted, ..Source::implied(&given.place, unquoted(value).to_owned()) };
+                entries.push((
+                    key.to_owned(),
+                    Node { place: given.place.clone(), value: yaml_tree::Value::Text(text) },
+                ));
             }
         }
         Some((module, arguments))
@@ -99,7 +118,7 @@ impl<'f> Task<'f> {
     /// The first of these arguments that it has.
     pub fn argument(&self, names: &[&str]) -> Option<Evaluated> {
         let node = names.iter().find_map(|name| self.arguments.at(name))?;
-        let found = Evaluated::of(&self.scope.expand(&self.files.value(node)));
+        let found = Evaluated::of(&self.files.expanded(node, &self.scope));
         (!found.value.is_none() || found.is_guess).then_some(found)
     }
 
@@ -110,7 +129,7 @@ impl<'f> Task<'f> {
     /// Whether it runs for certain, and those of these arguments that it has are known.
     pub fn is_sure_of(&self, names: &[&str]) -> bool {
         self.runs == Truth::Yes
-            && names.iter().filter_map(|name| self.argument(&[name])).all(|own| own.is_sure())
+            && names.iter().filter_map(|name| self.argument(&[name])).all(|value| value.is_sure())
     }
 
     pub fn removes(&self) -> bool {
@@ -143,12 +162,14 @@ impl<'f> Task<'f> {
         let mut includable = Vec::new();
         let is_include = |tag: &str| tag.trim_start_matches(['-', '+', ' ']).starts_with("include");
         if template.text.split("{%").skip(1).any(is_include) {
-            let folders = self.search_path("templates").into_iter().filter(|own| own.ends_with("templates"));
+            let folders =
+                self.search_path("templates").into_iter().filter(|path| path.ends_with("templates"));
             for folder in [folder_of(&template.file)].into_iter().chain(folders.rev()) {
-                let name = |own: &Source| {
-                    Some(normalised(&own.file).strip_prefix(&folder).ok()?.to_str()?.to_owned())
+                let name = |source: &Source| {
+                    Some(normalised(&source.file).strip_prefix(&folder).ok()?.to_str()?.to_owned())
                 };
-                includable.extend(self.files.tree.below(&folder).filter_map(|own| Some((name(own)?, own))));
+                includable
+                    .extend(self.files.tree.below(&folder).filter_map(|file| Some((name(file)?, file))));
             }
         }
         jinja::render(template, &self.scope, &includable).filter(|_| !is_encrypted(&template.text))
@@ -160,7 +181,7 @@ impl<'f> Task<'f> {
         if self.argument(&[name])?.value.as_str().is_some() {
             return self.render(node.as_source()?);
         }
-        let data: Value = self.scope.expand(&self.files.value(node));
+        let data: Value = self.files.expanded(node, &self.scope);
         let scope = Scope::default().with(jinja::Layer::of([("data", data)]));
         jinja::render(&Source::implied(&node.place, "{{ data | to_nice_json }}".to_owned()), &scope, &[])
     }

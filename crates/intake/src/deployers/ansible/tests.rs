@@ -1,8 +1,10 @@
 //! Small projects, each a change to one that is read in full.
 
 use super::*;
+use crate::budget::{Budget, Limit};
 use crate::{Backup, Fact, Facts, Unsealer, operations};
 use proptest::prelude::*;
+use std::collections::BTreeMap;
 use vaultquake_model::Product;
 
 const TASKS: &str = "roles/safe/tasks/main.yml";
@@ -39,7 +41,7 @@ fn one(changes: &[(&str, &str)]) -> Deployed {
     found.remove(0)
 }
 
-/// With the facts of what these tasks install.
+/// The facts, with those of what these tasks install.
 fn after(tasks: &str) -> Facts {
     let mut found = one(&[(TASKS, &format!("{CONFIGURE}{tasks}"))]);
     operations::read_all(&found.installed, &[], &Tree::default(), &mut found.operations);
@@ -295,4 +297,51 @@ proptest! {
 fn a_role_can_be_named_from_the_folder_of_the_inventory() {
     let play = "- hosts: safes\n  roles: ['{{ ansible_inventory_sources[0] | dirname }}/roles/safe']\n";
     assert_eq!(one(&[("site.yml", play)]).facts.version.known().unwrap(), "1.0.0");
+}
+
+#[test]
+fn a_seal_is_the_one_that_ansible_writes_or_a_guess() {
+    #[derive(serde::Deserialize)]
+    struct Probe {
+        seal: String,
+        #[serde(default)]
+        guessed: bool,
+        files: BTreeMap<String, String>,
+    }
+    let text = include_str!("probes.yaml")
+        .replace("WRITE", "template: {src: vault.hcl.j2, dest: /etc/vault.d/vault.hcl}");
+    let probes: BTreeMap<String, Probe> = serde_saphyr::from_str(&text).unwrap();
+    let is_misread = |(_, probe): &(&String, &Probe)| {
+        let files = probes["base"].files.iter().chain(&probe.files);
+        let found = find(&files.map(|(path, text)| crate::Source::whole(path.into(), text)).collect());
+        found.first().map(|first| first.facts.seal.known()) != Some((!probe.guessed).then_some(&probe.seal))
+    };
+    let misread = Vec::from_iter(probes.iter().filter(is_misread).map(|(name, _)| name));
+    assert!(misread.is_empty(), "{misread:?}");
+}
+
+#[test]
+fn a_variable_that_a_command_passes_is_a_guess() {
+    for extra in ["-e release=2", "--extra-vars '{\"release\": 2}'", "-e @more.yml"] {
+        let found =
+            one(&[("Makefile", &format!("ansible-playbook site.yml {extra}")), ("more.yml", "release: 2")]);
+        assert_eq!(sheet(&found), "1.0.0? 3 raft shamir");
+    }
+}
+
+#[test]
+fn evaluation_ends_at_a_limit_that_is_recorded() {
+    let branches = format!("{{% if a %}}{}{{% endif %}}", "{% elif a %}".repeat(5000));
+    let loops = "{% for a in range(1000) %}".repeat(3) + &"{% endfor %}".repeat(3);
+    let chain = String::from_iter((0..200).map(|at| format!("v{at}: 'x{{{{ v{} }}}}'\n", at + 1)));
+    for (path, text, limit) in [
+        (TEMPLATE, branches + CONFIGURATION, Limit::Depth),
+        (TEMPLATE, loops + CONFIGURATION, Limit::Steps),
+        (TEMPLATE, "{% include 'vault.hcl.j2' %}".repeat(2) + CONFIGURATION, Limit::Depth),
+        ("group_vars/all.yml", chain + "kms: '{{ v0 }}'", Limit::Depth),
+        ("hosts", "[safes]\nv[1:999999999]".to_owned(), Limit::Steps),
+    ] {
+        assert!(all(&[(path, &text)]).iter().all(|found| !found.facts.seal.is_known()), "{limit}");
+        assert!(Budget::take_exceeded().iter().any(|(_, exceeded)| *exceeded == limit), "{path}: {limit}");
+    }
 }

@@ -11,7 +11,7 @@ use std::path::Path;
 const CRON_FIELDS: [&str; 5] = ["minute", "hour", "day", "month", "weekday"];
 
 pub struct Written<'v> {
-    /// On the host.
+    /// The path on the host.
     pub path: String,
     pub rendered: Rendered,
     pub source: Source,
@@ -40,7 +40,8 @@ impl<'v> Disk<'v> {
             match task.module {
                 Module::Cron => disk.schedule(task),
                 Module::Template | Module::Copy => disk.copy(task, &path(), matters),
-                Module::Edit => disk.changes.push((path(), task)),
+                Module::Edit | Module::Download => disk.changes.push((path(), task)),
+                Module::File if task.arguments.get("src").is_some() => disk.changes.push((path(), task)),
                 Module::File if task.removes() => disk.remove(&path(), task.runs),
                 _ => {}
             }
@@ -99,10 +100,10 @@ impl<'v> Disk<'v> {
             return self
                 .remove(&path, if task.is_sure_of(&["state"]) { Truth::Yes } else { Truth::Possible });
         }
-        let field = |name| task.argument(&[name]).map_or_else(|| "*".to_owned(), |own| own.text());
+        let field = |name| task.argument(&[name]).map_or_else(|| "*".to_owned(), |value| value.text());
         let special = task.argument(&["special_time"]).map(|word| format!("@{}", word.text()));
         let schedule = special.unwrap_or_else(|| CRON_FIELDS.map(field).join(" "));
-        let off = if task.argument(&["disabled"]).is_some_and(|own| is_yes(&own.value)) { "#" } else { "" };
+        let off = if task.argument(&["disabled"]).is_some_and(|flag| is_yes(&flag.value)) { "#" } else { "" };
         let Some(job) = task.argument(&["job"]).filter(|_| !task.arguments.is_on("env")) else { return };
         let line = format!("{off}{schedule} root {}\n", job.text().trim()).replace(GAP, UNKNOWN);
         let is_sure =

@@ -51,9 +51,15 @@ impl<'s> Links<'s> {
     pub fn new(stack: &'s Stack) -> Self {
         let mut of_address = BTreeMap::<&str, Vec<Link>>::new();
         for from in &stack.resources {
-            for block in from.values.parts().into_iter().filter(|part| part.entries().is_some()) {
+            for (block, entries) in
+                from.values.parts().into_iter().filter_map(|part| Some((part, part.entries()?)))
+            {
                 for (names, kind) in LINKS {
-                    for value in names.split(' ').flat_map(|name| block.all(name)) {
+                    for value in names
+                        .split(' ')
+                        .filter(|name| entries.contains_key(*name))
+                        .flat_map(|name| block.all(name))
+                    {
                         let doubt = value.doubt.clone().or_else(|| from.doubt());
                         for to in stack.named_by(&value, kind) {
                             let doubt = doubt.clone().or_else(|| other_port(from, to));
@@ -111,7 +117,7 @@ impl<'s> Links<'s> {
         let of_each: Vec<_> = cluster.iter().map(|machine| self.balancers(machine)).collect();
         let mut found = Vec::new();
         for (address, link) in of_each.iter().flatten().collect::<BTreeMap<_, _>>() {
-            let is_partial = !of_each.iter().all(|own| own.contains_key(address));
+            let is_partial = !of_each.iter().all(|balancers| balancers.contains_key(address));
             let doubt = is_partial
                 .then(|| "only some of the nodes are behind it".into())
                 .or(link.doubt.clone())
@@ -130,11 +136,12 @@ fn other_port(attachment: &Resource, pool: &Resource) -> Doubt {
 
 /// Why the pool may get no requests.
 fn unused(pool: &Resource, stack: &Stack) -> Doubt {
-    let is_among = |own: &Resource, kinds: &[&str]| kinds.iter().any(|kind| own.kind.ends_with(kind));
+    let is_among =
+        |resource: &Resource, kinds: &[&str]| kinds.iter().any(|kind| resource.kind.ends_with(kind));
     if !is_among(pool, &POOLS) {
         return None;
     }
-    let listeners = stack.resources.iter().filter(|own| is_among(own, &LISTENERS));
+    let listeners = stack.resources.iter().filter(|resource| is_among(resource, &LISTENERS));
     let doubts = listeners.filter_map(|listener| {
         let reference = listener.values.parts().into_iter().find(|part| pool.is_named_by(part))?;
         Some(listener.doubt().or(reference.doubt.clone()))
@@ -154,7 +161,7 @@ fn is_of_api(backend: &Backend, ports: &[u16]) -> bool {
     backend.asks_server() || backend.port.is_some_and(|port| ports.contains(&port))
 }
 
-/// Of several that clients may use, it is the slowest.
+/// The slowest of the routes that clients may use.
 fn of_clients(mut backends: Vec<Backend>, ports: &[u16]) -> Fact<Route> {
     let has_api = backends.iter().any(|backend| is_of_api(backend, ports));
     backends.retain(|backend| backend.port != Some(CLUSTER_PORT) && (is_of_api(backend, ports) || !has_api));

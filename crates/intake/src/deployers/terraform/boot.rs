@@ -4,6 +4,7 @@
 use super::doubts::{doubt_all, leave_unread};
 use crate::deployed::Deployed;
 use crate::deployers::hosts;
+use crate::server::ServerText;
 use crate::terraform::{Stack, Value};
 use crate::{FileRole, Place, Tree};
 
@@ -11,7 +12,7 @@ const USER_DATA: &str = "user_data user_data_base64 custom_data os_profile.custo
                          metadata_startup_script metadata.startup-script metadata.user-data \
                          metadata.user_data";
 
-/// From the arguments of a machine or of its template.
+/// The scripts in the arguments of a machine or of its template.
 pub fn scripts(arguments: &Value, stack: &Stack) -> Vec<Value> {
     let mut scripts = user_data(arguments, stack);
     scripts.extend(arguments.all("provisioner").iter().filter_map(provisioned));
@@ -67,6 +68,7 @@ fn provisioned(provisioner: &Value) -> Option<Value> {
 }
 
 pub fn follow(scripts: &[Value], place: &Place, tree: &Tree, deployed: &mut Deployed) {
+    let mut certain = deployed.clone();
     for script in scripts {
         match script.source(place).filter(|_| !script.is_unknown()) {
             Some(source) => {
@@ -79,8 +81,40 @@ pub fn follow(scripts: &[Value], place: &Place, tree: &Tree, deployed: &mut Depl
     if scripts.iter().any(Value::is_unknown) {
         doubt_all(deployed, "a part of the boot script cannot be evaluated");
     } else if let Some(reason) = scripts.iter().find_map(Value::any_doubt) {
-        // Through the variables of the shell, one value can change anything.
+        // Through the variables of the shell, one value can change anything. A second reading, with gaps for
+        // the doubtful values, shows what does not depend on them.
         doubt_all(deployed, &reason);
+        if let Some(scripts) = scripts.iter().map(Value::without_guesses).collect::<Option<Vec<_>>>() {
+            follow(&scripts, place, tree, &mut certain);
+            confirm(deployed, certain);
+        }
+    }
+}
+
+/// Replaces guesses by what the scripts show without any doubtful value.
+fn confirm(guessed: &mut Deployed, certain: Deployed) {
+    if certain.facts.version.known().is_some_and(|version| Some(version) == guessed.facts.version.value()) {
+        guessed.facts.version = certain.facts.version;
+    }
+    let is_decided = |text: &ServerText| {
+        !text.is_uncertain && !text.has_guess_about(&["storage", "backend", "seal", "disabled"])
+    };
+    let is_alike =
+        certain.configurations.iter().map(Vec::len).eq(guessed.configurations.iter().map(Vec::len))
+            && certain.facts.seal.value() == guessed.facts.seal.value();
+    if !is_alike || !certain.configurations.iter().flatten().all(is_decided) {
+        return;
+    }
+    guessed.configurations = certain.configurations;
+    guessed.facts.seal = certain.facts.seal;
+    let notes = &mut guessed.operations.notes;
+    for file in &mut notes.destinations {
+        let mut others = certain.operations.notes.destinations.iter();
+        let same = others.find(|other| other.fingerprint == file.fingerprint && other.path == file.path);
+        file.doubt = same.map_or(file.doubt, |same| same.doubt);
+    }
+    if certain.operations.audit_devices == guessed.operations.audit_devices {
+        notes.audit_doubt = certain.operations.notes.audit_doubt;
     }
 }
 

@@ -58,7 +58,7 @@ pub fn of_scale_set(group: &Resource, stack: &Stack) -> Backend {
     Reader::new(group).azure(&group.values, "health_probe_id", stack)
 }
 
-/// The same for a managed instance group of Google Cloud.
+/// The health check of a managed instance group of Google Cloud.
 pub fn of_instance_group(group: &Resource, stack: &Stack) -> Backend {
     Reader::new(group).google(group, "auto_healing_policies.health_check", stack)
 }
@@ -154,7 +154,7 @@ impl Reader {
     fn gateway(mut self, gateway: &Value, settings: &Value) -> Backend {
         let probe = &settings.get("probe_name").map_or_else(no_block, |name| {
             let mut named = gateway.all("probe");
-            named.retain(|probe| probe.get("name").is_some_and(|own| own.written() == name.written()));
+            named.retain(|probe| probe.get("name").is_some_and(|given| given.written() == name.written()));
             named.pop().filter(|_| named.is_empty()).unwrap_or_default()
         });
         self.move_to(probe);
@@ -185,8 +185,9 @@ impl Reader {
         };
         let of_scheme = |scheme| Some((scheme, health.get(&format!("{scheme}_health_check"))?));
         // A legacy check has no block, and has its protocol in its type.
-        let is_legacy_https =
-            self.referred(values, argument, "https_health_check", stack).is_some_and(|own| !own.is_unknown());
+        let is_legacy_https = self
+            .referred(values, argument, "https_health_check", stack)
+            .is_some_and(|check| !check.is_unknown());
         let legacy = (if is_legacy_https { "https" } else { "http" }, health.clone());
         let (scheme, block) =
             ["tcp", "ssl", "http", "https", "http2"].into_iter().find_map(of_scheme).unwrap_or(legacy);
@@ -236,11 +237,12 @@ impl Reader {
         block
     }
 
-    /// It is unknown if the reference cannot be followed, and `None` if there is none.
+    /// The result is unknown if the reference cannot be followed, and `None` if there is none.
     fn referred(&mut self, outer: &Value, name: &str, kind: &str, stack: &Stack) -> Option<Value> {
         self.note(outer.doubt_at(name));
         let reference = outer.get(name)?;
-        let is_managed = stack.named_by(&reference, kind).iter().any(|own| !own.kind.starts_with("data."));
+        let is_managed =
+            stack.named_by(&reference, kind).iter().any(|check| !check.kind.starts_with("data."));
         let found = stack.follow(&reference, kind).filter(|_| is_managed).unwrap_or_default();
         self.move_to(&found);
         Some(found)
@@ -321,10 +323,10 @@ fn no_block() -> Value {
     Value::map::<String>([])
 }
 
-/// It is unknown unless the instance groups agree on it.
+/// The port is unknown unless the instance groups agree on it.
 fn named_port(name: Option<String>, stack: &Stack) -> Value {
     let all = stack.resources.iter().flat_map(|group| group.values.all("named_port"));
-    let mut ports = all.filter(|own| own.text_at("name") == name).filter_map(|own| own.get("port"));
+    let mut ports = all.filter(|port| port.text_at("name") == name).filter_map(|port| port.get("port"));
     ports.next().filter(|first| ports.all(|other| other.text() == first.text())).unwrap_or_default()
 }
 

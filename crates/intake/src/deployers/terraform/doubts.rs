@@ -4,7 +4,7 @@ use crate::deployed::Deployed;
 use crate::terraform::{Doubt, SHOW_COMMAND};
 use crate::{Fact, Place, UnreadFile};
 
-const UNDECIDED: &str = "your files do not decide what Terraform makes of that text";
+const UNDECIDED: &str = "your files do not decide what becomes of that text";
 
 pub fn doubted<T>(fact: Fact<T>, doubt: &Doubt) -> Fact<T> {
     doubt.iter().fold(fact, |fact, reason| fact.doubted(reason))

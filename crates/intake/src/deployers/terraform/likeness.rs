@@ -19,7 +19,7 @@ const VERSIONS: [(&str, Product); 3] = [
 /// The words that may follow the product in the name of a module that deploys it.
 const OF_SERVERS: &str = "cluster server starter ent enterprise hvd ha raft aws google gcp azure azurerm \
                           helm kubernetes k8s gke eks aks oss git modules vault openbao";
-/// The same for the name of their machines.
+/// The words that may follow the product in the name of its machines.
 const OF_MACHINES: &str = "server node cluster instance host vm asg group leader follower primary standby";
 
 pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
@@ -45,7 +45,7 @@ fn of_remote_module(call: &Resource, stack: &Stack) -> Option<Deployed> {
         source.ends_with("/vault") && source.matches('/').count() == 2 && !source.starts_with('.');
     if is_other_vault
         || configures
-        || !words[at..].iter().all(|word| OF_SERVERS.split_whitespace().any(|own| own == *word))
+        || !words[at..].iter().all(|word| OF_SERVERS.split_whitespace().any(|known| known == *word))
     {
         return None;
     }
@@ -95,8 +95,10 @@ fn of_neighbours(stack: &Stack, tree: &Tree) -> Option<Deployed> {
     let mut deployed = neighbour(stack, tree)?;
     let all = machines::all(stack);
     let is_one_block = all.windows(2).all(|pair| pair[0].resource.place == pair[1].resource.place);
-    let likely: Vec<_> =
-        all.iter().filter(|own| is_one_block && own.is_group() || is_named_like_servers(own)).collect();
+    let likely: Vec<_> = all
+        .iter()
+        .filter(|machines| is_one_block && machines.is_group() || is_named_like_servers(machines))
+        .collect();
     let reason = "no reference shows that these machines run the server";
     let facts = &mut deployed.facts;
     facts.nodes = machines::nodes(&likely, stack).doubted(reason).or(facts.nodes.clone());
@@ -110,14 +112,15 @@ fn of_neighbours(stack: &Stack, tree: &Tree) -> Option<Deployed> {
 pub fn is_named_like_servers(machines: &machines::Machines) -> bool {
     let Resource { kind, name, .. } = machines.resource;
     let mut words = name.split(|letter: char| !letter.is_alphabetic());
-    let is_of_servers =
-        |word: &str| word.len() <= 1 || OF_MACHINES.split(' ').any(|own| own == word.trim_end_matches('s'));
+    let is_of_servers = |word: &str| {
+        word.len() <= 1 || OF_MACHINES.split(' ').any(|known| known == word.trim_end_matches('s'))
+    };
     !["_db_", "sql", "_rds_"].iter().any(|database| kind.contains(database))
         && words.next().is_some_and(|first| ["vault", "openbao", "bao"].contains(&first))
         && words.all(is_of_servers)
 }
 
-/// For machines that run a server whose configuration no script shows.
+/// Guesses the configuration of a server that no script shows.
 pub fn add_configuration(stack: &Stack, tree: &Tree, deployed: &mut Deployed) {
     let Some(found) = neighbour(stack, tree) else { return };
     deployed.facts = std::mem::take(&mut deployed.facts).or(found.facts);
@@ -153,12 +156,12 @@ fn read_file(source: &Source, variables: &Value, stack: &Stack, tree: &Tree, dep
     let rendering = stack.resources.iter().flat_map(|resource| resource.values.parts()).find(is_rendering);
     let rendering = rendering.cloned().unwrap_or_else(|| terraform::render(source, variables));
     let place = source.place(1);
+    let is_yaml_or_toml =
+        source.file.extension().is_some_and(|ending| ending == "yml" || ending == "yaml" || ending == "toml");
     let is_template = source.text.contains("${") || source.text.contains("%{");
     if source.text.starts_with("#!") || source.text.starts_with("#cloud-config") {
         boot::follow(&[rendering], &place, tree, deployed);
-    } else if !source.file.to_string_lossy().ends_with("ml")
-        && shape(&source.text).is_some_and(|shape| shape.has_storage)
-    {
+    } else if !is_yaml_or_toml && shape(&source.text).is_some_and(|shape| shape.has_storage) {
         let text = if is_template {
             crate::template::terraform::filled(source, &rendering)
         } else {

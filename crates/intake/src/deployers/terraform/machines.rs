@@ -70,6 +70,17 @@ pub struct Machines<'s> {
 
 pub fn all(stack: &Stack) -> Vec<Machines<'_>> {
     let mut all = Vec::new();
+    let mut provisioned = BTreeMap::<&str, Vec<Value>>::new();
+    for Resource { values, .. } in stack
+        .resources
+        .iter()
+        .filter(|resource| matches!(&*resource.kind, "null_resource" | "terraform_data"))
+    {
+        let host = values.get("connection.host").or(values.get("provisioner.connection.host"));
+        for machine in host.iter().flat_map(|host| stack.named_by(host, "")) {
+            provisioned.entry(&machine.address).or_default().extend(boot::scripts(values, stack));
+        }
+    }
     for resource in stack.resources.iter().filter(|resource| !resource.kind.starts_with("data.")) {
         let group = GROUPS.iter().find(|group| resource.kind.ends_with(group.kind));
         if group.is_none() && !SINGLES.iter().any(|kind| resource.kind.ends_with(kind)) {
@@ -79,15 +90,7 @@ pub fn all(stack: &Stack) -> Vec<Machines<'_>> {
         if let Some(template) = template(&resource.values, stack).filter(|_| scripts.is_empty()) {
             scripts = boot::scripts(&template, stack);
         }
-        let provisions = |other: &&Resource| {
-            let host =
-                || other.values.get("connection.host").or(other.values.get("provisioner.connection.host"));
-            matches!(&*other.kind, "null_resource" | "terraform_data")
-                && host().is_some_and(|host| resource.is_named_by(&host))
-        };
-        scripts.extend(
-            stack.resources.iter().filter(provisions).flat_map(|other| boot::scripts(&other.values, stack)),
-        );
+        scripts.extend(provisioned.remove(&*resource.address).unwrap_or_default());
         let machines = Machines { resource, scripts, group };
         let is_other_module = resource.kind == REMOTE_MODULE && machines.scripts.is_empty();
         if !is_other_module && machines.size(stack).value() != Some(&0) {

@@ -5,7 +5,7 @@ mod balancers;
 mod boot;
 mod checks;
 mod clusters;
-mod doubts;
+pub(super) mod doubts;
 mod edit_warnings;
 mod hazards;
 mod likeness;

@@ -18,7 +18,7 @@ const ONLY_ALIKE: &str = "no reference shows that the play runs on these machine
 pub struct Hosts<'s> {
     stack: &'s Stack,
     links: Links<'s>,
-    /// There is at least one.
+    /// There is at least one machine.
     machines: Vec<Machines<'s>>,
     unread: Vec<UnreadFile>,
 }
@@ -26,9 +26,9 @@ pub struct Hosts<'s> {
 impl<'s> Hosts<'s> {
     /// `None` if what Terraform was `found` to deploy needs no play, or if none fits.
     pub fn of(stack: &'s Stack, found: &[Deployed], plays: &[Deployed]) -> Option<Self> {
-        let needs_play = |own: &Deployed| {
-            let mut files = own.configurations.iter().flatten().map(|text| &text.source.file);
-            !own.is_on_kubernetes
+        let needs_play = |deployed: &Deployed| {
+            let mut files = deployed.configurations.iter().flatten().map(|text| &text.source.file);
+            !deployed.is_on_kubernetes
                 && files.all(|file| plays.iter().flat_map(Deployed::paths).any(|path| path == file))
         };
         if plays.is_empty() || found.len() > 1 || !found.iter().all(needs_play) {
@@ -36,10 +36,10 @@ impl<'s> Hosts<'s> {
         }
         let links = Links::new(stack);
         let (served, mut named): (Vec<_>, Vec<_>) =
-            machines::all(stack).into_iter().partition(|own| clusters::shows_server(own, &links));
+            machines::all(stack).into_iter().partition(|machines| clusters::shows_server(machines, &links));
         named.retain(likeness::is_named_like_servers);
         let machines = [served, named].into_iter().find(|machines| !machines.is_empty())?;
-        let unread = found.iter().flat_map(|own| own.unread.clone()).collect();
+        let unread = found.iter().flat_map(|deployed| deployed.unread.clone()).collect();
         Some(Self { stack, links, machines, unread }).filter(|hosts| plays.iter().any(|play| hosts.fit(play)))
     }
 
@@ -55,12 +55,12 @@ impl<'s> Hosts<'s> {
         };
         let both =
             environment(&self.stack.environment, &files[0]).zip(environment(&play.environment, &files[1]));
-        self.stack.is_example == play.is_example && both.is_none_or(|(own, other)| own == other)
+        self.stack.is_example == play.is_example && both.is_none_or(|(one, other)| one == other)
     }
 
     fn with(&self, mut play: Deployed, tree: &Tree) -> Deployed {
         let all = Vec::from_iter(&self.machines);
-        let resources = Vec::from_iter(all.iter().map(|own| own.resource));
+        let resources = Vec::from_iter(all.iter().map(|machines| machines.resource));
         let settings = Settings::of(&play, tree);
         let nodes = machines::nodes(&all, self.stack).doubted(ONLY_ALIKE);
         let facts = &mut play.facts;

@@ -6,7 +6,7 @@ use crate::server::Node;
 use crate::{SHAMIR, Tree, Unsealer, operations};
 
 pub struct Settings {
-    /// Those on which other machines reach the API.
+    /// The ports on which other machines reach the API.
     pub ports: Vec<u16>,
     pub has_local_store: bool,
     pub is_unsealed_by_people: bool,

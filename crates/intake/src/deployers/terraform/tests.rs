@@ -95,6 +95,7 @@ fn each_environment_has_its_variables() {
 fn what_an_unseen_value_may_change_is_a_guess() {
     for other in [
         ("m/more.tf", "variable \"vpc\" {}"),
+        ("m/more.tf", "unheard_of {}"),
         ("m/more.tf", "terraform {; cloud {}; }"),
         ("m/override.tf", "variable \"nodes\" { default = 1 }"),
         ("m/more.tf.json", "{\"locals\": {}}"),
@@ -104,6 +105,51 @@ fn what_an_unseen_value_may_change_is_a_guess() {
         let facts = find(&[("m/main.tf", GROUP), other]).remove(0).facts;
         assert_eq!([said(&facts.nodes), said(&facts.version)], ["5?", "1.19.0?"], "{other:?}");
     }
+}
+
+#[test]
+fn a_doubtful_word_leaves_the_rest_of_a_script_certain() {
+    let is_certain = |group: &str, line: &str| {
+        let boot = BOOT.replace("${release}", "1.21.4").replace("storage", &format!("{line};storage"));
+        let found =
+            find(&[("p/main.tf", group), ("p/v.tf", "variable \"vpc\" {}"), ("p/boot.tpl", &boot)]).remove(0);
+        found.facts.version.is_known() && !found.configurations[0][0].is_uncertain
+    };
+    let name = "cluster_name = \"${release}\"";
+    assert!(is_certain(GROUP, name));
+    assert!(!is_certain(&GROUP.replace("user_data =", "user_data = var.release == \"\" ? null :"), name));
+    for line in ["seal \"${release}\" {}", "%{ if release == \"\" }ui = true%{ endif }"] {
+        assert!(!is_certain(GROUP, line), "{line}");
+    }
+}
+
+#[test]
+fn lines_keep_their_places_around_an_inserted_file() {
+    let boot = BOOT.replace("storage", "${file(\"seal.hcl\")};storage");
+    let (group, boot) = (GROUP.replace(".tpl", ".tftpl"), boot.replace("= true", "= \"$(plain)\""));
+    let found =
+        find(&[("p/main.tf", &group), ("p/boot.tftpl", &boot), ("p/seal.hcl", "seal \"awskms\" {;}")]);
+    let places = [1, 3, 4].map(|line| found[0].configurations[0][0].source.place(line).to_string());
+    assert_eq!(places, ["p/boot.tftpl:4", "p/seal.hcl:2", "p/boot.tftpl:6"]);
+}
+
+#[test]
+fn a_template_that_includes_itself_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("main.tf"), GROUP.replace(';', "\n")).unwrap();
+    std::fs::write(
+        folder.path().join("boot.tpl"),
+        BOOT.to_owned() + &"${templatefile(\"boot.tpl\", {})}\n".repeat(2),
+    )
+    .unwrap();
+    let found = crate::survey(&[folder.path().to_owned()], &[]).unwrap().deployments.remove(0);
+    assert!(found.unread[0].why.contains("includes itself") && !found.facts.storage.is_known());
+}
+
+#[test]
+fn an_argument_of_lifecycle_that_is_not_modelled_gives_a_guess() {
+    let group = GROUP.replace("var.nodes;", "var.nodes; lifecycle { enabled = false };");
+    assert_eq!(said(&only(&[&group]).facts.nodes), "5?");
 }
 
 #[test]

@@ -2,15 +2,13 @@
 //! with any other is unknown.
 
 use super::value::is_yes;
+use crate::budget::{DEPTH_MAX, STEPS_MAX};
 use crate::template::stand_ins::{GAP, UNKNOWN};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::{Kwargs, Rest, Serde, ValueKind};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior, Value};
 use regex_lite::Regex;
 use std::sync::LazyLock;
-
-/// The instructions that one template or expression may take.
-const FUEL: u64 = 50_000;
 
 pub static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut jinja = Environment::new();
@@ -19,8 +17,8 @@ pub static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     jinja.set_undefined_behavior(UndefinedBehavior::Chainable);
     jinja.set_auto_escape_callback(|_| AutoEscape::None);
     jinja.set_unknown_method_callback(minijinja_contrib::pycompat::unknown_method_callback);
-    jinja.set_fuel(Some(FUEL));
-    jinja.set_recursion_limit(60);
+    jinja.set_fuel(Some(STEPS_MAX as u64));
+    jinja.set_recursion_limit(DEPTH_MAX);
     jinja.set_debug(false);
     jinja.remove_global("debug");
     jinja.add_filter("bool", is_yes);
@@ -39,8 +37,8 @@ pub static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     jinja.add_filter("combine", combine);
     jinja.add_filter("extract", extract);
     jinja.add_filter("regex_replace", regex_replace);
-    jinja.add_filter("difference", |own: Vec<Value>, other: Vec<Value>| {
-        own.into_iter().filter(|item| !other.contains(item)).collect::<Value>()
+    jinja.add_filter("difference", |list: Vec<Value>, other: Vec<Value>| {
+        list.into_iter().filter(|item| !other.contains(item)).collect::<Value>()
     });
     jinja.add_filter("dict2items", |map: &Value| {
         let item = |(key, value)| Value::from_pairs([("key", key), ("value", value)]);

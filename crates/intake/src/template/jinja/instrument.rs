@@ -1,8 +1,11 @@
 //! Rewrites a template, line for line, so that each of its expressions is passed to a function as a string.
 
+use crate::budget::{Budget, DEPTH_MAX, Limit};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+/// minijinja compiles a chain of operators by recursion, so a longer expression could overflow the stack.
+pub const CODE_BYTES_MAX: usize = 2_000;
 const MUTATIONS: [&str; 6] = [".append(", ".extend(", ".update(", ".insert(", ".pop(", ".remove("];
 
 struct Tag<'t> {
@@ -15,18 +18,22 @@ struct Tag<'t> {
 }
 
 /// The functions of a statement also get its line and the line on which its block ends.
-pub fn instrument(template: &str) -> String {
+/// Returns `None` beyond a limit.
+pub fn instrument(template: &str) -> Option<String> {
     let tags = tags(template);
-    let ends = block_ends(&tags);
+    let ends = block_ends(&tags)?;
     let (mut text, mut done) = (String::new(), 0);
     for (index, tag) in tags.iter().enumerate() {
         let lines = format!("{}, {}", tag.line, ends.get(&index).unwrap_or(&tag.line));
-        let Some(new) = rewritten(tag, &lines) else { continue };
+        let Some(new) = rewritten(tag, &lines) else {
+            Budget::fits(tag.rest.len(), CODE_BYTES_MAX, "bytes of code").then_some(())?;
+            continue;
+        };
         let line_ends = "\n".repeat(template[tag.range.clone()].matches('\n').count());
         text.extend([&template[done..tag.range.start], " ", &new, &line_ends, " "]);
         done = tag.range.end;
     }
-    text + &template[done..]
+    Some(text + &template[done..])
 }
 
 /// The expression of a text that is nothing but `{{ … }}`.
@@ -114,17 +121,19 @@ fn find_outside(text: &str, word: &str) -> Option<usize> {
 }
 
 /// The last line of the block of each `if`, `elif` and `for`, by the index of its tag.
-fn block_ends(tags: &[Tag]) -> BTreeMap<usize, usize> {
+fn block_ends(tags: &[Tag]) -> Option<BTreeMap<usize, usize>> {
     let (mut ends, mut open) = (BTreeMap::new(), Vec::new());
     for (index, tag) in tags.iter().enumerate() {
         match (tag.keyword, open.last_mut()) {
             ("if" | "for", _) => open.push(vec![index]),
             ("elif", Some(branches)) => branches.push(index),
             ("endif" | "endfor", _) => {
-                ends.extend(open.pop().into_iter().flatten().map(|own| (own, tag.line)))
+                ends.extend(open.pop().into_iter().flatten().map(|index| (index, tag.line)))
             }
             _ => {}
         }
+        // To the parser, each `elif` is nested in the branch before it.
+        Budget::require(open.iter().map(Vec::len).sum::<usize>() <= DEPTH_MAX, Limit::Depth).then_some(())?;
     }
-    ends
+    Some(ends)
 }

@@ -2,6 +2,7 @@
 
 use super::run::{Block, GUESSED, MAIN, Notes, Output};
 use super::scope::Scope;
+use crate::budget::Budget;
 use crate::server::ServerText;
 use crate::template::stand_ins::{GAP, UNKNOWN, fill};
 use crate::{Placed, Source};
@@ -16,7 +17,7 @@ struct Line {
 }
 
 pub struct Rendered {
-    /// By the names under which they are included.
+    /// The templates, by the names under which they are included.
     templates: BTreeMap<String, Source>,
     lines: Vec<Line>,
     notes: Notes,
@@ -25,9 +26,10 @@ pub struct Rendered {
 /// `None` if the text is no Jinja, or takes too long.
 pub fn render(source: &Source, scope: &Scope, includable: &[(String, &Source)]) -> Option<Rendered> {
     let texts = includable.iter().map(|(name, source)| (name.clone(), source.text.clone())).collect();
-    let output = scope.run(source.text.trim_start_matches('\u{feff}'), texts)?;
+    let output =
+        Budget::for_file(&source.file, || scope.run(source.text.trim_start_matches('\u{feff}'), texts))?;
     let mut templates: BTreeMap<_, _> =
-        includable.iter().map(|(name, own)| (name.clone(), (*own).clone())).collect();
+        includable.iter().map(|(name, source)| (name.clone(), (*source).clone())).collect();
     templates.insert(MAIN.to_owned(), source.clone());
     Some(Rendered { templates, lines: lines(&output), notes: output.notes })
 }
@@ -96,7 +98,7 @@ impl Rendered {
             let statements = line.split("{%").skip(1).map(|rest| rest.trim_start_matches(['-', '+', ' ']));
             let keywords = ["set", "include", "break", "continue"];
             line.split("%}").any(|part| part.trim_start().starts_with("{{"))
-                || statements.into_iter().any(|own| keywords.iter().any(|word| own.starts_with(word)))
+                || statements.into_iter().any(|code| keywords.iter().any(|word| code.starts_with(word)))
         };
         let mut undecided = self.notes.undecided.iter().flat_map(|(block, _)| self.text_of(block));
         let unsure = self.lines.iter().map(|line| line.text.trim()).filter(|line| !line.starts_with('#'));
@@ -139,7 +141,7 @@ impl Rendered {
         texts.resize(numbers.len(), "");
         source.text = texts.join("\n");
         if !source.is_editable || !numbers.iter().copied().eq(1..=numbers.len()) {
-            source.origins = numbers.into_iter().map(|number| template.place(number).line).collect();
+            source.origins = numbers.into_iter().map(|number| template.place(number)).collect();
         }
         source
     }

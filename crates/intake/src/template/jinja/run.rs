@@ -3,9 +3,10 @@
 use super::filters::{ENVIRONMENT, from_yaml};
 use super::instrument::instrument;
 use super::value::{Evaluated, guess, has_gap, inside_guess, unknown};
+use crate::budget::{Budget, Limit};
 use crate::template::stand_ins::GAP;
 use minijinja::value::ValueKind;
-use minijinja::{OutputSpan, State, Value};
+use minijinja::{Error, ErrorKind, OutputSpan, State, Value};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -24,11 +25,11 @@ pub struct Block {
 
 #[derive(Default)]
 pub struct Notes {
-    /// Each with what was assumed.
+    /// The undecided blocks, each with what was assumed.
     pub undecided: Vec<(Block, &'static str)>,
     /// Whether a statement was left out that can change any other.
     pub is_unsupported: bool,
-    /// Each with the length of its list.
+    /// The loops, each with the length of its list.
     pub loops: Vec<(Block, usize)>,
     pub missing_includes: Vec<String>,
     /// What each unknown expression was first compared with.
@@ -61,7 +62,9 @@ pub fn run(
     };
     let mut jinja = ENVIRONMENT.clone();
     let run = shared.clone();
-    jinja.set_loader(move |name| Ok(run.includable.get(name).map(|text| instrument(text))));
+    jinja.set_loader(move |name| {
+        run.includable.get(name).map(|text| instrument(text).ok_or(ErrorKind::BadInclude.into())).transpose()
+    });
     let run = shared.clone();
     jinja.add_function("_value", move |state: &State, code: &str| (run.evaluate)(code, state));
     let run = shared.clone();
@@ -87,10 +90,20 @@ pub fn run(
         run.notes().undecided.push((block(state, first, last), "this statement is not evaluated"));
         ""
     });
-    jinja.add_template_owned(MAIN, instrument(template)).ok()?;
-    let (text, spans) = jinja.get_template(MAIN).ok()?.render_with_spans(()).ok()?;
+    jinja.add_template_owned(MAIN, instrument(template)?).ok()?;
+    let (text, spans) =
+        jinja.get_template(MAIN).ok()?.render_with_spans(()).inspect_err(record_limit).ok()?;
     let notes = std::mem::take(&mut *shared.notes());
-    Some(Output { text, spans, notes })
+    (!Budget::is_spent()).then_some(Output { text, spans, notes })
+}
+
+/// Records a limit that minijinja enforces. An error about its depth has no kind of its own.
+fn record_limit(error: &Error) {
+    for cause in std::iter::successors(Some(error), |error| std::error::Error::source(*error)?.downcast_ref())
+    {
+        Budget::require(cause.kind() != ErrorKind::OutOfFuel, Limit::Steps);
+        Budget::require(cause.detail() != Some("recursion limit exceeded"), Limit::Depth);
+    }
 }
 
 impl<E: Fn(&str, &State) -> Value> Run<E> {
@@ -102,7 +115,7 @@ impl<E: Fn(&str, &State) -> Value> Run<E> {
         let result = Evaluated::of(&(self.evaluate)(code, state));
         let text = result.text().replace("\\x01", &GAP.to_string());
         self.notes().written_bytes += text.len();
-        if self.notes().written_bytes > WRITTEN_BYTES_MAX {
+        if !Budget::fits(self.notes().written_bytes, WRITTEN_BYTES_MAX, "bytes") {
             GAP.into()
         } else if result.is_guess {
             format!("{GUESSED}{}", text.replace('\n', &format!("\n{GUESSED}")))

@@ -1,31 +1,21 @@
 //! Layers of variables, whose values are templates themselves, and the expressions over them.
 
 use super::filters::ENVIRONMENT;
-use super::instrument::sole_expression;
+use super::instrument::{CODE_BYTES_MAX, sole_expression};
 use super::run::{GUESSED, Output, run};
 use super::value::{Touched, guess, inside_guess, rebuilt, unknown};
 use crate::Place;
+use crate::budget::{Budget, ITEM_STEPS};
 use crate::template::variables::Variables;
 use minijinja::value::{Enumerator, Object, Serde};
 use minijinja::{State, Value};
-use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-/// How deep variables may refer to each other, and how many expressions one value may need.
-const DEPTH_MAX: usize = 14;
-const STEPS_MAX: usize = 2_000;
-const CODE_BYTES_MAX: usize = 2_000;
 const VALUE_BYTES_MAX: usize = 1 << 18;
-/// With these, one value decides which other is the result.
+/// The words with which one value decides which other is the result.
 const CHOICES: [&str; 6] = ["if", "or", "and", "ternary", "select", "selectattr"];
-
-thread_local! {
-    // They are not part of a scope, because `hostvars` leads from one scope into another.
-    static DEPTH: Cell<usize> = const { Cell::new(0) };
-    static STEPS: Cell<usize> = const { Cell::new(0) };
-}
 
 #[derive(Clone)]
 pub struct Variable {
@@ -38,6 +28,10 @@ pub struct Layer {
     pub variables: BTreeMap<String, Variable>,
     /// Whether it may have any other variable too, as an encrypted file may.
     pub is_open: bool,
+    /// The variables that it may override, with values that are not known.
+    pub may_set: BTreeSet<String>,
+    /// Whether its values have no templates, so that long lists of hosts need not be searched for any.
+    pub is_literal: bool,
 }
 
 impl Layer {
@@ -47,14 +41,14 @@ impl Layer {
 
     pub fn of<'n>(values: impl IntoIterator<Item = (&'n str, Value)>) -> Self {
         let variable = |(name, value): (&str, _)| (name.to_owned(), Variable { value, place: None });
-        Self { variables: values.into_iter().map(variable).collect(), is_open: false }
+        Self { variables: values.into_iter().map(variable).collect(), ..Self::default() }
     }
 
     pub fn of_json(variables: &Variables) -> Self {
         Self::of(variables.iter().map(|(name, value)| (name.as_str(), Serde(value).into())))
     }
 
-    /// With every value as a guess.
+    /// The layer with every value as a guess.
     pub fn doubted(mut self) -> Self {
         for variable in self.variables.values_mut() {
             variable.value = guess(variable.value.clone());
@@ -68,7 +62,7 @@ impl Layer {
 pub struct Scope(Vec<Arc<Layer>>);
 
 impl fmt::Debug for Scope {
-    /// It may contain secrets.
+    /// A scope may contain secrets.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("Scope")
     }
@@ -86,7 +80,7 @@ impl Object for Scope {
 
 impl Scope {
     pub fn push(&mut self, layer: Layer) {
-        if layer.is_open || !layer.variables.is_empty() {
+        if layer.is_open || !layer.variables.is_empty() || !layer.may_set.is_empty() {
             self.0.push(Arc::new(layer));
         }
     }
@@ -109,13 +103,29 @@ impl Scope {
     pub fn get(&self, name: &str) -> Value {
         let index = self.0.iter().rposition(|layer| layer.variables.contains_key(name));
         let value = match index {
-            Some(index) => self.expand(&self.0[index].variables[name].value),
+            Some(index) if self.0[index].is_literal => self.0[index].variables[name].value.clone(),
+            Some(index) => self.value_of(&self.0[index].variables[name]),
             // The facts that Ansible gathers on the host.
             None if name.starts_with("ansible_") => return unknown(),
             None => Value::UNDEFINED,
         };
         let stronger = &self.0[index.map_or(0, |index| index + 1)..];
-        if stronger.iter().any(|layer| layer.is_open) { guess(value) } else { value }
+        if stronger.iter().any(|layer| layer.is_open || layer.may_set.contains(name)) {
+            guess(value)
+        } else {
+            value
+        }
+    }
+
+    /// A variable that refers to itself is unknown.
+    fn value_of(&self, variable: &Variable) -> Value {
+        let expand = || match &variable.place {
+            Some(place) => Budget::for_file(&place.file, || self.expand(&variable.value)),
+            None => self.expand(&variable.value),
+        };
+        Budget::without_cycle(std::ptr::from_ref(variable), || Budget::nested(1, expand))
+            .flatten()
+            .unwrap_or_else(unknown)
     }
 
     /// The value with the templates in its strings rendered.
@@ -146,19 +156,17 @@ impl Scope {
 
     pub(super) fn run(&self, template: &str, includable: BTreeMap<String, String>) -> Option<Output> {
         let scope = self.clone();
-        run(template, includable, move |code, state| scope.evaluate_within_limits(code, Some(state)))
+        Budget::nested(ITEM_STEPS, || {
+            run(template, includable, move |code, state| scope.evaluate_within_limits(code, Some(state)))
+        })?
     }
 
     fn evaluate_within_limits(&self, code: &str, template: Option<&State>) -> Value {
-        let depth = DEPTH.get();
-        STEPS.set(if depth == 0 { 0 } else { STEPS.get() + 1 });
-        if depth > DEPTH_MAX || STEPS.get() > STEPS_MAX || code.len() > CODE_BYTES_MAX {
+        if !Budget::fits(code.len(), CODE_BYTES_MAX, "bytes of code") {
             return unknown();
         }
-        DEPTH.set(depth + 1);
-        let result = self.try_evaluate(&code.replace("ansible.builtin.", ""), template);
-        DEPTH.set(depth);
-        result.unwrap_or_else(unknown)
+        let evaluate = || self.try_evaluate(&code.replace("ansible.builtin.", ""), template);
+        Budget::nested(ITEM_STEPS, evaluate).flatten().unwrap_or_else(unknown)
     }
 
     fn try_evaluate(&self, code: &str, template: Option<&State>) -> Option<Value> {
@@ -168,10 +176,10 @@ impl Scope {
         let touched = Arc::<Touched>::default();
         let context = Context { scope: self.clone(), locals, code: code.to_owned() };
         let result = expression.eval(touched.watch(Value::from_object(context))).ok()?;
-        if result.len().is_some_and(|length| length > VALUE_BYTES_MAX) {
+        if !Budget::fits(result.len().unwrap_or(0), VALUE_BYTES_MAX, "bytes") {
             return None;
         }
-        let has = |word: &&str| code.split(|letter| !is_in_name(letter)).any(|own| own == *word);
+        let has = |word: &&str| code.split(|letter| !is_in_name(letter)).any(|name| name == *word);
         if result.is_undefined() {
             return (has(&"if") && !has(&"else")).then(|| touched.judge(&"".into(), true));
         }

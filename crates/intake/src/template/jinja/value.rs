@@ -2,6 +2,7 @@
 //!
 //! An unknown value is a string with a gap in it. A guess is wrapped, and may lie at any depth of a value.
 
+use crate::budget::Budget;
 use crate::template::stand_ins::GAP;
 use minijinja::Value;
 use minijinja::value::{Enumerator, Object, ObjectRepr, ValueKind};
@@ -13,11 +14,12 @@ const DEPTH_MAX: usize = 24;
 const PARTS_MAX: usize = 20_000;
 
 /// Whether a condition holds. The least of several is that of all of them together.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Truth {
     No,
-    /// It is false by a guess.
+    /// The condition is false by a guess.
     Unlikely,
+    #[default]
     Possible,
     Yes,
 }
@@ -61,7 +63,7 @@ pub fn rebuilt(value: &Value, change: &mut dyn FnMut(&Value) -> Option<Value>) -
         parts: &mut usize,
     ) -> Value {
         *parts += 1;
-        if depth > DEPTH_MAX || *parts > PARTS_MAX {
+        if !Budget::fits(depth, DEPTH_MAX, "levels") || !Budget::fits(*parts, PARTS_MAX, "items") {
             return unknown();
         }
         if let Some(changed) = change(value) {
@@ -76,7 +78,10 @@ pub fn rebuilt(value: &Value, change: &mut dyn FnMut(&Value) -> Option<Value>) -
             _ => value.clone(),
         }
     }
-    walk(value, change, 0, &mut 0)
+    let mut parts = 0;
+    let result = walk(value, change, 0, &mut parts);
+    Budget::spend(parts);
+    result
 }
 
 /// A value without the wrappers of its guesses.
