@@ -204,4 +204,12 @@ mod tests {
               runs/a/report.html."]
         );
     }
+
+    #[test]
+    fn a_grave_risk_with_a_guessed_link_leaves_the_verdict_undecided() {
+        let mut finding = vaultquake_intake::Finding::of_harm(Code::BackupDeletable, Harm::LosesData, "");
+        finding.guesses.push("the backups go to this bucket".to_owned());
+        assert_eq!(standing(99.9, None, &[]), Standing::OnTrack);
+        assert_eq!(standing(99.9, None, &[Risk::from(&finding)]), Standing::Undecided);
+    }
 }

@@ -96,6 +96,21 @@ fn seen_rarely(variant: &Variant, event: Event) -> Option<String> {
     ))
 }
 
+/// A risk that would count if its guess held. The sheet's own guesses are open questions already.
+fn unconfirmed(variant: &Variant, risks: &[Risk]) -> Vec<String> {
+    let of_sheet = Vec::from_iter(variant.deployment.facts.sheet().iter().filter_map(|row| row.as_clause()));
+    let is_open = |risk: &&Risk| {
+        risk.harm <= Harm::Outage
+            && risk.accepted.is_none()
+            && risk.guesses.iter().any(|guess| !of_sheet.contains(guess))
+    };
+    let sentence = |risk: &Risk| {
+        let (code, guesses) = (risk.code.name(), listed(risk.guesses.iter().cloned(), "and"));
+        format!("The risk `{code}` holds if {guesses}. Remove it, or accept it with --accept.")
+    };
+    risks.iter().filter(is_open).map(sentence).collect()
+}
+
 /// An outage that the files show and no drill has measured is missing from the forecast.
 pub fn unmeasured<'r>(variant: &'r Variant, risks: &'r [Risk]) -> impl Iterator<Item = String> + 'r {
     let is_unmeasured = |risk: &&Risk| {
@@ -104,7 +119,7 @@ pub fn unmeasured<'r>(variant: &'r Variant, risks: &'r [Risk]) -> impl Iterator<
             && risk.is_established()
             && (risk.events.is_empty() && !has_run || risk.code == Code::ZoneHoldsMajority)
     };
-    risks.iter().filter(is_unmeasured).map(|risk| {
+    let unmeasured = risks.iter().filter(is_unmeasured).map(|risk| {
         if risk.code == Code::ClusterDiffers {
             return format!("{} Correct one of them, or accept `cluster-differs` with --accept.", risk.what);
         }
@@ -118,5 +133,6 @@ pub fn unmeasured<'r>(variant: &'r Variant, risks: &'r [Risk]) -> impl Iterator<
              it with --accept.",
             risk.code.name()
         )
-    })
+    });
+    unmeasured.chain(unconfirmed(variant, risks))
 }

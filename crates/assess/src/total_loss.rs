@@ -180,7 +180,9 @@ impl Evidence<'_> {
         let loss = if let Some(Restore::Passed { took_s, age_ms }) = self.restore {
             let text = format!("{left} Its restore took {}, once the nodes were there.", duration(took_s));
             let loss = Loss { way_back_s: Some(took_s), ..Loss::new(of, Standing::OnTrack, text) };
-            if age_ms <= 2.0 * interval.as_ms() {
+            if self.variant.deployment.findings.iter().any(|finding| AGAINST_BACKUP.contains(&finding.code)) {
+                loss.doubted("An unconfirmed risk concerns that backup.")
+            } else if age_ms <= 2.0 * interval.as_ms() {
                 loss
             } else {
                 loss.doubted("The snapshot is too old to show that the backup still runs.")

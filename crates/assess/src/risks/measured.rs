@@ -7,7 +7,7 @@ use crate::forecast::{Blocker, blockers, is_restarted, person_s};
 use crate::reading::ClientFailure;
 use crate::variant::Variant;
 use crate::words::{about, capitalised, duration, listed};
-use vaultquake_intake::{Client, Code, Deployment, Event, Finding, FixKind, Harm, Monitoring, Place};
+use vaultquake_intake::{Client, Code, Deployment, Event, Finding, FixKind, Harm, Monitoring, Place, Route};
 
 /// An outage that ends by itself is a risk if it takes this share of the budget.
 const BUDGET_SHARE_MIN: f64 = 0.1;
@@ -234,8 +234,15 @@ fn explain(
                 deployment.balancer.as_ref().map(|it| &it.place).or(deployment.facts.route.place()).cloned(),
             ),
             Some(
-                "Send requests only to nodes that pass `sys/health`, list every node, and close the \
-                 connections of a node that fails. Let nothing restart or replace a node by that check.",
+                if deployment.facts.leader_service.as_ref().is_some_and(|service| service.readiness.is_none())
+                    && deployment.facts.route.value() == Some(&Route::Leader)
+                {
+                    "Give the leader's service `publishNotReadyAddresses: false`, which the charts have below \
+                 `server.service`. An ingress that retries may already do better than the drill."
+                } else {
+                    "Send requests only to nodes that pass `sys/health`, list every node, and close the \
+                 connections of a node that fails. Let nothing restart or replace a node by that check."
+                },
             ),
         ),
         (Blocker::Client(id, failure), _) => {

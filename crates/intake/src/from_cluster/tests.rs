@@ -32,6 +32,7 @@ fn each_weakness_is_the_only_finding() {
         ("2.0.1 }", "2.0.0 }", NodesDiffer, LessReserve),
         ("audit:", "  - { node: b, options: {}, disks: [] }\naudit:", NodesDiffer, LessReserve),
         ("has_leader: true", "has_leader: false", NoFailover, NeedsPerson),
+        ("unknown:", "shares: { total: 1, threshold: 1 }\nunknown:", NoSpareShare, LessReserve),
         ("sealed: 0", "sealed: 4", NodeSealed, NeedsPerson),
         ("leases: 100", "leases: 400000", LeasesGrow, LessReserve),
         ("leases: 0", "leases: 3", IrrevocableLeases, LessReserve),

@@ -208,8 +208,10 @@ fn read_shares(Deployment { facts, operations, running, .. }: &mut Deployment) {
         all.first().filter(|first| all.iter().all(|other| other.value == first.value)).cloned();
     let stated = facts.safeguards.get(Safeguard::SpareShare);
     let of_sheet = stated.known().copied().zip(stated.place().cloned());
-    let of_cluster =
-        running.as_ref().and_then(|_| None::<bool>).map(|shares| (shares, api_place("sys/seal-status")));
+    let of_cluster = running
+        .as_ref()
+        .and_then(|record| record.shares.as_ref())
+        .map(|shares| (shares.total > shares.threshold, api_place("sys/seal-status")));
     let of_script = details
         .initialisation
         .as_ref()
