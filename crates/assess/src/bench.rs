@@ -2,7 +2,7 @@
 
 use crate::events::describe;
 use crate::plan::file_name;
-use crate::reading::{Reading, Remedy, Unusable};
+use crate::reading::{DrillResult, Remedy, Unusable};
 use crate::variant::{FailedSetup, Variant};
 use crate::words::duration;
 use std::collections::VecDeque;
@@ -56,7 +56,7 @@ struct Running<'s, 'v> {
     job: Job<'v>,
     began: Instant,
     stop: Stop,
-    thread: ScopedJoinHandle<'s, Result<Reading, Unusable>>,
+    thread: ScopedJoinHandle<'s, Result<DrillResult, Unusable>>,
 }
 
 impl Running<'_, '_> {
@@ -178,7 +178,7 @@ impl Bench {
         Job { variant, event, attempt }: Job,
         siblings: &ParallelRuns,
         stop: &Stop,
-    ) -> Result<Reading, Unusable> {
+    ) -> Result<DrillResult, Unusable> {
         let stopped =
             || match self.obstacle(Duration::ZERO).or(variant.cannot_set_up(event).then_some(FILE_FAILS)) {
                 Some(why) => Unusable { why: why.to_owned(), remedy: Remedy::None },
@@ -203,8 +203,9 @@ impl Bench {
         let files = match run.map_err(unstarted)? {
             LaboratoryOutcome::Judged(run) => {
                 variant.differences.lock().unwrap().extend(run.files.differences.iter().cloned());
-                let reading = Reading::new(&run, drill, &variant.plan, &variant.deployment);
-                if let Some(bound) = Reading::upper_bound(*run, drill, &variant.plan, &variant.deployment) {
+                let reading = DrillResult::new(&run, drill, &variant.plan, &variant.deployment);
+                if let Some(bound) = DrillResult::upper_bound(*run, drill, &variant.plan, &variant.deployment)
+                {
                     variant.record_upper_bound(event, bound);
                 }
                 return reading;
@@ -224,7 +225,7 @@ impl Bench {
     }
 }
 
-fn in_short(result: &Result<Reading, Unusable>, upper_bound: Option<Reading>) -> String {
+fn in_short(result: &Result<DrillResult, Unusable>, upper_bound: Option<DrillResult>) -> String {
     let reading = match (result, upper_bound) {
         (Ok(reading), _) => reading,
         (Err(_), Some(bound)) => return format!("at most {} without service", duration(bound.outage_s())),

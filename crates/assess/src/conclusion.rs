@@ -32,7 +32,7 @@ pub fn conclude(
         return (Standing::AtRisk, cause(risk) + &cost.unwrap_or_default());
     }
     let by_month = |a: &&EventCost, b: &&EventCost| a.month_s.typical.total_cmp(&b.month_s.typical);
-    let Some(dearest) = events.iter().max_by(by_month) else {
+    let Some(costliest) = events.iter().max_by(by_month) else {
         let why = undecided
             .iter()
             .filter(|doubt| doubt.starts_with(NO_DRILL_SHOWS))
@@ -51,7 +51,7 @@ pub fn conclude(
     } else if month_s.typical > *budget_s && !rests_on_guess {
         (
             Standing::AtRisk,
-            format!("Outages exceed the budget, and {} costs the most.", describe(dearest.event).subject),
+            format!("Outages exceed the budget, and {} costs the most.", describe(costliest.event).subject),
         )
     } else if questions > 0 {
         (
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
     use crate::doubts::{undecided, unmeasured};
     use crate::forecast::forecast;
-    use crate::reading::Reading;
+    use crate::reading::DrillResult;
     use crate::testing::{HAPROXY, RAFT, SOUND, outage, variant};
     use vaultquake_intake::Event;
 
@@ -197,7 +197,8 @@ mod tests {
         let variant = variant(&SOUND);
         variant.events().for_each(|event| variant.record(event, Ok(outage(5.0))));
         variant.record(Event::DiskFull, Ok(outage(5.0)));
-        variant.record(Event::DiskFull, Ok(Reading { breakdown: Some("n1 hangs".into()), ..outage(240.0) }));
+        variant
+            .record(Event::DiskFull, Ok(DrillResult { breakdown: Some("n1 hangs".into()), ..outage(240.0) }));
         assert_eq!(
             undecided(&variant, &variant.not_run()),
             ["After a full data disk, the service or a client did not come back in 1 of 3 runs. See \
@@ -207,9 +208,10 @@ mod tests {
 
     #[test]
     fn a_grave_risk_with_a_guessed_link_leaves_the_verdict_undecided() {
-        let mut finding = vaultquake_intake::Finding::of_harm(Code::BackupDeletable, Harm::LosesData, "");
-        finding.guesses.push("the backups go to this bucket".to_owned());
-        assert_eq!(standing(99.9, None, &[]), Standing::OnTrack);
-        assert_eq!(standing(99.9, None, &[Risk::from(&finding)]), Standing::Undecided);
+        let (variant, mut risk) =
+            (variant(&SOUND), Risk::new(Code::BackupDeletable, Harm::LosesData, String::new()));
+        assert_eq!(unmeasured(&variant, &[risk.clone()]).count(), 0);
+        risk.guesses.push("the backups go to this bucket".to_owned());
+        assert!(unmeasured(&variant, &[risk]).any(|doubt| doubt.contains("holds if the backups go")));
     }
 }

@@ -4,7 +4,7 @@ use crate::assessment::{NotRun, Risk};
 use crate::events::describe;
 use crate::forecast::blockers;
 use crate::questions;
-use crate::reading::Reading;
+use crate::reading::DrillResult;
 use crate::variant::Variant;
 use crate::words::listed;
 use vaultquake_intake::{Code, Deployment, Event, Harm};
@@ -51,7 +51,7 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
 
 /// These drills run once and for another purpose, but what goes wrong in them must not pass in silence.
 fn harm_beside(variant: &Variant, event: Event) -> Option<String> {
-    let is_harmed = |run: &Reading| {
+    let is_harmed = |run: &DrillResult| {
         run.lost_writes > 0 || run.breakdown.is_some() || run.lasting_share() > 0.0 && !variant.loses_quorum()
     };
     let page = variant.readings(event).into_iter().find(is_harmed)?.run.join("report.html");
@@ -84,7 +84,7 @@ fn lost_audit(variant: &Variant) -> Option<String> {
 /// What only a minority of the runs shows is no risk yet, and must not pass in silence.
 fn seen_rarely(variant: &Variant, event: Event) -> Option<String> {
     let (readings, deployment) = (variant.readings(event), &variant.deployment);
-    let count = |readings: &[Reading]| blockers(event, readings, deployment).len();
+    let count = |readings: &[DrillResult]| blockers(event, readings, deployment).len();
     let agreed = count(&readings);
     let rare = Vec::from_iter(readings.chunks(1).filter(|one| count(one) > agreed));
     Some(format!(

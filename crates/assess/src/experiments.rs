@@ -5,7 +5,7 @@ use crate::assessment::{Comparison, Metric, Outcome, Risk, Spread, TriedFix};
 use crate::bench::Bench;
 use crate::comparison::{PAIRS_MAX, PAIRS_MIN, compare};
 use crate::events::describe;
-use crate::reading::Reading;
+use crate::reading::DrillResult;
 use crate::risks::client_risk;
 use crate::variant::Variant;
 use std::cell::RefCell;
@@ -34,7 +34,7 @@ impl RunsDrills for Bench {
 /// The drills whose one run may show only chance. An election can fail several times in a row, unless other
 /// drills show the same. And a crash can come just after the last write was synced.
 pub fn doubtful(own: &Variant) -> impl Iterator<Item = Event> {
-    let only_run = |event: Event| <[Reading; 1]>::try_from(own.readings(event)).ok().map(|[only]| only);
+    let only_run = |event: Event| <[DrillResult; 1]>::try_from(own.readings(event)).ok().map(|[only]| only);
     let is_stuck = |event: &Event| {
         let can_recover = own.deployment.facts.node_count() > 2 && *event != Event::AuditBlocked;
         can_recover

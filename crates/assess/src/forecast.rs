@@ -7,7 +7,7 @@ use crate::assessment::{Assumption, EventCost, Forecast, Paged, RateSource, Spre
 use crate::events::describe;
 use crate::plan::{Drill, storage};
 use crate::rates::rate;
-use crate::reading::{ClientFailure, Reading};
+use crate::reading::{ClientFailure, DrillResult};
 use crate::variant::Variant;
 use crate::words::{capitalised, duration};
 use vaultquake_intake::{Deployment, Event, Monitoring, RotationEffect, Unsealer};
@@ -53,7 +53,7 @@ impl Blocker {
 }
 
 /// The blockers of an event, each with the share of requests that it stops. One counts if most runs show it.
-pub fn blockers(event: Event, readings: &[Reading], deployment: &Deployment) -> Vec<(Blocker, f64)> {
+pub fn blockers(event: Event, readings: &[DrillResult], deployment: &Deployment) -> Vec<(Blocker, f64)> {
     let seen = Vec::from_iter(readings.iter().flat_map(|reading| blockers_of_run(reading, deployment)));
     let mut blockers: Vec<(Blocker, f64)> = Vec::new();
     let rotation = deployment.operations.upkeep.rotation.as_ref().filter(|_| event == Event::LogRotated);
@@ -79,7 +79,7 @@ pub fn blockers(event: Event, readings: &[Reading], deployment: &Deployment) -> 
     blockers
 }
 
-fn blockers_of_run(reading: &Reading, deployment: &Deployment) -> Vec<(Blocker, f64)> {
+fn blockers_of_run(reading: &DrillResult, deployment: &Deployment) -> Vec<(Blocker, f64)> {
     let mut blockers = Vec::new();
     if let Some(words) = &reading.breakdown {
         blockers.push((Blocker::Breakdown(words.clone()), reading.lasting_share()));
@@ -109,7 +109,7 @@ pub fn is_restarted(deployment: &Deployment) -> bool {
 }
 
 /// Of several runs, a silence counts only if no run was paged.
-pub fn paged(readings: &[Reading]) -> Option<Paged> {
+pub fn paged(readings: &[DrillResult]) -> Option<Paged> {
     let rank = |paged: &&Paged| match paged {
         Paged::Alert { .. } => 0,
         Paged::Nobody => 1,
@@ -308,7 +308,7 @@ mod tests {
     fn what_only_one_of_two_runs_shows_needs_no_person() {
         let (variant, mut stuck) = (variant(&[RAFT]), outage(40.0));
         stuck.direct.lasting_share = 1.0;
-        let blockers = |readings: &[Reading]| blockers(Event::LeaderLost, readings, &variant.deployment);
+        let blockers = |readings: &[DrillResult]| blockers(Event::LeaderLost, readings, &variant.deployment);
         assert_eq!(blockers(&[stuck.clone(), stuck.clone(), outage(9.0)]), [(Blocker::Cluster, 1.0)]);
         assert_eq!(blockers(&[stuck, outage(9.0)]), []);
     }

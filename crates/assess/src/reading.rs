@@ -13,7 +13,7 @@ use vaultquake_judge::verdict::Cause;
 use vaultquake_model::{FaultKind, InvariantId, ObjectiveId, RunResult, Verdict, Workload};
 
 #[derive(Clone, Debug, Default)]
-pub struct Reading {
+pub struct DrillResult {
     /// The folder of the run, below that of the assessment.
     pub run: PathBuf,
     /// For a client that always finds the leader.
@@ -68,7 +68,7 @@ pub enum Remedy {
     None,
 }
 
-impl Reading {
+impl DrillResult {
     /// What a run on an overloaded machine still shows, if all went well in it: that the outage is no longer than this.
     pub fn upper_bound(
         run: LaboratoryRun,

@@ -2,7 +2,7 @@
 
 use crate::assessment::Risk;
 use crate::experiments::RunsDrills;
-use crate::reading::Reading;
+use crate::reading::DrillResult;
 use crate::variant::Variant;
 use crate::words::capitalised;
 use vaultquake_intake::{Code, Event, Harm};
@@ -56,7 +56,7 @@ pub fn judge(old: &Variant, new: &Variant) -> Rollout {
     }
 }
 
-fn harm(reading: &Reading) -> Option<String> {
+fn harm(reading: &DrillResult) -> Option<String> {
     let lost = (reading.lost_writes > 0).then(|| "acknowledged writes were lost".to_owned());
     let lasting = (reading.direct.lasting_share > 0.0).then(|| "the service did not return".to_owned());
     reading.breakdown.clone().or(lost).or(lasting)
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
     use crate::testing::{SOUND, outage, setting, variant};
 
-    fn judged(readings: &[(Event, &Reading)]) -> Rollout {
+    fn judged(readings: &[(Event, &DrillResult)]) -> Rollout {
         let new = variant(&[SOUND[0], (SOUND[1].0, &SOUND[1].1.replace("\"k\"", "\"other\"")), SOUND[2]]);
         let mut old = variant(&SOUND);
         old.plan.add_rollout(&old.deployment, &new.deployment, &setting(&old.deployment));
@@ -77,7 +77,7 @@ mod tests {
 
     #[test]
     fn harm_must_be_seen_twice_and_only_with_the_new_files() {
-        let broken = Reading { breakdown: Some("n2 stays sealed".into()), ..outage(1.0) };
+        let broken = DrillResult { breakdown: Some("n2 stays sealed".into()), ..outage(1.0) };
         let (good, bad) = ((Event::Rollout, &outage(1.0)), (Event::Rollout, &broken));
         assert!(matches!(judged(&[good]), Rollout::Harmless));
         assert!(

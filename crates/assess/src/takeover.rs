@@ -1,11 +1,11 @@
 //! How long a new leader needs at the cluster's size, from the runs at one size or at three.
 
 use crate::assessment::{Spread, Takeover, TakeoverRun};
-use crate::reading::Reading;
+use crate::reading::DrillResult;
 use crate::sizes::Trial;
 
 /// `None` unless the run saw each takeover to its end. Leaving out the slow ones would flatter the cluster.
-pub fn measured(trial: &Trial, reading: &Reading) -> Option<TakeoverRun> {
+pub fn measured(trial: &Trial, reading: &DrillResult) -> Option<TakeoverRun> {
     let times = reading
         .takeovers
         .iter()
@@ -24,7 +24,7 @@ pub fn measured(trial: &Trial, reading: &Reading) -> Option<TakeoverRun> {
 }
 
 /// `runs` must not be empty. `empty` are the runs of a lost leader with an empty store.
-pub fn estimate(runs: Vec<TakeoverRun>, empty: &[Reading]) -> Takeover {
+pub fn estimate(runs: Vec<TakeoverRun>, empty: &[DrillResult]) -> Takeover {
     let at_size = |time: fn(&TakeoverRun) -> Spread| {
         extrapolate(&Vec::from_iter(runs.iter().map(|run| (run.share, time(run).typical))))
     };
@@ -78,7 +78,7 @@ mod tests {
                 restored_ms,
             });
             Some(
-                measured(&trial, &Reading { takeovers: takeovers.into(), ..Reading::default() })?
+                measured(&trial, &DrillResult { takeovers: takeovers.into(), ..DrillResult::default() })?
                     .loaded_s
                     .typical,
             )

@@ -2,7 +2,7 @@
 
 use crate::equipment::Equipment;
 use crate::plan::{Setting, Timing};
-use crate::reading::{Disruption, Reading};
+use crate::reading::{Disruption, DrillResult};
 use crate::sizes::{Capacity, trials};
 use crate::variant::Variant;
 use vaultquake_driver::accept_file::{AcceptFile, AcceptedFinding};
@@ -91,9 +91,9 @@ pub fn accepting(keys: &str) -> Vec<AcceptedFinding> {
 }
 
 /// A run whose outage ended by itself.
-pub fn outage(seconds: f64) -> Reading {
+pub fn outage(seconds: f64) -> DrillResult {
     let disruption = Disruption { seconds, lasting_share: 0.0 };
-    Reading { run: "runs/a".into(), direct: disruption, entrance: disruption, ..Reading::default() }
+    DrillResult { run: "runs/a".into(), direct: disruption, entrance: disruption, ..DrillResult::default() }
 }
 
 /// That of a sound cluster, just collected, with one replacement in its text.

@@ -3,7 +3,7 @@
 use crate::assessment::{Metric, NotRun, Paged, Takeover};
 use crate::events::describe;
 use crate::plan::{Plan, Setting};
-use crate::reading::Reading;
+use crate::reading::DrillResult;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -38,9 +38,9 @@ pub struct FailedSetup {
 
 #[derive(Default)]
 struct Results {
-    readings: Vec<Reading>,
+    readings: Vec<DrillResult>,
     /// It stands in while there is no reading, but is never compared.
-    upper_bound: Option<Reading>,
+    upper_bound: Option<DrillResult>,
     last_error: Option<String>,
 }
 
@@ -82,7 +82,7 @@ impl Variant {
             && self.deployment.findings.iter().any(|finding| finding.shown_by == Some(event))
     }
 
-    pub fn record(&self, event: Event, result: Result<Reading, String>) {
+    pub fn record(&self, event: Event, result: Result<DrillResult, String>) {
         let mut all = self.results.lock().unwrap();
         let results = all.entry(event).or_default();
         match result {
@@ -91,12 +91,12 @@ impl Variant {
         }
     }
 
-    pub fn record_upper_bound(&self, event: Event, reading: Reading) {
+    pub fn record_upper_bound(&self, event: Event, reading: DrillResult) {
         self.results.lock().unwrap().entry(event).or_default().upper_bound = Some(reading);
     }
 
     /// `None` once a run on a calm machine has given a reading.
-    pub fn upper_bound(&self, event: Event) -> Option<Reading> {
+    pub fn upper_bound(&self, event: Event) -> Option<DrillResult> {
         self.results
             .lock()
             .unwrap()
@@ -106,11 +106,11 @@ impl Variant {
             .clone()
     }
 
-    pub fn readings(&self, event: Event) -> Vec<Reading> {
+    pub fn readings(&self, event: Event) -> Vec<DrillResult> {
         self.upper_bound(event).map_or_else(|| self.exact_readings(event), |bound| vec![bound])
     }
 
-    fn exact_readings(&self, event: Event) -> Vec<Reading> {
+    fn exact_readings(&self, event: Event) -> Vec<DrillResult> {
         self.results.lock().unwrap().get(&event).map(|results| results.readings.clone()).unwrap_or_default()
     }
 

@@ -2,7 +2,7 @@
 
 pub use crate::code::Code;
 pub use crate::finding::{Finding, Severity};
-use crate::mend::Mend;
+use crate::fix::Fix;
 use std::path::{Path, PathBuf};
 use vaultquake_model::Account;
 
@@ -72,12 +72,12 @@ impl Checked {
         code: Code,
         at: Place,
         what: impl Into<String>,
-        mend: impl Into<String>,
+        fix: impl Into<String>,
     ) -> &mut Finding {
         let (index, place) = (self.findings.len(), Some((at.path.to_owned(), at.line)));
         self.findings.push(Finding {
             place,
-            mend: Mend::by_hand(mend),
+            fix: Fix::by_hand(fix),
             ..Finding::new(severity, code, what.into())
         });
         &mut self.findings[index]
@@ -92,12 +92,12 @@ impl Checked {
         });
     }
 
-    pub(crate) fn error(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
-        self.add(Severity::Error, code, at, what, mend);
+    pub(crate) fn error(&mut self, code: Code, at: Place, what: impl Into<String>, fix: impl Into<String>) {
+        self.add(Severity::Error, code, at, what, fix);
     }
 
-    pub(crate) fn warn(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
-        self.add(Severity::Warning, code, at, what, mend);
+    pub(crate) fn warn(&mut self, code: Code, at: Place, what: impl Into<String>, fix: impl Into<String>) {
+        self.add(Severity::Warning, code, at, what, fix);
     }
 }
 

@@ -1,7 +1,7 @@
 //! A finding of `check`, `kube check` or `assess`, with its text and its JSON.
 
 use crate::code::Code;
-use crate::mend::{Change, Mend};
+use crate::fix::{Change, Fix};
 use crate::place::Place;
 use crate::{Event, Harm};
 use serde_json::{Value, json};
@@ -56,7 +56,7 @@ pub struct Finding {
     pub why: String,
     /// Where it was seen.
     pub seen: String,
-    pub mend: Mend,
+    pub fix: Fix,
     /// The built-in scenario that shows it.
     pub scenario: Option<&'static str>,
     /// The command that runs this scenario with the user's configuration.
@@ -86,7 +86,7 @@ impl Finding {
             option: None,
             why: String::new(),
             seen: String::new(),
-            mend: Mend::default(),
+            fix: Fix::default(),
             scenario: None,
             command: None,
             accepted: None,
@@ -113,7 +113,7 @@ impl Finding {
     }
 
     pub fn advising(self, advice: impl Into<String>) -> Self {
-        Self { mend: Mend::by_hand(advice), ..self }
+        Self { fix: Fix::by_hand(advice), ..self }
     }
 
     pub fn shown_by(self, event: Event) -> Self {
@@ -135,8 +135,8 @@ impl Finding {
         self
     }
 
-    pub fn mend(&mut self, mend: Mend) {
-        self.mend = mend;
+    pub fn fix(&mut self, fix: Fix) {
+        self.fix = fix;
     }
 
     pub fn is_problem(&self) -> bool {
@@ -154,11 +154,11 @@ impl Finding {
 
     /// The lines below its heading, each with its label.
     pub fn details(&self) -> Vec<(&'static str, String)> {
-        // The mend of an object can take many lines, so it gives way to the reason.
-        let shows_mend = self.accepted.is_none() || self.object.is_none();
-        let mend = ("fix", if shows_mend { self.mend.to_string() } else { String::new() });
+        // The fix of an object can take many lines, so it gives way to the reason.
+        let shows_fix = self.accepted.is_none() || self.object.is_none();
+        let fix = ("fix", if shows_fix { self.fix.to_string() } else { String::new() });
         let accepted = ("accepted", self.accepted.clone().unwrap_or_default());
-        let details = [("why", self.why.clone()), ("seen", self.seen.clone()), mend, accepted];
+        let details = [("why", self.why.clone()), ("seen", self.seen.clone()), fix, accepted];
         details.into_iter().filter(|(_, text)| !text.is_empty()).collect()
     }
 
@@ -174,10 +174,10 @@ impl Finding {
             "what": self.what,
             "why": self.why,
             "seen": self.seen,
-            "mend": self.mend.to_string(),
-            "values": self.mend.values(),
-            "changes": self.mend.changes.iter().map(Change::as_json).collect::<Vec<_>>(),
-            "advice": self.mend.advice,
+            "mend": self.fix.to_string(),
+            "values": self.fix.values(),
+            "changes": self.fix.changes.iter().map(Change::as_json).collect::<Vec<_>>(),
+            "advice": self.fix.advice,
             "scenario": self.scenario,
             "command": self.command,
         })

@@ -11,8 +11,8 @@ mod code;
 mod edited;
 mod event;
 mod finding;
+mod fix;
 mod harm;
-mod mend;
 pub mod options;
 pub mod place;
 mod release;
@@ -30,8 +30,8 @@ pub use code::Code;
 pub use edited::EditedFile;
 pub use event::Event;
 pub use finding::{Finding, Severity, Subject};
+pub use fix::{Change, Edit, Fix};
 pub use harm::Harm;
-pub use mend::{Change, Edit, Mend};
 pub use release::Release;
 pub use rules::Address;
 pub use secrets::{STAND_IN_SECRET, replace_hcl_secrets};
@@ -87,8 +87,8 @@ pub fn check_texts_in(
                     true => "this is not valid JSON, so the server refuses it or silently drops a part",
                     false => "this is not valid HCL",
                 };
-                let mend = format!("correct it: {}", error.why);
-                checked.error(Code::Syntax, Place { path, line: error.line }, what, mend);
+                let fix = format!("correct it: {}", error.why);
+                checked.error(Code::Syntax, Place { path, line: error.line }, what, fix);
             }
         }
     }

@@ -14,7 +14,7 @@ struct Run {
     has_quick_election: bool,
 }
 
-struct Scripted(fn(&Run) -> Option<Reading>);
+struct Scripted(fn(&Run) -> Option<DrillResult>);
 
 impl RunsDrills for Scripted {
     fn run(&self, _purpose: &str, drills: Vec<(&Variant, Event)>) {
@@ -36,15 +36,15 @@ impl RunsDrills for Scripted {
 }
 
 /// Each fix shortens its part of a failover, and changes nothing else.
-fn helpful(run: &Run) -> Option<Reading> {
+fn helpful(run: &Run) -> Option<DrillResult> {
     let election_s = if run.has_quick_election { 2.0 } else { 11.0 };
     let checks_s = if run.has_quick_checks { 1.0 } else { 20.0 };
-    let failover = Reading { direct: outage(election_s).direct, ..outage(election_s + checks_s) };
+    let failover = DrillResult { direct: outage(election_s).direct, ..outage(election_s + checks_s) };
     Some(if run.event == Event::LeaderLost { failover } else { outage(0.0) })
 }
 
 /// Whether the quicker election and the quicker checks are in the patch.
-fn in_patch(script: fn(&Run) -> Option<Reading>) -> Vec<bool> {
+fn in_patch(script: fn(&Run) -> Option<DrillResult>) -> Vec<bool> {
     let folder = tempfile::tempdir().unwrap();
     for (name, text) in [SOUND[0], SOUND[1], HAPROXY] {
         std::fs::write(folder.path().join(name), text).unwrap();

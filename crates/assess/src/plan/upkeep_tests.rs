@@ -1,6 +1,6 @@
 //! Files of logrotate, seals, groups and zones lead to the right findings and to valid drills.
 
-use crate::reading::Reading;
+use crate::reading::DrillResult;
 use crate::testing::{HAPROXY, RAFT, SOUND, outage, variant};
 use crate::variant::Variant;
 use vaultquake_driver::load_scenarios::load_scenarios;
@@ -100,7 +100,8 @@ fn the_token_of_a_seal_needs_a_source_and_renewal() {
 #[test]
 fn a_foreseen_failure_is_one_risk_with_its_cause_and_its_run() {
     let variant = sealed("disable_renewal = true", "EnvironmentFile=/b", "");
-    variant.record(Event::SealTokenEnds, Ok(Reading { breakdown: Some("n2 exits".into()), ..outage(0.0) }));
+    variant
+        .record(Event::SealTokenEnds, Ok(DrillResult { breakdown: Some("n2 exits".into()), ..outage(0.0) }));
     let risks = crate::risks::risks(&variant, &crate::forecast::forecast(&variant, None), Vec::new());
     let shown = risks.iter().filter(|risk| !risk.evidence.is_empty());
     assert_eq!(Vec::from_iter(shown.map(|risk| risk.code)), [Code::SealTokenExpires]);

@@ -1,7 +1,7 @@
 //! Adds to a risk whose cause was read from the files what its own drill has shown.
 
 use crate::assessment::{Forecast, Risk};
-use crate::reading::Reading;
+use crate::reading::DrillResult;
 use crate::variant::Variant;
 use crate::words::duration;
 use vaultquake_intake::Code;
@@ -29,7 +29,7 @@ pub fn add_evidence(risks: &mut [Risk], variant: &Variant, forecast: &Forecast) 
     }
 }
 
-fn symptom(code: Code, run: &Reading) -> Option<String> {
+fn symptom(code: Code, run: &DrillResult) -> Option<String> {
     let outage = format!("requests failed for {}", duration(run.outage_s()));
     match code {
         Code::LivenessTooTight => {

@@ -120,7 +120,7 @@ impl From<&Finding> for Risk {
             events: Vec::new(),
             evidence: Vec::new(),
             month_s: 0.0,
-            advice: Some(finding.mend.to_string()).filter(|advice| !advice.is_empty()),
+            advice: Some(finding.fix.to_string()).filter(|advice| !advice.is_empty()),
             question: question(&finding.guesses),
             guesses: finding.guesses.clone(),
             accepted: None,
@@ -157,7 +157,7 @@ impl Risk {
         if self.question.is_some() {
             finding.severity = Severity::Note;
         }
-        finding.mend.advice.clone_from(&self.advice);
+        finding.fix.advice.clone_from(&self.advice);
         Finding {
             object: self.object.clone(),
             accepted: self.accepted.clone(),

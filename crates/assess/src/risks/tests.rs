@@ -2,12 +2,12 @@
 
 use super::*;
 use crate::forecast::forecast;
-use crate::reading::{ClientFailure, ClientReading, Reading};
+use crate::reading::{ClientFailure, ClientReading, DrillResult};
 use crate::testing::{AGENT, HAPROXY, RAFT, SOUND, outage, variant};
 use vaultquake_intake::Event;
 
 /// The ids of the risks if every drill has an outage of a second, apart from what `change` does to it.
-fn measured(variant: &Variant, change: impl Fn(Event, &mut Reading)) -> Vec<String> {
+fn measured(variant: &Variant, change: impl Fn(Event, &mut DrillResult)) -> Vec<String> {
     for event in variant.events() {
         let mut reading = outage(1.0);
         change(event, &mut reading);
@@ -70,7 +70,7 @@ fn a_failover_that_the_budget_bears_is_a_risk_only_if_the_files_make_it_slow() {
 #[test]
 fn an_emptied_store_is_the_loss_of_every_secret() {
     let variant = variant(&SOUND);
-    variant.record(Event::PowerLoss, Ok(Reading { lost_writes: 9, has_lost_store: true, ..outage(1.0) }));
+    variant.record(Event::PowerLoss, Ok(DrillResult { lost_writes: 9, has_lost_store: true, ..outage(1.0) }));
     let first = risks(&variant, &forecast(&variant, None), Vec::new()).remove(0);
     assert!(first.what.starts_with("A power loss loses every secret"), "{}", first.what);
 }

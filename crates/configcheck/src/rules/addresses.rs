@@ -105,7 +105,7 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
         let own = "write the address at which the other nodes and clients reach this node";
         let url = "write a URL such as https://HOST:PORT, without a space";
         let is_bad = setting.text().is_some_and(|text| syntax::is_bad_url(&text));
-        let (is_fatal, what, mend) = if is_bad && (has_clustering || !is_cluster) {
+        let (is_fatal, what, fix) = if is_bad && (has_clustering || !is_cluster) {
             (true, "is no URL", url)
         } else if config.raft().is_none() {
             continue;
@@ -132,7 +132,7 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
             continue;
         };
         let severity = if is_fatal { Severity::Error } else { Severity::Warning };
-        checked.add(severity, Code::BadAddress, setting.at, format!("`{key}` {what}"), mend);
+        checked.add(severity, Code::BadAddress, setting.at, format!("`{key}` {what}"), fix);
     }
 }
 
@@ -154,7 +154,7 @@ pub fn joins(config: &Config, checked: &mut Checked) {
             continue;
         };
         let is_bad = setting.text().is_some_and(|text| syntax::is_bad_url(&text));
-        let (what, mend) = if address.scheme.is_none() || is_bad {
+        let (what, fix) = if address.scheme.is_none() || is_bad {
             ("is no URL", "write a URL such as https://HOST:8200")
         } else if address.has_wrong_scheme(config) {
             ("has another scheme than the listener on that port", "write https:// for TLS, otherwise http://")
@@ -164,6 +164,6 @@ pub fn joins(config: &Config, checked: &mut Checked) {
             continue;
         };
         let what = format!("`leader_api_addr` {what}, so a node like this one cannot be joined");
-        checked.warn(Code::BadAddress, setting.at, what, mend);
+        checked.warn(Code::BadAddress, setting.at, what, fix);
     }
 }

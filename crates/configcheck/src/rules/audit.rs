@@ -29,8 +29,8 @@ pub fn devices(config: &Config, checked: &mut Checked) {
             single(device, checked);
         } else if device.is("socket") {
             let what = "requests wait while this collector hangs, even if another device works";
-            let mend = "write to a file, and let the collector read that";
-            checked.add(Severity::Note, Code::AuditCanBlock, device.at, what, mend).scenario =
+            let fix = "write to a file, and let the collector read that";
+            checked.add(Severity::Note, Code::AuditCanBlock, device.at, what, fix).scenario =
                 Some("audit/collector-hangs");
         }
         paths.push(path);
@@ -44,8 +44,8 @@ fn single(device: &Stanza, checked: &mut Checked) {
         _ => ("its collector is away", None),
     };
     let what = format!("this is the only audit device in the configuration, so requests fail while {cause}");
-    let mend = "add a second device that fails independently, such as a file on another disk";
-    checked.add(Severity::Warning, Code::SingleAuditDevice, device.at, what, mend).scenario = scenario;
+    let fix = "add a second device that fails independently, such as a file on another disk";
+    checked.add(Severity::Warning, Code::SingleAuditDevice, device.at, what, fix).scenario = scenario;
 }
 
 fn file_path<'c>(device: &Stanza<'c>) -> Option<&'c str> {

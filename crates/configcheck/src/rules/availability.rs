@@ -19,10 +19,10 @@ pub fn raft(config: &Config, checked: &mut Checked) {
         let has_tls = |listener: &Stanza| listener.is_on("tls_disable") != Some(true);
         let mut listeners = config.all("listener").filter(|listener| listener.is("tcp")).peekable();
         let scheme = if listeners.peek().is_none() || listeners.any(has_tls) { "https" } else { "http" };
-        let mend = format!(
+        let fix = format!(
             "add `retry_join {{ leader_api_addr = \"{scheme}://HOST:8200\" }}` to this block for each node"
         );
-        checked.add(severity, Code::NoRetryJoin, raft.at, what, mend);
+        checked.add(severity, Code::NoRetryJoin, raft.at, what, fix);
     }
     let setting = raft.get("performance_multiplier");
     let Some(multiplier @ 3..) = setting.map_or(Some(DEFAULT_MULTIPLIER), Setting::number) else { return };
@@ -32,32 +32,32 @@ pub fn raft(config: &Config, checked: &mut Checked) {
         "with {how} `performance_multiplier`, followers wait at least {multiplier} s for a dead leader \
          before they elect a new one"
     );
-    let mend = "set `performance_multiplier = 1` in `storage \"raft\"` if the network and the disks are \
+    let fix = "set `performance_multiplier = 1` in `storage \"raft\"` if the network and the disks are \
                 fast; a leader that stalls for a second is then replaced";
     let at = setting.map_or(raft.at, |setting| setting.at);
-    checked.add(severity, Code::SlowFailover, at, what, mend).scenario = Some("leader-kill");
+    checked.add(severity, Code::SlowFailover, at, what, fix).scenario = Some("leader-kill");
 }
 
 pub fn other_storage(config: &Config, checked: &mut Checked) {
     let Some(storage) = config.last("ha_storage").or(config.last("storage")) else { return };
     // PostgreSQL storage compares the text.
     let is_off = |setting: Setting| setting.text().is_some_and(|text| text != "true");
-    let (severity, what, mend) =
+    let (severity, what, fix) =
         if storage.section == Section::Postgres && storage.get("ha_enabled").is_none_or(is_off) {
             let what = "`ha_enabled` is not \"true\", so servers on this database elect no leader and are \
                         all active";
-            let mend = "for more than one server, set `ha_enabled = \"true\"`; Vault needs its `ha_table` \
+            let fix = "for more than one server, set `ha_enabled = \"true\"`; Vault needs its `ha_table` \
                         created first";
-            (Severity::Note, what, mend)
+            (Severity::Note, what, fix)
         } else if storage.is("inmem") || storage.is("inmem_ha") {
             (Severity::Warning, "this storage loses all data when the server ends", "use `storage \"raft\"`")
         } else if storage.is("file") {
             let what = "this storage serves one server, so no other can take over";
-            let mend = "for a cluster, stop the server, keep a copy, and move the data to `raft` with \
+            let fix = "for a cluster, stop the server, keep a copy, and move the data to `raft` with \
                         `operator migrate`; try that first with `vaultquake rehearse --migrate`";
-            (Severity::Note, what, mend)
+            (Severity::Note, what, fix)
         } else {
             return;
         };
-    checked.add(severity, Code::NoHighAvailability, storage.at, what, mend);
+    checked.add(severity, Code::NoHighAvailability, storage.at, what, fix);
 }

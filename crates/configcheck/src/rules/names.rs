@@ -62,7 +62,7 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
     let of_others = named.iter().find(|known| known.section == section);
     let here = options::all().filter(|known| known.section == section && known.servers.include(release));
     let similar = nearest(setting.key, here.map(|known| known.name)).filter(|_| of_others.is_none());
-    let (code, what, mend) = match (home.filter(|_| !COMMON.contains(&setting.key)), similar) {
+    let (code, what, fix) = match (home.filter(|_| !COMMON.contains(&setting.key)), similar) {
         (Some(home), _) if similar.is_none() || section == Section::Unlisted => (
             Code::Misplaced,
             format!("{name} has no effect {}", section.place()),
@@ -78,8 +78,8 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
         }
         _ => match of_others {
             Some(known) => {
-                let (what, mend) = of_another_server(known, release);
-                (Code::UnsupportedOption, what, mend.to_owned())
+                let (what, fix) = of_another_server(known, release);
+                (Code::UnsupportedOption, what, fix.to_owned())
             }
             None => {
                 let what = format!("{release} ignores {name}, which is no option {}", section.place());
@@ -87,7 +87,7 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
             }
         },
     };
-    checked.add(Severity::Warning, code, setting.at, what, mend).option =
+    checked.add(Severity::Warning, code, setting.at, what, fix).option =
         named.first().map(|known| known.name);
 }
 
@@ -95,12 +95,12 @@ fn of_another_server(known: &Known, release: &Release) -> (String, &'static str)
     let newest = Release::newest(release.product);
     let comes_later = options::find(known.section, known.name, &newest).is_some();
     let owner = if comes_later { newest.to_string() } else { release.other_product().title().into() };
-    let mend = match known.name {
+    let fix = match known.name {
         "audit" => "remove it, and enable the device with `vault audit enable`",
         _ if comes_later => "remove it, or upgrade",
         _ => "remove it",
     };
-    (format!("{release} ignores `{}`, which is an option of {owner}", known.name), mend)
+    (format!("{release} ignores `{}`, which is an option of {owner}", known.name), fix)
 }
 
 fn instead(section: Section, key: &str) -> &'static str {
@@ -149,7 +149,7 @@ pub fn types(config: &Config, checked: &mut Checked) {
         let similar = nearest(kind, types.iter().copied());
         let of_other_product =
             options::types(name, &Release::newest(release.other_product())).contains(&kind);
-        let mend = match similar {
+        let fix = match similar {
             Some(similar) => format!("did you mean `{similar}`?"),
             None if kind.contains(['$', '{']) || release.may_have_more() && !of_other_product => {
                 checked.unknown.push(format!("whether {release} has this type of `{name}` ({})", stanza.at));
@@ -170,6 +170,6 @@ pub fn types(config: &Config, checked: &mut Checked) {
             None => format!("it has {}", types.join(", ")),
         };
         let what = format!("{release} has no {name} of the type {}, and does not come up", quoted(kind));
-        checked.error(Code::UnsupportedType, stanza.at, what, mend);
+        checked.error(Code::UnsupportedType, stanza.at, what, fix);
     }
 }

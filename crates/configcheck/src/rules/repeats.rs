@@ -39,9 +39,9 @@ fn within(hcl: &Hcl, path: &Path, config: &Config, checked: &mut Checked) {
                 (false, false) => continue,
             };
         let what = format!("{} is already set in line {first}, so {effect}", quoted(&entry.key));
-        let mend =
+        let fix =
             if is_scalar { "remove one of the two" } else { "join the two, or write blocks without `=`" };
-        checked.add(severity, Code::SetTwice, Place { path, line: entry.line }, what, mend).option =
+        checked.add(severity, Code::SetTwice, Place { path, line: entry.line }, what, fix).option =
             options::all().map(|known| known.name).find(|name| *name == entry.key);
     }
 }

@@ -132,9 +132,9 @@ pub fn mlock(config: &Config, checked: &mut Checked) {
             let what = format!(
                 "with Raft, {release} does not start unless `disable_mlock` or VAULT_DISABLE_MLOCK is set"
             );
-            let mend =
+            let fix =
                 "add `disable_mlock = true` at the top level if swap is off or encrypted, otherwise `false`";
-            checked.error(Code::MlockUnset, raft.at, what, mend);
+            checked.error(Code::MlockUnset, raft.at, what, fix);
         }
         _ => {}
     }

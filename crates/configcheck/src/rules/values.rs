@@ -127,9 +127,9 @@ pub fn pem(config: &Config, checked: &mut Checked) {
                 true => (Severity::Error, "the server does not start"),
                 false => (Severity::Warning, "it has no effect on the join"),
             };
-            let (at, mend) =
+            let (at, fix) =
                 (join.get(key).map_or(join.at, |it| it.at), format!("for a path, write `{key}_file`"));
-            checked.add(severity, Code::BadValue, at, format!("`{key}` is not PEM text, so {effect}"), mend);
+            checked.add(severity, Code::BadValue, at, format!("`{key}` is not PEM text, so {effect}"), fix);
         }
     }
 }

@@ -48,7 +48,7 @@ fn the_advised_retry_join_has_the_scheme_of_the_listener() {
         let text = format!("storage \"raft\" {{ path = \"/a\" }}\nlistener \"tcp\" {{ {tls} }}");
         let findings = try_check("vault@2.0.1", &[&text]).unwrap().findings;
         let finding = findings.into_iter().find(|finding| finding.code == Code::NoRetryJoin).unwrap();
-        assert!(finding.mend.advice.unwrap().contains(address), "{tls}");
+        assert!(finding.fix.advice.unwrap().contains(address), "{tls}");
     }
 }
 
@@ -62,8 +62,8 @@ fn codes_never_change() {
 }
 
 #[test]
-fn the_mend_names_the_option_or_the_place_that_was_meant() {
-    for (old, new, line, mend) in [
+fn the_fix_names_the_option_or_the_place_that_was_meant() {
+    for (old, new, line, fix) in [
         ("#top", "api_address = \"\"", 4, "did you mean `api_addr`?"),
         ("#listener", "disable_tls = true", 15, "did you mean `tls_disable`?"),
         ("#listener", "cluster_addr = \"\"", 15, "did you mean `cluster_address`?"),
@@ -71,8 +71,8 @@ fn the_mend_names_the_option_or_the_place_that_was_meant() {
         ("#top", "colour = 1", 4, "remove it"),
     ] {
         let found = with("vault@1.21.4", old, new).findings;
-        let found = found.into_iter().map(|it| (it.place.unwrap().1, it.mend.to_string()));
-        assert_eq!(found.collect::<Vec<_>>(), [(line, mend.to_owned())]);
+        let found = found.into_iter().map(|it| (it.place.unwrap().1, it.fix.to_string()));
+        assert_eq!(found.collect::<Vec<_>>(), [(line, fix.to_owned())]);
     }
 }
 

@@ -48,21 +48,21 @@ pub fn run<'c>(
             let cause = cause(&plan, host, has_started, &message);
             let cause = cause.explain(|why| format!("it refused (`{shown}`), but {why}"))?;
             let effect = if has_started { "does not become active" } else { "does not start" };
-            let (at, name, mend) = match cause {
+            let (at, name, fix) = match cause {
                 Some(Item { setting, .. }) => {
-                    let mend = "correct this value, or a setting that it depends on; then check again";
-                    (setting.at, format!("the value of {}", quoted(setting.key)), mend)
+                    let fix = "correct this value, or a setting that it depends on; then check again";
+                    (setting.at, format!("the value of {}", quoted(setting.key)), fix)
                 }
                 None => {
-                    let mend = "look for a missing option or a malformed block; then check again";
-                    (place_in(&message, config, texts), "this configuration".to_owned(), mend)
+                    let fix = "look for a missing option or a malformed block; then check again";
+                    (place_in(&message, config, texts), "this configuration".to_owned(), fix)
                 }
             };
             checked.error(
                 Code::Refused,
                 at,
                 format!("{} {effect} with {name}: {shown}", config.release),
-                mend,
+                fix,
             );
             (Trial::Refused, Some(Doubt::AfterRefusal))
         }

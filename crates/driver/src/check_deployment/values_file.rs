@@ -16,7 +16,7 @@ impl ValuesFile {
     }
 
     pub fn line_of(&self, finding: &Finding) -> usize {
-        let keys = finding.mend.changes.iter().map(|change| change.key());
+        let keys = finding.fix.changes.iter().map(|change| change.key());
         let Some((is_there, _, line)) = keys.map(|key| locate(&self.text, key)).max() else {
             return locate(&self.text, "server").2;
         };
@@ -25,7 +25,7 @@ impl ValuesFile {
         let indent = |line: &str| line.len() - line.trim_start().len();
         let inside =
             lines.iter().skip(1).take_while(|it| it.trim().is_empty() || indent(it) > indent(lines[0]));
-        let offset = match finding.mend.changes.first() {
+        let offset = match finding.fix.changes.first() {
             Some(Change::Configure { edit: Edit::Described { line: Some(line), .. }, .. }) => Some(*line),
             _ => finding.place.as_ref().map(|(_, line)| *line),
         };

@@ -199,7 +199,7 @@ fn in_resource(Risk { mut finding, .. }: Risk) -> Option<Finding> {
         }
         _ => return Some(finding),
     };
-    *finding.mend.advice.get_or_insert_default() += &format!(" In this resource, use `{field}`.");
+    *finding.fix.advice.get_or_insert_default() += &format!(" In this resource, use `{field}`.");
     Some(finding)
 }
 

@@ -168,7 +168,7 @@ fn add_doubts(release: &HelmRelease, values: &Values, deployed: &mut Deployed) {
     }
 }
 
-/// Points a finding at the value that causes it. `None` if a value that is not seen may mend it.
+/// Points a finding at the value that causes it. `None` if a value that is not seen may fix it.
 fn in_values(release: &HelmRelease, values: &Values, risk: Risk) -> Option<Finding> {
     let Risk { mut finding, keys, .. } = risk;
     let keys = Vec::from_iter(keys.iter().map(String::as_str));
@@ -186,7 +186,7 @@ fn in_values(release: &HelmRelease, values: &Values, risk: Risk) -> Option<Findi
         .chart
         .ignored_keys()
         .find(|key| keys.iter().any(|own| own.starts_with(key)))
-        .zip(finding.mend.advice.as_mut())
+        .zip(finding.fix.advice.as_mut())
     {
         *advice += &format!(" Only a newer chart reads `{key}`.");
     }

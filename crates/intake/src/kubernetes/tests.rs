@@ -238,10 +238,7 @@ fn the_configuration_and_the_findings_have_their_lines() {
     let config = &deployed.configurations[0][0].source;
     assert_eq!((config.first_line, config.indent, config.is_editable), (12, 8, true));
     assert_eq!(deployed.findings[0].places()[0].line, 3);
-    assert_eq!(
-        deployed.findings[0].mend.to_string(),
-        "Set `server.service.publishNotReadyAddresses: false`."
-    );
+    assert_eq!(deployed.findings[0].fix.to_string(), "Set `server.service.publishNotReadyAddresses: false`.");
     assert_eq!(chart(&[&MANIFESTS.replace("replicas: 3", "replicas: 2")]).findings[0].places()[0].line, 24);
 }
 

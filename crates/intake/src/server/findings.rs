@@ -88,7 +88,7 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
             _ => true,
         };
         let counts = finding.severity != Severity::Note || finding.code == Code::NoHighAvailability;
-        let advice = sentence(finding.mend.advice.as_deref().unwrap_or("correct it"));
+        let advice = sentence(finding.fix.advice.as_deref().unwrap_or("correct it"));
         let what = sentence(&finding.what.replace(&assumed.to_string(), &named));
         let shown_by = match finding.code {
             Code::SlowFailover => Some(Event::LeaderLost),

@@ -47,7 +47,7 @@ fn a_group_must_spare_standbys_without_a_leader() {
     let path = "/v1/sys/health?standbyok=true&perfstandbyok=true&sealedcode=200&uninitcode=200";
     let risk = found(path, BOOT).unwrap();
     assert_eq!((risk.code, risk.harm), (Code::GroupReplacesLeaderless, Harm::LosesData));
-    assert_eq!(found(risk.mend.to_string().split('`').nth(1).unwrap(), BOOT), None);
+    assert_eq!(found(risk.fix.to_string().split('`').nth(1).unwrap(), BOOT), None);
     assert_eq!(found(path, &BOOT.replace("-y vault", "-y vault=1.18.5-1")), None);
     assert_eq!(found(path, &BOOT.replace("vault", "openbao")), None);
 }
@@ -134,5 +134,5 @@ fn advice_says_what_an_apply_does_to_running_nodes() {
         assert_eq!(warning(&deployment.place), "");
     }
     let deployment = read(&plain, &[]);
-    assert!(finding(&deployment, Code::BurstableMachines).unwrap().mend.to_string().contains(restarts));
+    assert!(finding(&deployment, Code::BurstableMachines).unwrap().fix.to_string().contains(restarts));
 }

@@ -54,7 +54,7 @@ fn shown(finding: &Finding) -> String {
     };
     let places = Vec::from_iter(finding.places().into_iter().map(short)).join(", ");
     let guesses = String::from_iter(finding.guesses.iter().map(|guess| format!("only if: {guess}\n")));
-    format!("{:?} at {places}\n{}\n{guesses}advice: {}\n", finding.harm, finding.what, finding.mend)
+    format!("{:?} at {places}\n{}\n{guesses}advice: {}\n", finding.harm, finding.what, finding.fix)
 }
 
 #[test]

@@ -171,12 +171,14 @@ fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> Str
     note
 }
 
-/// Charges the month with the dearest fault of the benchmark.
+/// Charges the month with the costliest fault of the benchmark.
 fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
     let benchmark = || night.items.iter().filter(|item| item.is_benchmark);
     let costs = benchmark().filter_map(|item| Some((item, cost(night, item)?)));
-    let Some((item, dearest)) = costs.max_by(|(_, a), (_, b)| a.cost_s.total_cmp(&b.cost_s)) else { return };
-    let (failures, cost_s) = (night.evidence.failures_per_month, dearest.cost_s);
+    let Some((item, costliest)) = costs.max_by(|(_, a), (_, b)| a.cost_s.total_cmp(&b.cost_s)) else {
+        return;
+    };
+    let (failures, cost_s) = (night.evidence.failures_per_month, costliest.cost_s);
     let allowed = budget.allows(cost_s).map_or("any number".into(), |count| count.floor().to_string());
     promise.measured = Some(ErrorBudget::availability_percent(cost_s * failures));
     promise.note = format!(

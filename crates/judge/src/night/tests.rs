@@ -148,8 +148,8 @@ fn a_failure_is_flaky_new_known_worse_and_gone() {
     let elsewhere = nights.expect(runs(BENCHMARK, &[9.0]), Pass, &[Known]);
     assert_eq!(elsewhere.promises[0].status, PromiseStatus::Missed);
     nights.expect(runs(OTHER, &[200.0, 200.0]), Fail, &[New]);
-    let mended = nights.expect(runs(OTHER, &[9.0, 9.0]), Pass, &[Gone]);
-    assert_eq!((mended.promises[0].status, mended.promises[0].nights.len()), (PromiseStatus::Holds, 6));
+    let fixed = nights.expect(runs(OTHER, &[9.0, 9.0]), Pass, &[Gone]);
+    assert_eq!((fixed.promises[0].status, fixed.promises[0].nights.len()), (PromiseStatus::Holds, 6));
     nights.expect(runs(OTHER, &[9.0]), Pass, &[]);
 }
 

@@ -1,7 +1,7 @@
 //! The result of a check.
 
 use crate::resources::{Object, name};
-pub use vaultquake_configcheck::{Change, Code, Edit, Finding, Mend, Severity, Subject};
+pub use vaultquake_configcheck::{Change, Code, Edit, Finding, Fix, Severity, Subject};
 
 /// What a finding can be about.
 pub trait IntoSubject {

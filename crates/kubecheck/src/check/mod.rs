@@ -46,9 +46,9 @@ fn apply_rules(server: &Server) -> Checked {
     rules::apply(server, &mut checked);
     checked.findings.sort_by_key(|finding| finding.severity);
     if !other_charts::is_official(installation) {
-        checked.findings.iter_mut().for_each(|it| it.mend = other_charts::in_terms_of_manifests(&it.mend));
+        checked.findings.iter_mut().for_each(|it| it.fix = other_charts::in_terms_of_manifests(&it.fix));
     } else if let Some(parents) = parent_keys(installation) {
-        checked.findings.iter_mut().for_each(|finding| finding.mend.nest(&parents));
+        checked.findings.iter_mut().for_each(|finding| finding.fix.nest(&parents));
     }
     for list in [&mut checked.unknown, &mut checked.not_checked] {
         list.sort();

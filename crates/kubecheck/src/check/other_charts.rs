@@ -1,7 +1,7 @@
 //! Advice for manifests that no official chart has made. Such a chart ignores the official keys, so each is replaced by the
 //! field of the manifests that it sets.
 
-use super::finding::{Change, Edit, Mend};
+use super::finding::{Change, Edit, Fix};
 use crate::installation::Installation;
 
 /// Keys of the official charts, and what they set. A key comes before those that it begins with.
@@ -59,7 +59,7 @@ pub fn is_official(installation: &Installation) -> bool {
         && installation.headless_service().ends_with("-internal")
 }
 
-pub fn in_terms_of_manifests(mend: &Mend) -> Mend {
+pub fn in_terms_of_manifests(fix: &Fix) -> Fix {
     let field =
         |text: &str| FIELDS.iter().fold(text.to_owned(), |text, (key, field)| text.replace(key, field));
     let step = |change: &Change| match change {
@@ -79,13 +79,13 @@ pub fn in_terms_of_manifests(mend: &Mend) -> Mend {
             let key = if key.starts_with("server.") { "the server's configuration" } else { key };
             match edit {
                 Edit::Remove { option: "disable_mlock" } => format!("set `disable_mlock = true` in {key}"),
-                edit => Mend::default()
+                edit => Fix::default()
                     .and(Change::Configure { key: key.to_owned(), edit: edit.clone() })
                     .to_string(),
             }
         }
     };
     // What is said of the chart is not true of this one.
-    let advice = mend.advice.iter().flat_map(|advice| advice.split("; ")).filter(|it| !it.contains("chart"));
-    Mend::by_hand(Vec::from_iter(mend.changes.iter().map(step).chain(advice.map(field))).join("; "))
+    let advice = fix.advice.iter().flat_map(|advice| advice.split("; ")).filter(|it| !it.contains("chart"));
+    Fix::by_hand(Vec::from_iter(fix.changes.iter().map(step).chain(advice.map(field))).join("; "))
 }

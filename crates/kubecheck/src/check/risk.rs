@@ -1,6 +1,6 @@
 //! A finding as an assessment shows it: ranked by its harm, in sentences that need no heading, and with the field that causes it.
 
-use super::finding::{Change, Code, Edit, Finding, Mend, Severity};
+use super::finding::{Change, Code, Edit, Finding, Fix, Severity};
 use super::rules::is_ready_when_sealed;
 use super::server::{Election, Server};
 use crate::resources::{items, number, selects};
@@ -25,7 +25,7 @@ pub struct Risk {
     pub finding: Finding,
     /// A path in the server's container, in its pod or in the `spec` of the object. It may be missing there.
     pub field: &'static str,
-    /// The keys of the official charts that would mend it.
+    /// The keys of the official charts that would fix it.
     pub keys: Vec<String>,
     /// The line of the configuration that would.
     pub line: Option<usize>,
@@ -59,21 +59,21 @@ impl Risk {
         // The leader's service sends nothing to a sealed pod, so there a drill would show no harm.
         let is_shown =
             matches!(code, Code::NoReadiness | Code::ReadyWhenSealed) && !usage.uses_leader_service;
-        let line = found.mend.changes.iter().find_map(|change| match change {
+        let line = found.fix.changes.iter().find_map(|change| match change {
             Change::Configure { edit: Edit::Described { line, .. }, .. } => *line,
             _ => None,
         });
         let advice = match code {
-            // The mend has the name of the release, which an assessment may only have assumed.
+            // The fix has the name of the release, which an assessment may only have assumed.
             Code::NoAntiAffinity => format!(
                 "Require anti-affinity between the servers' pods by `kubernetes.io/hostname`. {}",
-                advice(&Mend { changes: Vec::new(), ..found.mend.clone() })
+                advice(&Fix { changes: Vec::new(), ..found.fix.clone() })
             ),
-            _ => advice(&found.mend),
+            _ => advice(&found.fix),
         };
         Some(Self {
             field: field(code),
-            keys: found.mend.changes.iter().map(|change| change.key().to_owned()).collect(),
+            keys: found.fix.changes.iter().map(|change| change.key().to_owned()).collect(),
             line,
             finding: Finding {
                 object: found.object,
@@ -137,7 +137,7 @@ fn harm(server: &Server, usage: Usage, found: &Finding) -> Option<Harm> {
         | Code::GraceTooShort
         | Code::SmallMemoryLimit => Harm::Outage,
         // Policies add up, and those of a platform are seldom all among a team's files.
-        Code::ClusterPortDenied if found.mend.changes.is_empty() => Harm::LessReserve,
+        Code::ClusterPortDenied if found.fix.changes.is_empty() => Harm::LessReserve,
         Code::NotReadyAddresses | Code::NotReady | Code::StoreFolderMissing => Harm::LessReserve,
         _ => found.harm,
     })
@@ -186,13 +186,13 @@ fn field(code: Code) -> &'static str {
     }
 }
 
-fn advice(mend: &Mend) -> String {
+fn advice(fix: &Fix) -> String {
     let step = |change: &Change| match change {
         Change::Set { key, value } => format!("set `{key}: {value}`"),
-        other => Mend::default().and(other.clone()).to_string().replace("\n  ", " "),
+        other => Fix::default().and(other.clone()).to_string().replace("\n  ", " "),
     };
-    let remarks = mend.advice.iter().flat_map(|advice| advice.split("; ")).map(str::to_owned);
-    Vec::from_iter(mend.changes.iter().map(step).chain(remarks).map(|text| sentence(&text))).join(" ")
+    let remarks = fix.advice.iter().flat_map(|advice| advice.split("; ")).map(str::to_owned);
+    Vec::from_iter(fix.changes.iter().map(step).chain(remarks).map(|text| sentence(&text))).join(" ")
 }
 
 fn sentence(clause: &str) -> String {

@@ -1,6 +1,6 @@
 //! What the rules know of the servers: their objects, their process and their parsed configuration.
 
-use super::finding::{Change, Checked, Edit, IntoSubject, Mend, Subject};
+use super::finding::{Change, Checked, Edit, Fix, IntoSubject, Subject};
 use super::process::Process;
 use super::process::environment::is_hidden;
 use super::process::mounts::{File, is_claimed};
@@ -184,7 +184,7 @@ impl<'s> Server<'s> {
     }
 
     /// An edit of the file at `path`, under the key of the values that the user has written it in.
-    pub fn configure(&self, path: &Path, edit: Edit) -> Mend {
+    pub fn configure(&self, path: &Path, edit: Edit) -> Fix {
         let has_claim = is_claimed(self, "data");
         let key = match self.file_at(path) {
             Some(file) if file.key != FILE_OF_CHART => {
@@ -197,7 +197,7 @@ impl<'s> Server<'s> {
             }
             _ => "server.ha.config",
         };
-        Mend::default().and(Change::Configure { key: key.to_owned(), edit })
+        Fix::default().and(Change::Configure { key: key.to_owned(), edit })
     }
 
     /// Whether all objects of a kind were read. If not, `what` is noted as unknown. Without the kinds that every chart makes and

@@ -2,26 +2,26 @@
 
 use super::files::is_example;
 use super::inventory::{Inventory, SOME_HOST};
-use super::server::Server;
+use super::server::AnsibleServer;
 use super::task::UNDECIDED;
 use crate::Fact;
 use crate::template::jinja::Truth;
 
 /// A cluster has at least one server.
 pub struct Cluster<'v> {
-    pub servers: Vec<Server<'v>>,
+    pub servers: Vec<AnsibleServer<'v>>,
     doubt: Option<&'static str>,
 }
 
-pub fn clusters<'v>(mut servers: Vec<Server<'v>>, inventory: &Inventory) -> Vec<Cluster<'v>> {
+pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) -> Vec<Cluster<'v>> {
     let are_sure = servers.iter().all(|server| server.exists == Truth::Yes);
     if servers.iter().any(|server| server.exists > Truth::Unlikely) {
         servers.retain(|server| server.exists > Truth::Unlikely);
     }
-    let joins = |one: &Server, other: &Server| {
+    let joins = |one: &AnsibleServer, other: &AnsibleServer| {
         !one.peers.is_disjoint(&other.names) || !one.peers.is_disjoint(&other.peers)
     };
-    let are_alike = |one: &Server, other: &Server| {
+    let are_alike = |one: &AnsibleServer, other: &AnsibleServer| {
         one.facts.storage.value() == other.facts.storage.value()
             && one.facts.seal.value() == other.facts.seal.value()
             && one.cluster_name == other.cluster_name
@@ -34,7 +34,7 @@ pub fn clusters<'v>(mut servers: Vec<Server<'v>>, inventory: &Inventory) -> Vec<
             continue;
         }
         let servers: Vec<_> = joined.into_iter().flatten().collect();
-        let is_like_first = |server: &Server| {
+        let is_like_first = |server: &AnsibleServer| {
             server.task.play == servers[0].task.play
                 && inventory.groups_of(server.host) == inventory.groups_of(servers[0].host)
         };
@@ -57,8 +57,11 @@ pub fn clusters<'v>(mut servers: Vec<Server<'v>>, inventory: &Inventory) -> Vec<
 }
 
 /// The sets within which a chain of links leads from any server to any other.
-fn connected(servers: Vec<Server<'_>>, is_linked: impl Fn(&Server, &Server) -> bool) -> Vec<Vec<Server<'_>>> {
-    let mut sets = Vec::<Vec<Server>>::new();
+fn connected(
+    servers: Vec<AnsibleServer<'_>>,
+    is_linked: impl Fn(&AnsibleServer, &AnsibleServer) -> bool,
+) -> Vec<Vec<AnsibleServer<'_>>> {
+    let mut sets = Vec::<Vec<AnsibleServer>>::new();
     for server in servers {
         let touched = sets.extract_if(.., |set| {
             set.iter().any(|member| is_linked(member, &server) || is_linked(&server, member))
@@ -81,7 +84,7 @@ impl Cluster<'_> {
             return Fact::Unknown;
         };
         let place = &inventory.hosts[first.host].place;
-        let joins_others = |server: &Server| {
+        let joins_others = |server: &AnsibleServer| {
             server.peers.difference(&server.names).count()
                 > self.servers.len() - usize::from(!server.peers.is_disjoint(&server.names))
         };

@@ -6,7 +6,7 @@ use super::files::{Files, file_name, folder_of, is_encrypted, is_example, names_
 use super::inventory::{Inventory, SOME_HOST};
 use super::modelled;
 use super::product::{self, agreed};
-use super::server::Server;
+use super::server::AnsibleServer;
 use super::task::Task;
 use super::walk::Visit;
 use super::written::{Disk, may_configure_server};
@@ -33,7 +33,7 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
     let mut all = Vec::new();
     for run in runs {
         let servers = Vec::from_iter(
-            run.iter().filter_map(|(host, visit)| Server::on(host, visit)).take(SERVERS_MAX + 1),
+            run.iter().filter_map(|(host, visit)| AnsibleServer::on(host, visit)).take(SERVERS_MAX + 1),
         );
         if servers.len() > SERVERS_MAX {
             Budget::record(inventory.files.first()?, Limit::Count(SERVERS_MAX, "servers"));

@@ -16,7 +16,7 @@ use crate::{Fact, Facts, UnreadFile};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-pub struct Server<'v> {
+pub struct AnsibleServer<'v> {
     pub host: &'v str,
     /// The task that configures the server.
     pub task: &'v Task<'v>,
@@ -40,7 +40,7 @@ struct Part<'d> {
     has_seal: bool,
 }
 
-impl<'v> Server<'v> {
+impl<'v> AnsibleServer<'v> {
     pub fn on(host: &'v str, visit: &'v Visit<'v>) -> Option<Self> {
         Self::configured(host, visit).or_else(|| {
             let role = visit

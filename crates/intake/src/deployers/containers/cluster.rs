@@ -1,7 +1,7 @@
 //! Groups the servers of a stack into clusters, and gives each its facts.
 
 use super::container::Stack;
-use super::server::Server;
+use super::server::ContainerServer;
 use super::{companions, route};
 use crate::deployed::Deployed;
 use crate::operations::Trigger;
@@ -10,10 +10,10 @@ use crate::{Fact, FileRole};
 
 pub fn deployed(stack: &Stack) -> Vec<Deployed> {
     let running = stack.containers.iter().filter(|container| container.replicas.value() != Some(&0));
-    let servers = Vec::from_iter(running.filter_map(Server::of));
+    let servers = Vec::from_iter(running.filter_map(ContainerServer::of));
     let each = servers.iter().map(|server| vec![server]).collect();
     let linked = grouped(each, |one, other| one.iter().any(|server| server.is_linked_to(other[0])));
-    let is_seal = |group: &Vec<&Server>| {
+    let is_seal = |group: &Vec<&ContainerServer>| {
         group.iter().any(|own| servers.iter().any(|server| server.is_unsealed_by(own)))
     };
     let (seals, linked): (Vec<_>, Vec<_>) = linked.into_iter().partition(is_seal);
@@ -22,8 +22,8 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
             one.len() > 1 && other.len() > 1 && one[0].node.as_ref().is_some_and(Node::is_raft);
         !are_complete && one[0].is_like(other[0])
     });
-    let describe = |members: &Vec<&Server>| {
-        let is_whole = |group: &Vec<&Server>| {
+    let describe = |members: &Vec<&ContainerServer>| {
+        let is_whole = |group: &Vec<&ContainerServer>| {
             group.len() == members.len() && group[0].container.names == members[0].container.names
         };
         let mut deployed = describe(members, stack);
@@ -57,10 +57,10 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
 }
 
 fn grouped<'s, 'c>(
-    groups: Vec<Vec<&'s Server<'c>>>,
-    belong: fn(&[&Server<'c>], &[&Server<'c>]) -> bool,
-) -> Vec<Vec<&'s Server<'c>>> {
-    let mut result: Vec<Vec<&Server>> = Vec::new();
+    groups: Vec<Vec<&'s ContainerServer<'c>>>,
+    belong: fn(&[&ContainerServer<'c>], &[&ContainerServer<'c>]) -> bool,
+) -> Vec<Vec<&'s ContainerServer<'c>>> {
+    let mut result: Vec<Vec<&ContainerServer>> = Vec::new();
     for group in groups {
         let joined = result
             .extract_if(.., |known| belong(known, &group))
@@ -72,7 +72,7 @@ fn grouped<'s, 'c>(
     result
 }
 
-fn describe(members: &[&Server], stack: &Stack) -> Deployed {
+fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
     let first = members[0].container;
     let mut deployed = Deployed::new(stack.by, first.place.clone());
     let folder = first.place.file.parent().and_then(|folder| folder.file_name()?.to_str());
@@ -109,8 +109,8 @@ fn describe(members: &[&Server], stack: &Stack) -> Deployed {
 
 /// A fact of the image, which is a guess unless all servers have it.
 fn common<'s, 'c, T: Clone + PartialEq + 's>(
-    members: &[&'s Server<'c>],
-    of: impl Fn(&'s Server<'c>) -> &'s Fact<T>,
+    members: &[&'s ContainerServer<'c>],
+    of: impl Fn(&'s ContainerServer<'c>) -> &'s Fact<T>,
 ) -> Fact<T> {
     let first = of(members[0]);
     let differs = members.iter().any(|server| of(server).value() != first.value());
@@ -118,7 +118,7 @@ fn common<'s, 'c, T: Clone + PartialEq + 's>(
     doubt.into_iter().fold(first.clone(), Fact::doubted)
 }
 
-fn count(members: &[&Server]) -> Fact<u8> {
+fn count(members: &[&ContainerServer]) -> Fact<u8> {
     let replicas = members.iter().map(|server| &server.container.replicas);
     let Some(sum) = replicas.clone().try_fold(0, |sum: u8, own| sum.checked_add(*own.value()?)) else {
         return Fact::Unknown;

@@ -1,7 +1,7 @@
 //! The containers that work on a cluster: Agents, unsealers, set-up and backup jobs, and Prometheus.
 
 use super::container::Container;
-use super::server::Server;
+use super::server::ContainerServer;
 use crate::deployed::Deployed;
 use crate::deployers::hosts::{self, started::Started};
 use crate::operation_notes::Doubt;
@@ -10,7 +10,7 @@ use crate::shell::{Command, Shell, is_script, option, stem};
 use crate::{Fact, Placed, Source, rules, yaml_tree};
 
 /// What a container does is a guess unless it has the address of a server.
-pub fn add(container: &Container, members: &[&Server], deployed: &mut Deployed) {
+pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut Deployed) {
     let run = container.run();
     if container.is_of("prometheus") {
         return deployed.installed.extend(monitoring_files(&run).into_iter().cloned());

@@ -1,14 +1,14 @@
 //! The balancer among the containers of a stack.
 
 use super::container::Container;
-use super::server::Server;
+use super::server::ContainerServer;
 use crate::deployed::Deployed;
 use crate::{Fact, FileRole, Route, balancer, traefik};
 use std::path::Path;
 
 const OTHER_PROXIES: [&str; 3] = ["caddy", "envoy", "fabio"];
 
-pub fn add(members: &[&Server], others: &[&Container], deployed: &mut Deployed) {
+pub fn add(members: &[&ContainerServer], others: &[&Container], deployed: &mut Deployed) {
     let first = members[0].container;
     let names_server = |text: &str| members.iter().any(|server| server.container.is_named_in(text));
     let mut route = traefik::route_of_labels(&first.labels);

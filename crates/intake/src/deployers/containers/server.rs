@@ -10,7 +10,7 @@ use crate::shell::{Command, Shell, UNKNOWN, Unset, file_name, has_gap};
 use crate::{Code, Fact, Facts, FileRole, Finding, Harm, SHAMIR, ServerHost, release};
 use vaultquake_model::Product;
 
-pub struct Server<'c> {
+pub struct ContainerServer<'c> {
     pub container: &'c Container,
     pub run: Shell<'static>,
     pub started: Started,
@@ -19,7 +19,7 @@ pub struct Server<'c> {
     command: Command,
 }
 
-impl<'c> Server<'c> {
+impl<'c> ContainerServer<'c> {
     pub fn of(container: &'c Container) -> Option<Self> {
         let run = container.run();
         let may_start_it = |command: &&Command| {

@@ -4,7 +4,7 @@ use super::bundle::{Object, agree};
 use super::files::Files;
 use super::follow::{Found, StartKind};
 use super::loose::nearness;
-use super::server::Server;
+use super::server::HelmServer;
 use std::collections::BTreeMap;
 
 /// These have been followed, and the values in them are not objects.
@@ -27,14 +27,15 @@ struct Tie {
 }
 
 /// Of objects with one name it is the nearest, and never one that is nearer to another server of this name.
-pub fn neighbours<'f>(server: &Server, found: &'f Found, files: &Files) -> Vec<Neighbour<'f>> {
-    let is_rival = |other: &&Server| {
+pub fn neighbours<'f>(server: &HelmServer, found: &'f Found, files: &Files) -> Vec<Neighbour<'f>> {
+    let is_rival = |other: &&HelmServer| {
         other.name == server.name && agree(other.namespace.as_ref(), server.namespace.as_ref())
     };
     let rivals: Vec<_> = found.servers.iter().filter(is_rival).collect();
     let mut nearest: BTreeMap<_, (Tie, Neighbour)> = BTreeMap::new();
     for (number, start) in found.starts.iter().enumerate() {
-        let is_start_of = |server: &Server| server.output == Some(number) || server.origin.start == number;
+        let is_start_of =
+            |server: &HelmServer| server.output == Some(number) || server.origin.start == number;
         let is_own = is_start_of(server);
         if start.objects.is_empty() || !is_own && found.servers.iter().any(is_start_of) {
             continue;
@@ -75,7 +76,7 @@ pub fn neighbours<'f>(server: &Server, found: &'f Found, files: &Files) -> Vec<N
 }
 
 /// `None` if they are in different environments or clusters.
-fn tie(object: &Object, server: &Server, files: &Files) -> Option<Tie> {
+fn tie(object: &Object, server: &HelmServer, files: &Files) -> Option<Tie> {
     let (ours, theirs) = (&server.origin, &object.origin);
     let is_in_output = server.output == Some(theirs.start);
     if !is_in_output && !agree(ours.cluster.as_ref(), theirs.cluster.as_ref()) {

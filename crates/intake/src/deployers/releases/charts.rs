@@ -2,7 +2,7 @@
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, clause, placed_text};
 use super::files::{self, File, Files, names_server};
-use super::server::{Form, Release, Server, has_official_keys, product_named};
+use super::server::{Form, HelmServer, Release, has_official_keys, product_named};
 use super::transform::NOT_GIVEN;
 use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::kubernetes::runs_servers;
@@ -23,7 +23,7 @@ const OFFICIAL: [&str; 5] = [
 const NOT_OFFICIAL: &str = "is about a chart other than the official one, whose templates are not evaluated";
 
 /// Adds the servers of a release, and returns the other objects and the subcharts that it has.
-pub fn open(mut install: Install, files: &Files, servers: &mut Vec<Server>) -> Bundle {
+pub fn open(mut install: Install, files: &Files, servers: &mut Vec<HelmServer>) -> Bundle {
     if let Some(installs) = alternatives(&install, files) {
         return Bundle { installs, ..Bundle::default() };
     }
@@ -55,7 +55,7 @@ pub fn open(mut install: Install, files: &Files, servers: &mut Vec<Server>) -> B
         };
         let Install { name, namespace, origin, .. } = opened.install;
         bundle.default_namespace(namespace.as_deref());
-        servers.extend(form.map(|form| Server::new(&name, namespace.as_deref(), form, origin)));
+        servers.extend(form.map(|form| HelmServer::new(&name, namespace.as_deref(), form, origin)));
     }
     bundle
 }

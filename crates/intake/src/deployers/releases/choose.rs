@@ -3,7 +3,7 @@
 use super::bundle::agree;
 use super::files::Files;
 use super::follow::{Found, Start, StartKind};
-use super::server::{Form, Server};
+use super::server::{Form, HelmServer};
 use crate::go_template::ELLIPSIS;
 use crate::location::environment_in;
 use crate::yaml_tree::Node;
@@ -21,11 +21,11 @@ pub fn distinct(found: &mut Found, files: &Files) {
     let Found { starts, servers, server_files, .. } = found;
     server_files.extend(servers.iter().flat_map(|server| &server.origin.files).cloned());
     // A pipeline may install what a controller also has.
-    let is_scripted = |server: &Server| starts[server.origin.start].kind == StartKind::Script;
+    let is_scripted = |server: &HelmServer| starts[server.origin.start].kind == StartKind::Script;
     servers.sort_by_key(|server| (is_scripted(server), server.origin.gaps.len()));
-    let mut kept: Vec<Server> = Vec::new();
+    let mut kept: Vec<HelmServer> = Vec::new();
     for server in servers.drain(..) {
-        let is_same = |other: &Server| {
+        let is_same = |other: &HelmServer| {
             other.origin.place == server.origin.place
                 && other.origin.environment(files) == server.origin.environment(files)
                 && (other.content() == server.content() || is_scripted(&server) && !is_scripted(other))
@@ -52,7 +52,7 @@ pub fn distinct(found: &mut Found, files: &Files) {
     servers.sort_by_key(|server| (server.origin.place.clone(), server.environment.clone()));
 }
 
-fn stage(server: &Server, start: &Start) -> Stage {
+fn stage(server: &HelmServer, start: &Start) -> Stage {
     let documents = if start.kind == StartKind::Manifest { start.file.documents() } else { &[] };
     let is_of_helm = |node: &Node| label(node, "app.kubernetes.io/managed-by") == Some("Helm");
     match &server.form {
@@ -76,17 +76,17 @@ fn label<'n>(object: &'n Node, key: &str) -> Option<&'n str> {
 }
 
 /// An output takes the place of the one source that it can have come from.
-fn prefer_outputs(mut servers: Vec<Server>, starts: &[Start], files: &Files) -> Vec<Server> {
-    let stage_of = |server: &Server| stage(server, &starts[server.origin.start]);
+fn prefer_outputs(mut servers: Vec<HelmServer>, starts: &[Start], files: &Files) -> Vec<HelmServer> {
+    let stage_of = |server: &HelmServer| stage(server, &starts[server.origin.start]);
     servers.sort_by_cached_key(|server| (stage_of(server), !server.origin.is_loose));
-    let mut kept: Vec<(Stage, Server)> = Vec::new();
+    let mut kept: Vec<(Stage, HelmServer)> = Vec::new();
     for output in servers {
         let stage = stage_of(&output);
         let release = match &output.form {
             Form::Object(node) => label(node, "app.kubernetes.io/instance"),
             _ => None,
         };
-        let may_be_source = |(earlier, source): &(Stage, Server)| {
+        let may_be_source = |(earlier, source): &(Stage, HelmServer)| {
             let has_no_name = source.origin.is_loose || source.name.contains(ELLIPSIS);
 
             let has_its_name = source.name == output.name
@@ -121,7 +121,7 @@ fn prefer_outputs(mut servers: Vec<Server>, starts: &[Start], files: &Files) -> 
                 origin.files.extend_from_slice(&output.origin.files);
                 let environment = kept[index].1.environment.take();
                 kept[index] =
-                    (stage, Server { output: Some(output.origin.start), origin, environment, ..output });
+                    (stage, HelmServer { output: Some(output.origin.start), origin, environment, ..output });
             }
             _ => kept.push((stage, output)),
         }
@@ -129,7 +129,7 @@ fn prefer_outputs(mut servers: Vec<Server>, starts: &[Start], files: &Files) -> 
     kept.into_iter().map(|(_, server)| server).collect()
 }
 
-fn is_beside(source: &Server, output: &Server) -> bool {
+fn is_beside(source: &HelmServer, output: &HelmServer) -> bool {
     output.origin.files.first().is_some_and(|file| file.parent() == source.origin.place.file.parent())
 }
 
@@ -141,7 +141,7 @@ fn narrow(candidates: &mut Vec<usize>, is_preferred: impl Fn(&usize) -> bool) {
 }
 
 /// A name on the way to it that tells its environment, or tells it from others in the same file.
-fn environment(server: &Server, all: &[Server], files: &Files) -> Option<String> {
+fn environment(server: &HelmServer, all: &[HelmServer], files: &Files) -> Option<String> {
     let file = &server.origin.place.file;
     let twins: Vec<_> = all
         .iter()
@@ -152,7 +152,7 @@ fn environment(server: &Server, all: &[Server], files: &Files) -> Option<String>
     {
         return usual.filter(|_| files.environment(file).is_none()).map(str::to_owned);
     }
-    let names = |server: &Server| {
+    let names = |server: &HelmServer| {
         [&server.origin.names[..], server.namespace.as_slice(), std::slice::from_ref(&server.name)].concat()
     };
     let taken: Vec<_> = twins.into_iter().flat_map(names).collect();

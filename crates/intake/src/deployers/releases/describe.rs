@@ -4,7 +4,7 @@ use super::beside::{self, Neighbour};
 use super::bundle::KUBECTL_GET;
 use super::files::Files;
 use super::follow::{Found, StartKind};
-use super::server::{Form, Server};
+use super::server::{Form, HelmServer};
 use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::yaml_tree::Node;
@@ -12,7 +12,7 @@ use crate::{
     Code, Configuration, Fact, Facts, FileRole, Harm, SHAMIR, Source, UnreadFile, operations, server,
 };
 
-pub fn deployed(server: &Server, found: &Found, files: &Files) -> Deployed {
+pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
     let origin = &server.origin;
     let neighbours = beside::neighbours(server, found, files);
     let nodes = |is_wanted: fn(&&Neighbour) -> bool| -> Vec<Node> {
@@ -124,7 +124,7 @@ fn taken_for(path: &std::path::Path, files: &Files) -> FileRole {
     }
 }
 
-fn read(server: &Server, base: Option<&Node>, beside: &[Node]) -> Deployed {
+fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
     let place = &server.origin.place;
     let mut unknown = Deployed { is_on_kubernetes: true, ..Deployed::new("a Helm release", place.clone()) };
     match &server.form {

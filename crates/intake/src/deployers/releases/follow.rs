@@ -4,7 +4,7 @@ use super::bundle::{Bundle, Object};
 use super::files::{self, File, Files};
 use super::flux::Cluster;
 use super::kustomize::Kustomize;
-use super::server::Server;
+use super::server::HelmServer;
 use super::{argo, charts, helmfile, loose, scripts};
 use crate::kubernetes;
 use crate::tree::normalised;
@@ -34,7 +34,7 @@ pub enum StartKind {
 #[derive(Default)]
 pub struct Found<'f> {
     pub starts: Vec<Start<'f>>,
-    pub servers: Vec<Server>,
+    pub servers: Vec<HelmServer>,
     pub reached: HashSet<PathBuf>,
     /// The files of all servers, also of those that were then found in a better way.
     pub server_files: HashSet<PathBuf>,
@@ -92,7 +92,7 @@ impl<'f> Found<'f> {
             })
         };
         let owners = workloads.iter().filter(|object| !is_owned(object));
-        servers.extend(owners.map(|object| Server::of_object(&object.node, object.origin.clone())));
+        servers.extend(owners.map(|object| HelmServer::of_object(&object.node, object.origin.clone())));
         // An earlier start has turned out to be a part of this one.
         for part in reached.iter().filter_map(|path| self.numbers.remove(path)) {
             self.servers.retain(|server| server.origin.start != part);
@@ -115,7 +115,7 @@ impl<'f> Found<'f> {
 }
 
 /// Follows objects until none is left that applies others.
-fn reconcile(first: Bundle, files: &Files, servers: &mut Vec<Server>) -> Bundle {
+fn reconcile(first: Bundle, files: &Files, servers: &mut Vec<HelmServer>) -> Bundle {
     let mut all = first;
     let mut next = 0;
     // These take their input from objects that may be applied after them.

@@ -3,7 +3,7 @@
 use super::bundle::{Chart, Install, Layer, Origin};
 use super::charts::may_deploy;
 use super::files::{self, File, Files, shown_folder};
-use super::server::{Form, Release, Server, has_official_keys, product_named};
+use super::server::{Form, HelmServer, Release, has_official_keys, product_named};
 use crate::Fact;
 use crate::kubernetes::runs_servers;
 use crate::location::{PRODUCTION, environment_in, words};
@@ -130,8 +130,8 @@ struct Bare<'f> {
 pub fn bare_values<'f>(
     files: &'f Files<'f>,
     reached: &HashSet<PathBuf>,
-    servers: &[Server],
-) -> Vec<(&'f File<'f>, Server)> {
+    servers: &[HelmServer],
+) -> Vec<(&'f File<'f>, HelmServer)> {
     let is_installed =
         |file: &File| servers.iter().any(|server| server.origin.files.contains(&file.source.file));
     // A chart of applications may pass its values on by templates that were not evaluated.
@@ -158,7 +158,7 @@ fn may_be_values<'f>(file: &File, files: &'f Files<'f>) -> bool {
 }
 
 /// Other charts have some of the keys too. Beside `vault/values.yaml`, this keeps `vault/prod.yaml` and drops `consul/values.yaml`.
-fn without_other_charts<'f>(mut all: Vec<Bare<'f>>, servers: &[Server]) -> Vec<Bare<'f>> {
+fn without_other_charts<'f>(mut all: Vec<Bare<'f>>, servers: &[HelmServer]) -> Vec<Bare<'f>> {
     let keys = ["server.ha.raft", "server.ha.config", "server.standalone.config", "global.tlsDisable"];
     let certain = all
         .iter()
@@ -175,7 +175,7 @@ fn layered<'f>(
     all: &[Bare<'f>],
     files: &'f Files<'f>,
     is_free: impl Fn(&File) -> bool,
-) -> Vec<(&'f File<'f>, Server)> {
+) -> Vec<(&'f File<'f>, HelmServer)> {
     let bases: Vec<_> = all.iter().map(|layer| base_of(layer, all, files)).collect();
     let overlays_of = |base: &Bare| -> Vec<&File> {
         let pairs =
@@ -260,7 +260,7 @@ pub fn nearness(one: &Path, other: &Path) -> usize {
     one.iter().zip(other).take_while(|(ours, theirs)| ours == theirs).count()
 }
 
-fn server(own: &Bare, base: Option<&Bare>) -> Server {
+fn server(own: &Bare, base: Option<&Bare>) -> HelmServer {
     let layers = || base.into_iter().chain([own]);
     let is_openbao =
         layers().any(|layer| layer.product == Some(Product::OpenBao) || layer.values.mentions("/openbao/"));
@@ -287,5 +287,5 @@ fn server(own: &Bare, base: Option<&Bare>) -> Server {
         is_identified: false,
         likely_base: base.map(|base| base.values.clone()),
     };
-    Server::new(name, None, Form::Release(Box::new(release)), origin)
+    HelmServer::new(name, None, Form::Release(Box::new(release)), origin)
 }

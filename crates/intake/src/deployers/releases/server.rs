@@ -8,7 +8,7 @@ use crate::{Fact, Placed};
 use vaultquake_model::Product;
 
 #[derive(Clone)]
-pub struct Server {
+pub struct HelmServer {
     pub name: String,
     pub namespace: Option<String>,
     pub form: Form,
@@ -42,7 +42,7 @@ pub struct Release {
     pub likely_base: Option<Node>,
 }
 
-impl Server {
+impl HelmServer {
     pub fn new(name: &str, namespace: Option<&str>, form: Form, origin: Origin) -> Self {
         let namespace = namespace.filter(|name| !name.contains("${")).map(str::to_owned);
         Self { name: name.to_owned(), namespace, form, origin, output: None, environment: None }

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const IDENTITY: [&str; 7] =
     ["storage ", "backend ", "seal ", "cluster_name", "auto_join ", "bucket", "table"];
 
-struct Server<'s> {
+struct MachineServer<'s> {
     machines: Machines<'s>,
     booted: Deployed,
 }
@@ -28,17 +28,17 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
         let mut booted = Deployed::new(machines.noun(), resource.entry.clone());
         boot::follow(&machines.scripts, &resource.place, tree, &mut booted);
         if !booted.configurations.is_empty() || shows_server(&machines, &links) {
-            servers.push(Server { machines, booted });
+            servers.push(MachineServer { machines, booted });
         }
     }
-    let mut clusters = BTreeMap::<_, Vec<&Server>>::new();
+    let mut clusters = BTreeMap::<_, Vec<&MachineServer>>::new();
     for server in &servers {
         let module = &server.machines.resource.module;
         let is_one_node = !server.machines.is_group() || server.machines.size(stack).value() == Some(&1);
         let is_module_of_node = is_one_node && in_module(&servers, module) == 1;
         clusters.entry(((!is_module_of_node).then_some(module), server.identity())).or_default().push(server);
     }
-    let deployed = |cluster: &Vec<&Server>| {
+    let deployed = |cluster: &Vec<&MachineServer>| {
         let mut deployed = of_cluster(cluster, &links, stack, tree);
         let has_neighbours = in_module(&servers, &cluster[0].machines.resource.module) > cluster.len();
         if has_neighbours || clusters.len() > 1 && deployed.facts.nodes.value() < Some(&3) {
@@ -54,7 +54,7 @@ pub fn shows_server<'s>(machines: &Machines<'s>, links: &Links<'s>) -> bool {
     machines.scripts.iter().any(boot::starts_server) || links.asks_server(machines.resource)
 }
 
-fn in_module(servers: &[Server], module: &str) -> usize {
+fn in_module(servers: &[MachineServer], module: &str) -> usize {
     servers.iter().filter(|server| server.machines.resource.module == module).count()
 }
 
@@ -63,14 +63,14 @@ fn doubt_size(deployed: &mut Deployed, reason: &str) {
     doubt(&mut deployed.facts.zones, reason);
 }
 
-impl Server<'_> {
+impl MachineServer<'_> {
     fn identity(&self) -> BTreeSet<&str> {
         let lines = self.booted.configurations.iter().flatten().flat_map(|text| text.source.text.lines());
         lines.map(str::trim).filter(|line| IDENTITY.iter().any(|start| line.starts_with(start))).collect()
     }
 }
 
-fn of_cluster<'s>(cluster: &[&Server<'s>], links: &Links<'s>, stack: &Stack, tree: &Tree) -> Deployed {
+fn of_cluster<'s>(cluster: &[&MachineServer<'s>], links: &Links<'s>, stack: &Stack, tree: &Tree) -> Deployed {
     let mut deployed = cluster[0].booted.clone();
     for other in &cluster[1..] {
         add_node(&other.booted, &mut deployed);

@@ -1,6 +1,6 @@
 //! What clients of the services will notice.
 
-use crate::check::finding::{Checked, Code, Edit, Mend, Severity};
+use crate::check::finding::{Checked, Code, Edit, Fix, Severity};
 use crate::check::server::{Election, Server};
 use crate::installation::{active_selector, is_headless, selector_of};
 use crate::resources::{items, name};
@@ -33,9 +33,9 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
     published.sort_by_key(|service| (key_of(service), name(*service)));
     for group in published.chunk_by(|a, b| key_of(a).is_some() && key_of(a) == key_of(b)) {
         let names = group.iter().map(|service| name(*service)).collect::<Vec<_>>().join(", ");
-        let mend = match key_of(group[0]) {
-            Some(key) => Mend::set(key, false),
-            None => Mend::by_hand(format!("set publishNotReadyAddresses: false in the service {names}")),
+        let fix = match key_of(group[0]) {
+            Some(key) => Fix::set(key, false),
+            None => Fix::by_hand(format!("set publishNotReadyAddresses: false in the service {names}")),
         };
         let of_leader =
             group.iter().find(|service| active_selector(service).is_some_and(|(_, value)| value == "true"));
@@ -60,13 +60,13 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
                 )
                 .why("the service keeps pods that are not ready"),
         };
-        let mend = match server.unseals_itself() {
-            Some(true) => mend,
-            _ => mend.advise(
+        let fix = match server.unseals_itself() {
+            Some(true) => fix,
+            _ => fix.advise(
                 "whoever unseals a server must then reach it through its pod, not through this service",
             ),
         };
-        finding.seen(format!("publishNotReadyAddresses: true in {names}")).mend(mend);
+        finding.seen(format!("publishNotReadyAddresses: true in {names}")).fix(fix);
     }
 }
 
@@ -104,7 +104,7 @@ pub fn listeners(server: &Server, checked: &mut Checked) {
         )
         .why("no listener is on its port, or only on loopback, which is the default of `address`")
         .seen(format!("{} leads to port {port} of the pods", name(service)))
-        .mend(server.configure(any.at.path, Edit::Described { line: Some(any.at.line), text }));
+        .fix(server.configure(any.at.path, Edit::Described { line: Some(any.at.line), text }));
 }
 
 pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
@@ -152,6 +152,6 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
                 client.variable,
                 name(client.service)
             ))
-            .mend(Mend::by_hand(advice));
+            .fix(Fix::by_hand(advice));
     }
 }

@@ -1,6 +1,6 @@
 //! Whether the server gets its configuration, starts with it and unseals.
 
-use crate::check::finding::{Change, Checked, Code, Edit, Mend, Severity};
+use crate::check::finding::{Change, Checked, Code, Edit, Fix, Severity};
 use crate::check::process::mounts::mounted;
 use crate::check::server::{Election, Server};
 use crate::installation::Product;
@@ -26,7 +26,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
             .add(Severity::Error, Code::FileNotMounted, server.set, "The server does not start")
             .why("it ends if a path after `-config` does not exist")
             .seen(format!("no volume has a file at {path}"))
-            .mend(Mend::by_hand(
+            .fix(Fix::by_hand(
                 "correct the path in server.extraArgs, or mount the file with server.volumes and \
                  server.volumeMounts",
             ));
@@ -42,8 +42,8 @@ pub fn files(server: &Server, checked: &mut Checked) {
             .add(Severity::Error, Code::ReadOnlyRoot, server.set, "The server does not start")
             .why("its start command writes a file, and the root of the container is read-only")
             .seen(format!("readOnlyRootFilesystem: true, and no volume at {}", path.display()))
-            .mend(
-                Mend::default()
+            .fix(
+                Fix::default()
                     .and(Change::Append { key: "server.volumes".into(), item: volume })
                     .and(Change::Append { key: "server.volumeMounts".into(), item: mount }),
             );
@@ -78,13 +78,13 @@ pub fn rules_of_check(server: &Server, checked: &mut Checked) {
         if let Some((path, line)) = &finding.place {
             finding.object = Some(server.holder_of(path));
             finding.seen = format!("{}:{line}", path.display());
-            finding.mend = mend_of(server, &finding, path, *line);
+            finding.fix = fix_of(server, &finding, path, *line);
         }
         checked.findings.push(finding);
     }
 }
 
-fn mend_of(server: &Server, finding: &Finding, path: &Path, line: usize) -> Mend {
+fn fix_of(server: &Server, finding: &Finding, path: &Path, line: usize) -> Fix {
     const RAFT: &str = "storage \"raft\"";
     let configure = |edit| server.configure(path, edit);
     let file = server.file_at(path);
@@ -100,20 +100,20 @@ fn mend_of(server: &Server, finding: &Finding, path: &Path, line: usize) -> Mend
         }
         (Code::NoRetryJoin, _) => {
             let has_tls = server.has_tls_on(server.port()).unwrap_or(server.is_tls());
-            let mend = configure(Edit::Add {
+            let fix = configure(Edit::Add {
                 block: Some(RAFT),
                 text: joins(server, has_tls, server.is_json(path)),
             });
             match (has_tls, server.process.variable("CACERT")) {
-                (false, _) => mend,
-                (true, Some(_)) => mend.advise("the certificate must be valid for these names"),
-                (true, None) => mend.advise(
+                (false, _) => fix,
+                (true, Some(_)) => fix.advise("the certificate must be valid for these names"),
+                (true, None) => fix.advise(
                     "the certificate must be valid for these names; add `leader_ca_cert_file` for a CA of \
                      your own",
                 ),
             }
         }
-        _ => configure(Edit::Described { line: Some(line), text: finding.mend.to_string() }),
+        _ => configure(Edit::Described { line: Some(line), text: finding.fix.to_string() }),
     }
 }
 
@@ -162,7 +162,7 @@ pub fn placeholders(server: &Server, checked: &mut Checked) {
             )
             .why("the start command replaces it only if a variable of that name is set")
             .seen(format!("{}, and the container has no variable {word}", setting.at))
-            .mend(Mend::by_hand(format!("set server.extraEnvironmentVars.{word} to the address")));
+            .fix(Fix::by_hand(format!("set server.extraEnvironmentVars.{word} to the address")));
     }
 }
 
@@ -183,7 +183,7 @@ pub fn mlock(server: &Server, checked: &mut Checked) {
             )
             .why("it is set to lock all of its memory, and lacks the capability IPC_LOCK")
             .seen(format!("{}: `disable_mlock` is false", setting.at))
-            .mend(
+            .fix(
                 server
                     .configure(setting.at.path, Edit::Remove { option: "disable_mlock" })
                     .advise("the chart then sets it to true, so swap must be off or encrypted"),
@@ -199,7 +199,7 @@ pub fn licence(server: &Server, checked: &mut Checked) {
             .add(Severity::Error, Code::NoLicence, server.set, "Vault Enterprise does not start")
             .why("it needs a licence")
             .seen("none of `license_path`, VAULT_LICENSE and VAULT_LICENSE_PATH is set")
-            .mend(Mend::by_hand("name the Secret with your licence in server.enterpriseLicense"));
+            .fix(Fix::by_hand("name the Secret with your licence in server.enterpriseLicense"));
     }
 }
 
@@ -231,7 +231,7 @@ pub fn seal(server: &Server, checked: &mut Checked) {
                      serves nobody",
                 )
                 .seen("the configuration has no `seal` stanza that unseals")
-                .mend(
+                .fix(
                     server
                         .configure(server.main_file(), Edit::Described { line: None, text })
                         .advise("servers that are initialised then need `operator unseal -migrate`"),

@@ -1,7 +1,7 @@
 //! What drains, evictions and updates will do.
 
 use super::probes::is_ready_when_sealed;
-use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::{Election, Server};
 use crate::installation::Product;
 use crate::resources::{is_ready, items, label, name, selects};
@@ -34,12 +34,12 @@ pub fn budget(server: &Server, checked: &mut Checked) {
         true => (pods.saturating_sub(1) / 2, "the majority"),
         false => (pods.saturating_sub(1), "the last server"),
     };
-    let of_one = Mend::set("server.ha.disruptionBudget.enabled", true)
+    let of_one = Fix::set("server.ha.disruptionBudget.enabled", true)
         .and_set("server.ha.disruptionBudget.maxUnavailable", 1);
-    let mend = match (can_miss, server.election()) {
+    let fix = match (can_miss, server.election()) {
         (0, Election::Raft) => of_one.and_set("server.ha.replicas", 3),
         (0, Election::Lock) => of_one.and_set("server.ha.replicas", 2),
-        (0, _) => Mend::set("server.ha.disruptionBudget.enabled", false).advise("a drain is then an outage"),
+        (0, _) => Fix::set("server.ha.disruptionBudget.enabled", false).advise("a drain is then an outage"),
         _ => of_one,
     };
     let budgets = server.near(&server.resources.budgets).filter_map(|budget| {
@@ -60,7 +60,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
                 )
                 .why("only a disruption budget makes the second drain wait until the first pod is back")
                 .seen(format!("no PodDisruptionBudget selects the pods of {}", server.name()))
-                .mend(mend);
+                .fix(fix);
         }
         [(first, _), (second, _), ..] => {
             return checked
@@ -72,12 +72,12 @@ pub fn budget(server: &Server, checked: &mut Checked) {
                 )
                 .why("Kubernetes refuses to evict a pod that has more than one budget")
                 .seen(format!("the PodDisruptionBudgets {} and {} select them", name(first), name(second)))
-                .mend(Mend::by_hand("keep one of them"));
+                .fix(Fix::by_hand("keep one of them"));
         }
     };
-    let mend = match name(budget) == server.name() && server.is_chart_ha() {
-        true => mend,
-        false => Mend::by_hand(format!(
+    let fix = match name(budget) == server.name() && server.is_chart_ha() {
+        true => fix,
+        false => Fix::by_hand(format!(
             "let {} allow one pod to be away, and have enough servers for that",
             name(budget)
         )),
@@ -110,7 +110,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
             .why(if is_raft { "Raft needs more than half of its voters" } else { "one server must stay" }),
         _ => return,
     };
-    finding.seen(format!("PodDisruptionBudget {}: {key}: {}", name(budget), json!(limit))).mend(mend);
+    finding.seen(format!("PodDisruptionBudget {}: {key}: {}", name(budget), json!(limit))).fix(fix);
 }
 
 /// Only seen on a running cluster.
@@ -128,7 +128,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
             )
             .why("Kubernetes has refused a pod, or waits until the one before it is ready")
             .seen(format!("there is no pod {absent}"))
-            .mend(Mend::by_hand(server.kubectl(&["describe", "statefulset", server.name()])));
+            .fix(Fix::by_hand(server.kubectl(&["describe", "statefulset", server.name()])));
     }
     for pod in pods {
         let Some(status) = &pod.status else { continue };
@@ -151,7 +151,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
             .iter()
             .all(|it| it.state.as_ref().is_none_or(|it| it.running.is_some()));
         if !is_ready(pod) {
-            let (seen, mend) = match is_sealed && is_running {
+            let (seen, fix) = match is_sealed && is_running {
                 true => (format!("{name} is sealed"), unseal),
                 false => (
                     format!("{name} is not ready: {}", state_of(pod)),
@@ -167,7 +167,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
                 )
                 .why("a budget counts it as away, so the next drain hangs until it is ready")
                 .seen(seen)
-                .mend(Mend::by_hand(mend));
+                .fix(Fix::by_hand(fix));
         } else if is_sealed {
             checked
                 .add(
@@ -178,7 +178,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
                 )
                 .why("clients are sent to it, and the budget lets a drain take a second server away")
                 .seen(format!("{name} has labelled itself as sealed"))
-                .mend(Mend::by_hand(unseal));
+                .fix(Fix::by_hand(unseal));
         } else if product.is_none()
             && server.container.readiness_probe.as_ref().is_none_or(|it| server.status_address(it).is_none())
         {
@@ -219,7 +219,7 @@ pub fn update_strategy(server: &Server, checked: &mut Checked) {
         )
         .why(why)
         .seen(format!("StatefulSet {}: updateStrategy {strategy}", server.name()))
-        .mend(Mend::set("server.updateStrategyType", "OnDelete").advise(
+        .fix(Fix::set("server.updateStrategyType", "OnDelete").advise(
             "after a change, delete the pods one by one, the leader last, and wait until each votes again",
         ));
 }
@@ -248,7 +248,7 @@ pub fn old_revisions(server: &Server, checked: &mut Checked) {
              it is now",
         )
         .seen(format!("{} are not of revision {newest}", old.join(", ")))
-        .mend(Mend::by_hand(server.kubectl(&["delete", "pod", first]) + "   # one by one, the leader last"));
+        .fix(Fix::by_hand(server.kubectl(&["delete", "pod", first]) + "   # one by one, the leader last"));
 }
 
 /// The charts sleep before they stop the server, so that services forget the pod first.
@@ -272,7 +272,7 @@ pub fn grace(server: &Server, checked: &mut Checked) {
              restart is a crash",
         )
         .seen(format!("terminationGracePeriodSeconds {grace_s}, of which preStop sleeps {sleep_s} s"))
-        .mend(Mend::set("server.terminationGracePeriodSeconds", sleep_s.saturating_add(10)));
+        .fix(Fix::set("server.terminationGracePeriodSeconds", sleep_s.saturating_add(10)));
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The injector and its webhook, without which the pods of applications get no Agent.
 
-use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::Server;
 use crate::installation::selector_of;
 use crate::resources::{Labels, has_labels, items, labels_in, named, selects};
@@ -39,8 +39,8 @@ pub fn availability(server: &Server, checked: &mut Checked) {
                 )
                 .why("the webhook refuses every pod while the injector is away, also the injector's own")
                 .seen("failurePolicy is Fail, and no selector of the webhook leaves the injector's pods out")
-                .mend(
-                    Mend::set("injector.webhook.failurePolicy", "Ignore")
+                .fix(
+                    Fix::set("injector.webhook.failurePolicy", "Ignore")
                         .advise("pods then start without an Agent while the injector is away")
                         .advise("or give the webhook an objectSelector that leaves the injector out"),
                 );
@@ -77,8 +77,8 @@ fn replicas(
             "a drain can take the last injector away, just when it makes the pods of applications start anew",
         )
         .seen(format!("it has {pods} and {budget}{policy}"))
-        .mend(
-            Mend::set("injector.replicas", count.max(2))
+        .fix(
+            Fix::set("injector.replicas", count.max(2))
                 .and_set("injector.podDisruptionBudget.maxUnavailable", 1)
                 .advise("each injector needs a node of its own, or the budget blocks drains"),
         );

@@ -1,6 +1,6 @@
 //! Who puts the labels on the pods by which services find the leader, and whether it may.
 
-use crate::check::finding::{Checked, Code, Edit, Mend, Severity};
+use crate::check::finding::{Checked, Code, Edit, Fix, Severity};
 use crate::check::process::mounts::mounted;
 use crate::check::server::{Election, Server};
 use crate::installation::{Product, is_written_by_server, selector_of};
@@ -46,7 +46,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
             .add(Severity::Error, Code::RegistrationForbidden, first, what)
             .why("a server needs the rights to get and patch its own pod")
             .seen(seen)
-            .mend(Mend::set("server.serviceAccount.serviceDiscovery.enabled", true));
+            .fix(Fix::set("server.serviceAccount.serviceDiscovery.enabled", true));
     }
     if !server.is_config_complete() {
         return checked
@@ -55,36 +55,36 @@ pub fn registration(server: &Server, checked: &mut Checked) {
     }
     let without_services = "set server.service.active.enabled and server.service.standby.enabled to false, \
                             and send clients and the ingress to the service of all servers";
-    let mend = if stanza.is_some() || server.election() == Election::None {
-        Mend::by_hand(without_services)
+    let fix = if stanza.is_some() || server.election() == Election::None {
+        Fix::by_hand(without_services)
     } else {
         let text = match server.is_json(server.main_file()) {
             true => "\"service_registration\": { \"kubernetes\": {} },",
             false => "service_registration \"kubernetes\" {}",
         };
-        let mend = server.configure(server.main_file(), Edit::Add { block: None, text: text.to_owned() });
-        let mend = if ["K8S_NAMESPACE", "K8S_POD_NAME"].iter().any(|name| server.lacks_variable(name)) {
+        let fix = server.configure(server.main_file(), Edit::Add { block: None, text: text.to_owned() });
+        let fix = if ["K8S_NAMESPACE", "K8S_POD_NAME"].iter().any(|name| server.lacks_variable(name)) {
             let prefix = server.process.prefixes()[0];
-            mend.advise(format!(
+            fix.advise(format!(
                 "first set {prefix}K8S_NAMESPACE and {prefix}K8S_POD_NAME, or the server does not start"
             ))
             .advise("it also needs the rights to get and patch its pod")
         } else {
-            mend
+            fix
         };
         match server.config.last("storage").is_some_and(|storage| storage.is("consul")) {
-            true => mend.advise(format!(
+            true => fix.advise(format!(
                 "the servers then no longer register in Consul; if clients find them there, instead \
                  {without_services}"
             )),
-            false => mend,
+            false => fix,
         }
     };
     checked
         .add(Severity::Error, Code::NoRegistration, first, what)
         .why("they select a label that only the server itself writes, and only if it is configured to")
         .seen("the configuration has no `service_registration \"kubernetes\"`")
-        .mend(mend);
+        .fix(fix);
 }
 
 fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bool {
@@ -96,21 +96,21 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
         .pod_spec()
         .automount_service_account_token
         .or(account.and_then(|it| it.automount_service_account_token));
-    let (seen, mend) = if server.election() == Election::None {
-        let mend = server.configure(stanza.at.path, Edit::Remove { option: "service_registration" });
-        (format!("{}, with a storage that elects no leader", stanza.at), mend)
+    let (seen, fix) = if server.election() == Election::None {
+        let fix = server.configure(stanza.at.path, Edit::Remove { option: "service_registration" });
+        (format!("{}, with a storage that elects no leader", stanza.at), fix)
     } else if !stanza.is("kubernetes") {
         return false;
     } else if let Some((option, variable)) = unnamed {
         let variable = format!("{}{variable}", server.process.prefixes()[0]);
         let advice =
             format!("give the container {variable}, as the chart of {} does", server.product.title());
-        (format!("{}: neither `{option}` nor {variable} is set", stanza.at), Mend::by_hand(advice))
+        (format!("{}: neither `{option}` nor {variable} is set", stanza.at), Fix::by_hand(advice))
     } else if gets_token == Some(false)
         && mounted(server, "/var/run/secrets/kubernetes.io/serviceaccount/token").is_none()
     {
         let advice = "set automountServiceAccountToken to true";
-        ("the pods get no token of their service account".to_owned(), Mend::by_hand(advice))
+        ("the pods get no token of their service account".to_owned(), Fix::by_hand(advice))
     } else {
         return false;
     };
@@ -123,7 +123,7 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
         )
         .why("it ends if it cannot set up its `service_registration`")
         .seen(seen)
-        .mend(mend);
+        .fix(fix);
     true
 }
 
@@ -197,7 +197,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
     let product = writer(server);
     // A patch of the service would be undone by the next `helm upgrade`.
     let label_all = |label: &str| {
-        Mend::set(&format!("server.extraLabels.{label}"), "true")
+        Fix::set(&format!("server.extraLabels.{label}"), "true")
             .and_set("server.service.publishNotReadyAddresses", false)
     };
     let prefix = product.name();
@@ -208,12 +208,12 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
             // Then the move is planned, and this service is what it costs.
             let severity =
                 if server.pod_labels().contains_key(selected) { Severity::Note } else { Severity::Error };
-            let mend = match (is_of_leader, name.ends_with("-standby")) {
+            let fix = match (is_of_leader, name.ends_with("-standby")) {
                 (true, _) => label_all(selected)
                     .advise("each pod gets the label when it is replaced; standbys forward to the leader"),
-                (false, true) => Mend::set("server.service.standby.enabled", false)
+                (false, true) => Fix::set("server.service.standby.enabled", false)
                     .advise("first send its clients to the service of all servers"),
-                (false, false) => Mend::by_hand(format!("let it select the label of {}", product.title())),
+                (false, false) => Fix::by_hand(format!("let it select the label of {}", product.title())),
             };
             checked
                 .add(
@@ -231,7 +231,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
                     product.title(),
                     product.active_label()
                 ))
-                .mend(mend);
+                .fix(fix);
         } else if product == Product::Vault
             && is_of_leader
             && server.election() == Election::Raft
@@ -251,7 +251,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
                     "{name} selects {selected}; OpenBao writes {}",
                     Product::OpenBao.active_label()
                 ))
-                .mend(label_all(selected).advise(
+                .fix(label_all(selected).advise(
                     "set this together with OpenBao's image, and not before; the service of the standbys \
                      then runs empty",
                 ));

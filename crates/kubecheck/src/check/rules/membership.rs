@@ -1,6 +1,6 @@
 //! Whether the servers can form a cluster that survives the loss of one.
 
-use crate::check::finding::{Change, Checked, Code, Edit, Mend, Severity};
+use crate::check::finding::{Change, Checked, Code, Edit, Fix, Severity};
 use crate::check::process::Process;
 use crate::check::process::environment::is_hidden;
 use crate::check::server::{Election, Parsed, Server};
@@ -27,7 +27,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
             )
             .why("this storage elects no leader, and each server trusts its own cache or store")
             .seen(format!("{seen}, and the storage in {}", storage.at))
-            .mend(
+            .fix(
                 server
                     .configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text })
                     .advise("until then, run one replica, after a backup of what each has stored"),
@@ -46,27 +46,25 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
         }
         return;
     }
-    let mend = match election {
-        Election::Raft if server.is_chart_ha() => Mend::set("server.ha.replicas", enough)
+    let fix = match election {
+        Election::Raft if server.is_chart_ha() => Fix::set("server.ha.replicas", enough)
             .advise("each new server needs a node of its own, and must join and be unsealed"),
-        Election::Lock if server.is_chart_ha() => Mend::set("server.ha.replicas", enough),
-        Election::Raft => Mend::by_hand(
+        Election::Lock if server.is_chart_ha() => Fix::set("server.ha.replicas", enough),
+        Election::Raft => Fix::by_hand(
             "copy your whole configuration to server.ha.raft.config, and only then enable server.ha and \
              server.ha.raft, which read that key",
         ),
-        Election::Lock => Mend::by_hand(
+        Election::Lock => Fix::by_hand(
             "copy your whole configuration to server.ha.config, and only then enable server.ha, which reads \
              that key",
         ),
-        _ => {
-            Mend::by_hand("more servers need a storage that elects a leader, such as Raft").advise(NEW_STORE)
-        }
+        _ => Fix::by_hand("more servers need a storage that elects a leader, such as Raft").advise(NEW_STORE),
     };
     checked
         .add(Severity::Error, Code::TooFewReplicas, server.set, "Every restart of a pod is an outage")
         .why(why)
         .seen(seen)
-        .mend(mend);
+        .fix(fix);
 }
 
 /// Raft tells its members apart by their ids, and reaches them at their cluster addresses.
@@ -88,26 +86,26 @@ pub fn identity(server: &Server, checked: &mut Checked) {
     let second = Process::new(server, 1);
     let ([id, address], [second_id, second_address]) =
         (of(server.process, &server.config), of(&second, &Parsed::new(server, &second).config()));
-    let mut report = |seen: String, mend: Mend| {
+    let mut report = |seen: String, fix: Fix| {
         checked
             .add(Severity::Error, Code::SameIdentity, server.set, "The servers cannot form a cluster")
             .why("Raft takes servers with the same id or address for one")
             .seen(seen)
-            .mend(mend);
+            .fix(fix);
     };
     if id.is_some() && id == second_id {
         let advice = "save a snapshot first: a server that has data under another id must join anew, \
                       and the only voter must be recovered with peers.json";
         report(
             format!("every pod has the same `node_id` ({})", raft.at),
-            Mend::set("server.ha.raft.setNodeId", true).advise(advice),
+            Fix::set("server.ha.raft.setNodeId", true).advise(advice),
         );
     }
     if address.is_some() && address == second_address {
         let own = format!("https://$(HOSTNAME).{}:8201", server.headless_service());
         report(
             "every pod has the same cluster address".to_owned(),
-            Mend::set("server.ha.clusterAddr", own).advise(
+            Fix::set("server.ha.clusterAddr", own).advise(
                 "Raft keeps the old address of a member, until it joins anew or peers.json replaces it",
             ),
         );
@@ -169,7 +167,7 @@ pub fn joins(server: &Server, checked: &mut Checked) {
              the release",
         )
         .seen(format!("{}, and the first pod is {own} in the namespace {}", first.at, server.namespace()))
-        .mend(server.configure(first.at.path, Edit::Described { line: Some(first.at.line), text }));
+        .fix(server.configure(first.at.path, Edit::Described { line: Some(first.at.line), text }));
 }
 
 /// Whether a listener is at the address that each server tells the others. Any other host than its pod may map ports.
@@ -211,7 +209,7 @@ pub fn cluster_listener(server: &Server, checked: &mut Checked) {
         )
         .why("no listener is on the port of Raft, or only on loopback")
         .seen(format!("{}, and the servers tell each other port {port}", last.at))
-        .mend(server.configure(last.at.path, Edit::Described { line: Some(last.at.line), text }));
+        .fix(server.configure(last.at.path, Edit::Described { line: Some(last.at.line), text }));
 }
 
 /// Only the ports of network policies are judged, not their peers.
@@ -245,9 +243,9 @@ pub fn cluster_port(server: &Server, checked: &mut Checked) {
     let is_open = rules.any(|rule| items(&rule.ports).is_empty() || items(&rule.ports).iter().any(covers));
     let (Some((policy, _)), false) = (limiting.first(), is_open) else { return };
     let item = serde_json::json!({ "from": [{ "podSelector": server.spec.selector }], "ports": [{ "port": port, "protocol": "TCP" }] });
-    let mend = match name(*policy) == server.name() {
-        true => Mend::default().and(Change::Append { key: "server.networkPolicy.ingress".into(), item }),
-        false => Mend::by_hand(format!("allow this ingress to the servers: {item}")),
+    let fix = match name(*policy) == server.name() {
+        true => Fix::default().and(Change::Append { key: "server.networkPolicy.ingress".into(), item }),
+        false => Fix::by_hand(format!("allow this ingress to the servers: {item}")),
     };
     checked
         .add(
@@ -261,5 +259,5 @@ pub fn cluster_port(server: &Server, checked: &mut Checked) {
             "the NetworkPolicy {} limits their ingress, and none that was read allows port {port}",
             name(*policy)
         ))
-        .mend(mend);
+        .fix(fix);
 }

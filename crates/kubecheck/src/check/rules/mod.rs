@@ -16,7 +16,7 @@ mod upkeep;
 
 pub use probes::{equivalent_request, is_ready_when_sealed};
 
-use super::finding::{Checked, Code, Mend, Severity};
+use super::finding::{Checked, Code, Fix, Severity};
 use super::server::Server;
 
 const ALL: [fn(&Server, &mut Checked); 38] = [
@@ -69,8 +69,8 @@ pub fn apply(server: &Server, checked: &mut Checked) {
         .add(Severity::Error, Code::DevMode, server.set, "Every restart of the server loses all data")
         .why("in development mode it keeps its data in memory")
         .seen("the start command has `-dev`")
-        .mend(
-            Mend::set("server.dev.enabled", false)
+        .fix(
+            Fix::set("server.dev.enabled", false)
                 .advise("the server then begins empty, and must be initialised"),
         );
 }

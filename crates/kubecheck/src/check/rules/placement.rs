@@ -1,6 +1,6 @@
 //! On which nodes the pods and their volumes are.
 
-use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::{Election, Server};
 use crate::resources::{fulfils, items, labels, name, named, node_of, selects};
 use k8s_openapi::api::core::v1::{
@@ -59,7 +59,7 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
             }
         };
         let lost = if server.election() == Election::Raft { "the majority" } else { "every server" };
-        // The value may be a string, which Helm replaces whole, so the mend repeats the user's own rules.
+        // The value may be a string, which Helm replaces whole, so the fix repeats the user's own rules.
         return checked
             .add(
                 severity,
@@ -69,8 +69,8 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
             )
             .why("nothing keeps two servers off the same node")
             .seen(seen)
-            .mend(
-                Mend::set("server.affinity", json!(affinity))
+            .fix(
+                Fix::set("server.affinity", json!(affinity))
                     .advise(format!("this needs {} nodes that can mount the volumes", server.replicas())),
             );
     }
@@ -89,7 +89,7 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
                  in the meantime",
             )
             .seen(format!("{nodes} usable nodes for {} servers", server.replicas()))
-            .mend(Mend::by_hand("add a node before you drain one"));
+            .fix(Fix::by_hand("add a node before you drain one"));
     }
 }
 
@@ -130,7 +130,7 @@ pub fn volumes(server: &Server, checked: &mut Checked) {
                 "{} can be used on one node only",
                 bound.iter().map(|(claim, _)| *claim).collect::<Vec<_>>().join(", ")
             ))
-            .mend(Mend::by_hand(
+            .fix(Fix::by_hand(
                 "for new volumes, name a class that any node can mount in server.dataStorage.storageClass; \
                  they begin empty, so make a backup, and replace one at a time only among three or more \
                  Raft voters",

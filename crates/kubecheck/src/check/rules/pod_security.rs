@@ -1,6 +1,6 @@
 //! Whether the Pod Security Standard that the namespace enforces admits the next pod of a server.
 
-use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::Server;
 use crate::resources::{items, label, named};
 use k8s_openapi::api::core::v1::{Container, Namespace, PodSpec, SeccompProfile, Volume};
@@ -150,13 +150,13 @@ pub fn level(server: &Server, checked: &mut Checked) {
             )
             .why(format!("the namespace enforces Pod Security `{level}`, which only new pods have to meet"))
             .seen(Vec::from_iter(violations).join(", "))
-            .mend(harden(server, standard));
+            .fix(harden(server, standard));
     }
 }
 
-/// A security context in the values replaces the chart's whole, so the mend repeats what the pods have.
-fn harden(server: &Server, standard: Standard) -> Mend {
-    let (mut mend, mut pod) = (Mend::default(), server.pod_spec().clone());
+/// A security context in the values replaces the chart's whole, so the fix repeats what the pods have.
+fn harden(server: &Server, standard: Standard) -> Fix {
+    let (mut fix, mut pod) = (Fix::default(), server.pod_spec().clone());
     if standard.is_restricted {
         let shared = pod.security_context.get_or_insert_default();
         shared
@@ -167,14 +167,14 @@ fn harden(server: &Server, standard: Standard) -> Mend {
             shared.run_as_non_root = Some(true);
         }
         if pod.security_context != server.pod_spec().security_context {
-            mend = mend.and_set("server.statefulSet.securityContext.pod", json!(pod.security_context));
+            fix = fix.and_set("server.statefulSet.securityContext.pod", json!(pod.security_context));
         }
         for container in pod.containers.iter_mut().filter(|it| it.name == server.container.name) {
             let own = container.security_context.get_or_insert_default();
             own.allow_privilege_escalation = Some(false);
             own.capabilities.get_or_insert_default().drop = Some(vec!["ALL".to_owned()]);
             if container.security_context != server.container.security_context {
-                mend = mend.and_set(
+                fix = fix.and_set(
                     "server.statefulSet.securityContext.container",
                     json!(container.security_context),
                 );
@@ -182,5 +182,5 @@ fn harden(server: &Server, standard: Standard) -> Mend {
         }
     }
     let left = Vec::from_iter(standard.violations(&pod));
-    if left.is_empty() { mend } else { mend.advise(format!("change by hand: {}", left.join(", "))) }
+    if left.is_empty() { fix } else { fix.advise(format!("change by hand: {}", left.join(", "))) }
 }

@@ -1,6 +1,6 @@
 //! What each probe gets from a server in each state, and what Kubernetes then does.
 
-use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::Server;
 use k8s_openapi::api::core::v1::Probe;
 use vaultquake_model::Product;
@@ -84,7 +84,7 @@ impl<'p> Test<'p> {
     }
 
     /// The path that passes in these states and fails in those, with the user's other parameters.
-    fn mended(&self, passing: &[State], failing: &[State]) -> String {
+    fn fixed(&self, passing: &[State], failing: &[State]) -> String {
         let mut query: Vec<String> = match self {
             Self::Health(query) => query.iter().map(|it| (*it).to_owned()).collect(),
             _ => Vec::new(),
@@ -156,7 +156,7 @@ pub fn is_ready_when_sealed(server: &Server) -> bool {
     server.container.readiness_probe.as_ref().is_none_or(passes)
 }
 
-fn long_election(server: &Server, test: &Test, mend: &Mend, checked: &mut Checked) {
+fn long_election(server: &Server, test: &Test, fix: &Fix, checked: &mut Checked) {
     let failing = without_leader(server).filter(|state| test.passes(State::Standby) && !test.passes(*state));
     let Some(state) = failing else { return };
     let severity = if server.unseals_itself() == Some(false) { Severity::Error } else { Severity::Warning };
@@ -169,7 +169,7 @@ fn long_election(server: &Server, test: &Test, mend: &Mend, checked: &mut Checke
         )
         .why("since Vault 1.19 they then answer the liveness probe with 474, even with `standbyok`")
         .seen(test.describe("livenessProbe", state))
-        .mend(mend.clone());
+        .fix(fix.clone());
 }
 
 fn stall(server: &Server, probe: &Probe, test: &Test, checked: &mut Checked) {
@@ -190,18 +190,18 @@ fn stall(server: &Server, probe: &Probe, test: &Test, checked: &mut Checked) {
             )
             .why("the liveness probe takes a slow disk or a busy processor for a dead server")
             .seen(format!("livenessProbe: failureThreshold {failures}, with one probe in {period_s} s"))
-            .mend(Mend::set("server.livenessProbe.failureThreshold", (2 * STALL_MIN_S).div_ceil(period_s)));
+            .fix(Fix::set("server.livenessProbe.failureThreshold", (2 * STALL_MIN_S).div_ceil(period_s)));
     }
 }
 
 /// A stricter readiness probe must not hide the servers from each other.
-fn with_names_kept(server: &Server, mend: Mend) -> Mend {
+fn with_names_kept(server: &Server, fix: Fix) -> Fix {
     let name = server.headless_service();
     let spec = server.service(name).and_then(|service| service.spec.as_ref());
     if server.replicas() < 2 || spec.is_none_or(|spec| spec.publish_not_ready_addresses == Some(true)) {
-        return mend;
+        return fix;
     }
-    mend.advise(format!(
+    fix.advise(format!(
         "first let a headless service {name} publish addresses that are not ready, \
          or sealed pods lose their names"
     ))
@@ -255,7 +255,7 @@ fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut C
         .add(Severity::Error, Code::ProbeNeverPasses, server.set, effect)
         .why("the probe fails even for the leader")
         .seen(seen)
-        .mend(Mend::by_hand(advice));
+        .fix(Fix::by_hand(advice));
     None
 }
 
@@ -265,7 +265,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         let Some(test) = understood(server, name, probe, checked) else { continue };
         let standbys = standby_states(server);
         // The standby comes first also for a single server, which may get company.
-        let path = test.mended(
+        let path = test.fixed(
             &[
                 &[State::Standby][..],
                 &standbys,
@@ -275,14 +275,14 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
             .concat(),
             &[],
         );
-        let mend = match (name, &test) {
-            ("livenessProbe", Test::Health(_)) => Mend::set("server.livenessProbe.path", path),
-            ("livenessProbe", _) => Mend::set("server.livenessProbe.path", path)
+        let fix = match (name, &test) {
+            ("livenessProbe", Test::Health(_)) => Fix::set("server.livenessProbe.path", path),
+            ("livenessProbe", _) => Fix::set("server.livenessProbe.path", path)
                 .and_set("server.livenessProbe.execCommand", Vec::<String>::new()),
-            _ => Mend::by_hand(format!("let the {name} request {path}")),
+            _ => Fix::by_hand(format!("let the {name} request {path}")),
         };
         if name == "livenessProbe" {
-            long_election(server, &test, &mend, checked);
+            long_election(server, &test, &fix, checked);
             stall(server, probe, &test, checked);
         }
         if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
@@ -303,7 +303,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
                     state.parameters().2.unwrap_or_default()
                 ))
                 .seen(test.describe(name, state))
-                .mend(mend.clone());
+                .fix(fix.clone());
         }
         let Some(state) =
             [State::Sealed, State::Uninitialised].into_iter().find(|state| !test.passes(*state))
@@ -329,7 +329,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
             .add(severity, Code::LivenessOfSealed, server.set, format!("{what} is restarted again and again"))
             .why(format!("the probe takes it for a dead one, and {why}"))
             .seen(test.describe(name, state))
-            .mend(mend);
+            .fix(fix);
     }
 }
 
@@ -345,14 +345,13 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
             )
             .why("without a readiness probe, every pod that runs counts as ready")
             .seen(format!("the container {} has no {NAME}", server.container_name()))
-            .mend(with_names_kept(server, Mend::set("server.readinessProbe.enabled", true)));
+            .fix(with_names_kept(server, Fix::set("server.readinessProbe.enabled", true)));
     };
     let Some(test) = understood(server, NAME, probe, checked) else { return };
     let (standbys, unusable) = (standby_states(server), [State::Sealed, State::Uninitialised]);
     // Where pods start in order, a first one that is not ready without a leader would wait for the others for ever.
     let usable = [&standbys, without_leader(server).as_slice()].concat();
-    let mend =
-        with_names_kept(server, Mend::set("server.readinessProbe.path", test.mended(&usable, &unusable)));
+    let fix = with_names_kept(server, Fix::set("server.readinessProbe.path", test.fixed(&usable, &unusable)));
     if let Some(state) = unusable.into_iter().find(|state| test.passes(*state)) {
         let who = if state == State::Sealed { "A sealed server" } else { "A server that is not initialised" };
         let (severity, why) = match server.replicas() {
@@ -370,8 +369,8 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
             .add(severity, Code::ReadyWhenSealed, server.set, format!("{who} counts as ready"))
             .why(why)
             .seen(test.describe(NAME, state))
-            .mend(
-                mend.clone().advise(
+            .fix(
+                fix.clone().advise(
                     "`helm install --wait` then waits until the servers are initialised and unsealed",
                 ),
             );
@@ -390,6 +389,6 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
                  them",
             )
             .seen(test.describe(NAME, state))
-            .mend(mend);
+            .fix(fix);
     }
 }

@@ -1,6 +1,6 @@
 //! What the next pod of a server requests, and whether limit ranges and quotas admit that.
 
-use crate::check::finding::{Change, Checked, Code, Mend, Severity};
+use crate::check::finding::{Change, Checked, Code, Fix, Severity};
 use crate::check::server::Server;
 use crate::resources::{items, name, number};
 use k8s_openapi::api::core::v1::{Container, LimitRange, LimitRangeItem, PodSpec, ResourceQuota};
@@ -131,7 +131,7 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                     .add(Severity::Error, Code::LimitRange, range, REFUSED)
                     .why(format!("for {resource}, the LimitRange {} makes {who} need {rule}", name(range)))
                     .seen(format!("its request is {}, and its limit {}", show(request), show(limit)))
-                    .mend(Mend::by_hand(format!("change {resource} in {place}, or the LimitRange")));
+                    .fix(Fix::by_hand(format!("change {resource} in {place}, or the LimitRange")));
             }
         }
     }
@@ -230,7 +230,7 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
                     name(quota)
                 ))
                 .seen(seen)
-                .mend(Mend::by_hand(advice));
+                .fix(Fix::by_hand(advice));
         }
     }
 }
@@ -244,7 +244,7 @@ pub fn memory_limit(server: &Server, checked: &mut Checked) {
         .add(Severity::Warning, Code::SmallMemoryLimit, server.set, "A busy server can be killed")
         .why("its memory limit leaves it almost no room")
         .seen(format!("the container {} is limited to {}", server.container_name(), shown("memory", limit)))
-        .mend(Mend::by_hand(
+        .fix(Fix::by_hand(
             "raise the memory limit in server.resources well above what the servers use at their peak",
         ));
 }
@@ -261,8 +261,8 @@ pub fn resources(server: &Server, checked: &mut Checked) {
             )
             .why("pods without a request come first when a node needs memory back")
             .seen(format!("the container {name} requests no memory"))
-            .mend(
-                Mend::set("server.resources.requests.memory", "256Mi")
+            .fix(
+                Fix::set("server.resources.requests.memory", "256Mi")
                     .advise("request more if yours uses more"),
             );
     }
@@ -277,9 +277,9 @@ pub fn resources(server: &Server, checked: &mut Checked) {
     {
         return;
     }
-    let mend = match in_map(&own.requests, "cpu") {
-        Some(_) => Mend::default(),
-        None => Mend::set("server.resources.requests.cpu", limit.0.as_str()),
+    let fix = match in_map(&own.requests, "cpu") {
+        Some(_) => Fix::default(),
+        None => Fix::set("server.resources.requests.cpu", limit.0.as_str()),
     };
     checked
         .add(
@@ -290,8 +290,8 @@ pub fn resources(server: &Server, checked: &mut Checked) {
         )
         .why("a server that has used up its processor time waits for more, heartbeats included")
         .seen(format!("the container {name} has a cpu limit of {}", limit.0))
-        .mend(
-            mend.and(Change::Remove { key: "server.resources.limits.cpu".into() })
+        .fix(
+            fix.and(Change::Remove { key: "server.resources.limits.cpu".into() })
                 .advise("keep it if a quota demands it"),
         );
 }

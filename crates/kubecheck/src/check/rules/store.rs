@@ -1,6 +1,6 @@
 //! Where the data of a server that stores it itself really lies.
 
-use crate::check::finding::{Checked, Code, Edit, Mend, Severity};
+use crate::check::finding::{Checked, Code, Edit, Fix, Severity};
 use crate::check::process::environment::is_hidden;
 use crate::check::process::mounts::{Mounted, absolute, is_claimed, mounted};
 use crate::check::server::Server;
@@ -41,7 +41,7 @@ pub fn location(server: &Server, checked: &mut Checked) {
         )
         .why("it stores its data itself, and not on a volume that it can write and that outlives the pod")
         .seen(seen)
-        .mend(give_volume(server, &path));
+        .fix(give_volume(server, &path));
 }
 
 /// The charts use it whenever `ha` is on and `raft` is not, whatever `server.ha.raft.config` says.
@@ -58,30 +58,30 @@ pub fn default_consul(server: &Server, checked: &mut Checked) {
     }
 }
 
-fn give_volume(server: &Server, path: &str) -> Mend {
+fn give_volume(server: &Server, path: &str) -> Fix {
     let mounts = items(&server.container.volume_mounts);
     if let Some(own) = mounts.iter().find(|it| absolute(server, &it.mount_path).starts_with(path)) {
         let advice = format!(
             "take the mount {} out of server.volumeMounts, and use server.dataStorage for {path}",
             own.name
         );
-        return Mend::by_hand(advice).advise(SAVE_FIRST);
+        return Fix::by_hand(advice).advise(SAVE_FIRST);
     }
-    let mend = Mend::set("server.dataStorage.mountPath", path);
+    let fix = Fix::set("server.dataStorage.mountPath", path);
     if is_claimed(server, "data") {
-        return mend.advise(SAVE_FIRST);
+        return fix.advise(SAVE_FIRST);
     }
-    let mend = mend.and_set("server.dataStorage.enabled", true).advise(SAVE_FIRST);
-    let mend = mend.advise(
+    let fix = fix.and_set("server.dataStorage.enabled", true).advise(SAVE_FIRST);
+    let fix = fix.advise(
         "an installed StatefulSet takes no new volume, so delete it with --cascade=orphan before `helm \
          upgrade`",
     );
     match server.is_chart_ha() {
-        true => mend.advise(
+        true => fix.advise(
             "the chart claims the volume only with server.ha.raft.enabled, and then reads \
              server.ha.raft.config",
         ),
-        false => mend,
+        false => fix,
     }
 }
 
@@ -94,12 +94,12 @@ fn retention(server: &Server, checked: &mut Checked) {
     let deleting = Vec::from_iter(cases.iter().filter(|(_, action, ..)| action.as_deref() == Some("Delete")));
     let Some((field, _, event, owner)) = deleting.first() else { return };
     let key = |field: &str| format!("server.persistentVolumeClaimRetentionPolicy.{field}");
-    let mend = Mend::set(&key(field), "Retain");
+    let fix = Fix::set(&key(field), "Retain");
     checked
         .add(Severity::Warning, Code::VolumesDeleted, server.set, format!("{event} deletes the store"))
         .why(format!("the claims of its volumes are deleted together with {owner}"))
         .seen(format!("persistentVolumeClaimRetentionPolicy has {field}: Delete"))
-        .mend(deleting[1..].iter().fold(mend, |mend, (other, ..)| mend.and_set(&key(other), "Retain")));
+        .fix(deleting[1..].iter().fold(fix, |fix, (other, ..)| fix.and_set(&key(other), "Retain")));
 }
 
 fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Mounted, checked: &mut Checked) {
@@ -118,7 +118,7 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
                 )
                 .why("Vault does not make the folder of its store")
                 .seen(format!("the store is at {path}, and the volume at {}", place.mount.mount_path))
-                .mend(
+                .fix(
                     server
                         .configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text })
                         .advise(
@@ -129,7 +129,7 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
         }
         return;
     };
-    let mend = Mend::by_hand(format!(
+    let fix = Fix::by_hand(format!(
         "give each pod its own volume with server.dataStorage, in place of {}",
         volume.name
     ));
@@ -143,7 +143,7 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
             )
             .why("its store is a folder of the node")
             .seen(format!("{path} is on the hostPath volume {}", volume.name))
-            .mend(mend.advise(SAVE_FIRST));
+            .fix(fix.advise(SAVE_FIRST));
     } else if volume.persistent_volume_claim.is_none() && volume.nfs.is_none() {
         checked.unknown.push(format!("whether the volume {} outlives its pod", volume.name));
     } else if server.replicas() > 1
@@ -157,6 +157,6 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
                  corrupted by one",
             )
             .seen(format!("{path} is on the volume {}, which is the same for every pod", volume.name))
-            .mend(mend.advise(SAVE_FIRST));
+            .fix(fix.advise(SAVE_FIRST));
     }
 }

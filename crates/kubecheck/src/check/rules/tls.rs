@@ -1,6 +1,6 @@
 //! Whether the listener, the probes and the clients agree on TLS, and whether its files are there.
 
-use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::process::environment::is_hidden;
 use crate::check::server::Server;
 use crate::resources::items;
@@ -49,11 +49,11 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
     let (listener, scheme) = if has_tls { ("TLS", "http") } else { ("no TLS", "https") };
     // The charts name the port by their switch.
     let is_by_switch = items(&server.container.ports).iter().any(|port| port.name.as_deref() == Some(scheme));
-    let mend = match (is_by_switch, has_tls) {
-        (true, true) => Mend::set("global.tlsDisable", false),
-        (true, false) => Mend::set("global.tlsDisable", true)
+    let fix = match (is_by_switch, has_tls) {
+        (true, true) => Fix::set("global.tlsDisable", false),
+        (true, false) => Fix::set("global.tlsDisable", true)
             .advise("or, if you meant to have TLS, give the listener a certificate and remove `tls_disable`"),
-        (false, _) => Mend::by_hand(format!(
+        (false, _) => Fix::by_hand(format!(
             "replace {scheme}:// in the addresses that you have set, such as in server.extraEnvironmentVars \
              and server.ha.apiAddr"
         )),
@@ -71,7 +71,7 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
              restarted",
         )
         .seen(format!("the listener has {listener}, and they use {scheme}"))
-        .mend(mend);
+        .fix(fix);
 }
 
 pub fn files(server: &Server, checked: &mut Checked) {
@@ -87,7 +87,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
                 .add(Severity::Error, Code::FileNotMounted, server.set, what)
                 .why("a file of TLS is on none of the container's volumes")
                 .seen(missing.join(", "))
-                .mend(Mend::by_hand(
+                .fix(Fix::by_hand(
                     "correct the path, or mount the Secret there with server.volumes and server.volumeMounts",
                 ));
         }

@@ -1,6 +1,6 @@
 //! What works at first and fails months later, because nothing tells the server to reopen its files.
 
-use crate::check::finding::{Checked, Code, Mend, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::process::mounts::{is_claimed, mounted};
 use crate::check::server::Server;
 use crate::resources::items;
@@ -66,7 +66,7 @@ pub fn certificates(server: &Server, checked: &mut Checked) {
              the outage",
         )
         .seen(format!("{path} {}", seen.join(", and ")))
-        .mend(Mend::by_hand(advice.join("; ")));
+        .fix(Fix::by_hand(advice.join("; ")));
 }
 
 pub fn audit_volume(server: &Server, checked: &mut Checked) {
@@ -93,7 +93,7 @@ pub fn audit_volume(server: &Server, checked: &mut Checked) {
         )
         .why("a server never rotates its audit file, and serves nothing that it cannot log")
         .seen(format!("no other container mounts the volume {} at {}", mount.name, mount.mount_path))
-        .mend(Mend::by_hand(
+        .fix(Fix::by_hand(
             "let one of server.extraContainers rotate the file and send SIGHUP, with shareProcessNamespace; \
              a device that logs to stdout needs neither",
         ));
@@ -119,6 +119,6 @@ pub fn image_capability(server: &Server, checked: &mut Checked) {
                  (hashicorp/vault#31977; read, not run)",
             )
             .seen(format!("the image is {image}, and the container does not add IPC_LOCK"))
-            .mend(Mend::set("server.image.tag", "2.0.2"));
+            .fix(Fix::set("server.image.tag", "2.0.2"));
     }
 }

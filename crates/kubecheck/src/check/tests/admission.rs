@@ -36,9 +36,9 @@ fn pod_security_is_judged_by_level_and_version() {
             "",
         ),
     ]);
-    let mend = checked(&[(END, &restricted), init]).findings.remove(0).mend;
-    assert_eq!(mend.values().unwrap()["server"]["statefulSet"]["securityContext"]["pod"]["fsGroup"], 1000);
-    assert!(mend.advice.unwrap().contains("allowPrivilegeEscalation in a"));
+    let fix = checked(&[(END, &restricted), init]).findings.remove(0).fix;
+    assert_eq!(fix.values().unwrap()["server"]["statefulSet"]["securityContext"]["pod"]["fsGroup"], 1000);
+    assert!(fix.advice.unwrap().contains("allowPrivilegeEscalation in a"));
 }
 
 #[test]
@@ -72,6 +72,6 @@ fn quotas_and_limit_ranges_are_judged_with_their_defaults() {
         (&[(END, &range("Pod, max: { memory: 2Gi }"))], "outage limit-range"),
     ]);
     let cpu = (REQUESTS, "limits: { memory: 1Gi, cpu: 1 }");
-    assert!(mend(&checked(&[cpu])).contains("remove server.resources.limits.cpu"));
+    assert!(fix(&checked(&[cpu])).contains("remove server.resources.limits.cpu"));
     assert_eq!(checked(&[cpu, (END, &quota("{ limits.cpu: 4 }"))]).findings, []);
 }

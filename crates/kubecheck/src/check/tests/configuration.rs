@@ -7,7 +7,7 @@ fn the_rules_of_check_apply_to_the_release_of_the_image() {
     let outside = format!("{}{SEAL}", JOIN.trim_start());
     let found = checked(&[(JOIN, ""), (SEAL, &outside.replace('\n', "\n    "))]);
     assert_eq!(problems(&found), "risk misplaced");
-    assert_eq!(mend(&found), "in server.ha.raft.config, move `retry_join` into `storage \"raft\"`");
+    assert_eq!(fix(&found), "in server.ha.raft.config, move `retry_join` into `storage \"raft\"`");
 
     let appended = format!("{REGISTRATION}\n    disable_mlock = true");
     let twice = |tag| checked_text(&as_vault(&[(REGISTRATION, &appended)], tag));
@@ -16,19 +16,19 @@ fn the_rules_of_check_apply_to_the_release_of_the_image() {
     {
         assert_eq!(problems(&twice(tag)), format!("{severity} set-twice"), "{tag}");
     }
-    assert!(mend(&twice("1.21.4")).starts_with("remove `disable_mlock` from server.ha.raft.config"));
+    assert!(fix(&twice("1.21.4")).starts_with("remove `disable_mlock` from server.ha.raft.config"));
     assert_eq!(problems(&checked_text(&as_vault(&[], "1.21.1-ent.hsm"))), "outage no-licence");
     expect_unknown(&checked_text(&as_vault(&[], "latest")), "the server's version");
 }
 
 #[test]
-fn json_is_parsed_and_mended_as_json() {
+fn json_is_parsed_and_fixed_as_json() {
     let hcl = &SOUND[SOUND.find("disable_mlock").unwrap()..SOUND.find("\n---").unwrap()];
     let json = r#"{ "listener": { "tcp": { "address": "[::]:8200", "tls_disable": true } }, "storage": { "raft": { "path": "/openbao/data" } }, "seal": { "transit": { "key_name": "a" } }, "service_registration": { "kubernetes": {} } }"#;
     let found = checked(&[(hcl, json)]);
     assert_eq!(problems(&found), "risk no-retry-join");
     assert!(
-        mend(&found).contains(r#"{ "leader_api_addr": "http://openbao-2.openbao-internal:8200" }"#),
+        fix(&found).contains(r#"{ "leader_api_addr": "http://openbao-2.openbao-internal:8200" }"#),
         "{found:?}"
     );
 }
@@ -180,7 +180,7 @@ fn the_store_must_lie_on_a_volume_of_its_own() {
     };
     assert_eq!([below("cp "), below("mkdir /vault/data/raft; cp ")], ["outage store-folder-missing", ""]);
     assert!(
-        mend(&checked(&[path("path = \"/data\"")]))
+        fix(&checked(&[path("path = \"/data\"")]))
             .starts_with("server: { dataStorage: { mountPath: /data } }")
     );
 }

@@ -1,6 +1,6 @@
 //! The injector, certificates, the audit volume, and advice for other charts.
 
-use super::{END, Edit, TWO, as_vault, checked, checked_text, expect, mend, problems};
+use super::{END, Edit, TWO, as_vault, checked, checked_text, expect, fix, problems};
 
 const INJECTOR: Edit = (
     END,
@@ -76,7 +76,7 @@ fn the_image_that_needs_a_capability_is_found() {
 
 #[test]
 fn another_chart_gets_advice_in_terms_of_the_manifests() {
-    let advice = mend(&checked(&[TWO, ("component: server, ", "")]));
+    let advice = fix(&checked(&[TWO, ("component: server, ", "")]));
     assert!(
         advice.contains("set spec.replicas of the StatefulSet: 3") && !advice.contains("server."),
         "{advice}"

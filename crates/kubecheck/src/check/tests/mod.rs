@@ -76,8 +76,8 @@ fn expect(cases: &[(&[Edit], &str)]) {
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-fn mend(checked: &Checked) -> String {
-    checked.findings[0].mend.to_string()
+fn fix(checked: &Checked) -> String {
+    checked.findings[0].fix.to_string()
 }
 
 #[track_caller]
@@ -150,7 +150,7 @@ fn drains_and_updates_are_judged() {
         (&[("Seconds: 10", "Seconds: 5"), ("sleep 5 && kill $(pidof bao)", "kill 1; sleep 9")], ""),
         (&[TWO], "outage too-few-replicas, outage budget-too-large"),
     ]);
-    let own = checked(&[("podAntiAffinity:", "podAffinity:")]).findings[0].mend.values().unwrap();
+    let own = checked(&[("podAntiAffinity:", "podAffinity:")]).findings[0].fix.values().unwrap();
     assert_eq!(own["server"]["affinity"].as_object().unwrap().len(), 2, "the user's own rules are kept");
 }
 
@@ -173,17 +173,17 @@ fn a_spread_counts_if_it_keeps_a_majority_off_each_node() {
 }
 
 #[test]
-fn a_majority_matters_only_to_raft_and_no_mend_changes_the_storage() {
+fn a_majority_matters_only_to_raft_and_no_fix_changes_the_storage() {
     let consul = |more: &[Edit]| checked_text(&as_vault(&[&CONSUL, more].concat(), "1.21.4"));
     assert_eq!(problems(&consul(&[TWO, ("type: OnDelete", "type: RollingUpdate")])), "");
     assert_eq!(problems(&consul(&[("maxUnavailable: 1", "maxUnavailable: 2")])), "");
     let alone = consul(&[("replicas: 3", "replicas: 1")]);
-    assert_eq!(mend(&alone), "server: { ha: { replicas: 2 } }");
+    assert_eq!(fix(&alone), "server: { ha: { replicas: 2 } }");
     let file = consul(&[("\"consul\"", "\"file\""), (REGISTRATION, "")]);
     assert!(problems(&file).contains("outage no-leader-election"), "{file:?}");
     let standalone = consul(&[("\"consul\"", "\"file\""), ("replicas: 3", "replicas: 1")]);
     let few = standalone.findings.iter().find(|it| it.code.name() == "too-few-replicas").unwrap();
-    assert!(few.mend.changes.is_empty() && few.mend.to_string().contains("begins empty"), "{few:?}");
+    assert!(few.fix.changes.is_empty() && few.fix.to_string().contains("begins empty"), "{few:?}");
 }
 
 #[test]
@@ -210,7 +210,7 @@ fn what_only_a_running_cluster_shows_is_found() {
         (&[(END, volume)], "risk volume-cannot-follow"),
     ]);
     let sealed = checked(&[(END, &pod("openbao-sealed: 'true'", "True"))]);
-    assert_eq!(mend(&sealed), "kubectl -n prod exec -it openbao-1 -- bao operator unseal");
+    assert_eq!(fix(&sealed), "kubectl -n prod exec -it openbao-1 -- bao operator unseal");
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn the_values_of_a_dependency_are_under_its_name() {
         ("Source: openbao/", "Source: platform/charts/bao/"),
         ("type: OnDelete", "type: RollingUpdate"),
     ]);
-    assert!(mend(&found).starts_with("bao: { server: { updateStrategyType: OnDelete } }"), "{found:?}");
+    assert!(fix(&found).starts_with("bao: { server: { updateStrategyType: OnDelete } }"), "{found:?}");
 }
 
 #[test]

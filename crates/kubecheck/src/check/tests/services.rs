@@ -31,21 +31,21 @@ fn somebody_must_label_the_pods_and_be_allowed_to() {
 }
 
 #[test]
-fn each_service_is_mended_by_its_own_value() {
+fn each_service_is_fixed_by_its_own_value() {
     let published = |name: &str| {
         format!(
             "kind: Service\nmetadata: {{ name: {name} }}\nspec: {{ publishNotReadyAddresses: true, \
              selector: {{ app: openbao }} }}"
         )
     };
-    assert_eq!(mend(&checked(&[(END, &published("openbao-ui"))])), "ui: { publishNotReadyAddresses: false }");
-    assert_eq!(checked(&[(END, &published("own"))]).findings[0].mend.changes, []);
+    assert_eq!(fix(&checked(&[(END, &published("openbao-ui"))])), "ui: { publishNotReadyAddresses: false }");
+    assert_eq!(checked(&[(END, &published("own"))]).findings[0].fix.changes, []);
     let found = checked(&[(
         "openbao-active: \"true\" },",
         "openbao-active: \"true\" }, publishNotReadyAddresses: true,",
     )]);
     assert_eq!(problems(&found), "outage not-ready-addresses");
-    assert_eq!(mend(&found), "server: { service: { publishNotReadyAddresses: false } }");
+    assert_eq!(fix(&found), "server: { service: { publishNotReadyAddresses: false } }");
 }
 
 #[test]
@@ -53,11 +53,11 @@ fn the_move_to_openbao_is_made_by_values() {
     let values =
         "server: { extraLabels: { vault-active: \"true\" }, service: { publishNotReadyAddresses: false } }";
     let before = checked_text(&as_vault(&[], "1.21.4"));
-    assert!(problems(&before).is_empty() && mend(&before).starts_with(values), "{before:?}");
+    assert!(problems(&before).is_empty() && fix(&before).starts_with(values), "{before:?}");
     let moved = as_vault(&[], "2.7.2").replace("hashicorp/vault", "quay.io/openbao/openbao");
     let found = checked_text(&moved);
     assert_eq!(problems(&found), ["outage labels-of-the-other-product"; 2].join(", "));
-    assert!(mend(&found).starts_with(values), "{found:?}");
+    assert!(fix(&found).starts_with(values), "{found:?}");
     assert_eq!(problems(&checked_text(&moved.replace("component: server", "vault-active: 'true'"))), "");
 }
 
@@ -101,15 +101,15 @@ fn probes_are_judged_by_what_each_state_responds() {
     let by_hand = checked(&[(READINESS, &alive("health?activecode=204&standbyok=true")), (SEAL, "")]);
     assert_eq!(problems(&by_hand), "outage liveness-of-sealed, risk unsealed-by-hand");
     assert!(
-        mend(&by_hand).contains("?activecode=204&standbyok=true&sealedcode=204&uninitcode=204\""),
+        fix(&by_hand).contains("?activecode=204&standbyok=true&sealedcode=204&uninitcode=204\""),
         "{by_hand:?}"
     );
     let found = checked(&[(READINESS, &ready(&format!("{lenient}&perfstandbyok=true")))]);
-    assert!(mend(&found).contains("?standbyok=true&perfstandbyok=true\""), "{found:?}");
+    assert!(fix(&found).contains("?standbyok=true&perfstandbyok=true\""), "{found:?}");
     let enterprise = checked_text(&as_vault(&[(READINESS, &alive(lenient))], "1.18.1-ent"));
     assert!(
         problems(&enterprise) == "risk liveness-of-standby"
-            && mend(&enterprise).contains("perfstandbyok=true")
+            && fix(&enterprise).contains("perfstandbyok=true")
     );
     expect_unknown(&checked(&[("bao status]", "bao status || true]")]), "when the readinessProbe passes");
 }
@@ -154,7 +154,7 @@ fn listener_probes_and_clients_must_agree() {
         (&[(END, &policy("8200"))], "outage cluster-port-denied"),
         (&[(END, &policy("8200, endPort: 8201"))], ""),
     ]);
-    assert_eq!(mend(&checked(&with_tls[..4])), "global: { tlsDisable: false }");
+    assert_eq!(fix(&checked(&with_tls[..4])), "global: { tlsDisable: false }");
 }
 
 #[test]
@@ -189,7 +189,7 @@ fn a_liveness_probe_must_bear_an_election_and_a_stall() {
     };
     let found = check("", "", "1.19.0");
     assert_eq!(problems(&found), "risk liveness-without-leader");
-    assert!(mend(&found).contains("&uninitcode=204&haunhealthycode=204"), "{found:?}");
+    assert!(fix(&found).contains("&uninitcode=204&haunhealthycode=204"), "{found:?}");
     assert_eq!(problems(&check("&haunhealthycode=204", "", "1.19.0")), "");
     assert_eq!(problems(&check("", "", "1.18.5")), "");
     assert_eq!(problems(&check("", "periodSeconds: 5", "1.18.5")), "risk liveness-too-tight");
@@ -199,6 +199,6 @@ fn a_liveness_probe_must_bear_an_election_and_a_stall() {
 #[test]
 fn a_stricter_readiness_probe_lets_the_cluster_form() {
     let lax = (READINESS, "readinessProbe: { tcpSocket: { port: 8200 } }");
-    let advice = mend(&checked_text(&as_vault(&[lax, ("publishNotReadyAddresses: true,", "")], "1.21.4")));
+    let advice = fix(&checked_text(&as_vault(&[lax, ("publishNotReadyAddresses: true,", "")], "1.21.4")));
     assert!(advice.contains("haunhealthycode=204") && advice.contains("lose their names"), "{advice}");
 }

@@ -1,11 +1,11 @@
-//! What mends a finding, as data. Helm merges mappings, but replaces a list or a string whole. So a mend sets single values,
+//! What fixes a finding, as data. Helm merges mappings, but replaces a list or a string whole. So a fix sets single values,
 //! and describes an edit where it must change a list or the server's configuration.
 
 use serde_json::{Value, json};
 use std::fmt;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Mend {
+pub struct Fix {
     pub changes: Vec<Change>,
     /// What a person has to do or to know beside the changes.
     pub advice: Option<String>,
@@ -54,7 +54,7 @@ pub enum Edit {
     },
 }
 
-impl Mend {
+impl Fix {
     pub fn set(key: &str, value: impl Into<Value>) -> Self {
         Self::default().and_set(key, value)
     }
@@ -132,7 +132,7 @@ impl Change {
     }
 }
 
-impl fmt::Display for Mend {
+impl fmt::Display for Fix {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let values = self.values().and_then(|values| values.as_object().cloned()).unwrap_or_default();
         let mut lines: Vec<String> =
@@ -204,9 +204,9 @@ mod tests {
             {},
             1
         ]);
-        let mend =
-            Mend::set("server.a", words).and_set("server.b.c", false).and_set("ui.d", json!({ "on": [] }));
-        let read: Value = serde_saphyr::from_str(&mend.clone().advise("take care").to_string()).unwrap();
-        assert_eq!(Some(read), mend.values());
+        let fix =
+            Fix::set("server.a", words).and_set("server.b.c", false).and_set("ui.d", json!({ "on": [] }));
+        let read: Value = serde_saphyr::from_str(&fix.clone().advise("take care").to_string()).unwrap();
+        assert_eq!(Some(read), fix.values());
     }
 }
