@@ -162,7 +162,8 @@ mod tests {
         for (warning, is_partial) in [("a store is down", true), ("PromQL info: no counter", false)] {
             let body = json!({ "status": "success", "data": [], "warnings": [warning] });
             let server = Scripted::start(move |_, _| Some((200, body.clone()))).await;
-            let prometheus = Prometheus::new(&server.endpoint.url, None, None, None).unwrap();
+            let prometheus =
+                Prometheus::new(&format!("{}/v1", server.endpoint.url), None, None, None).unwrap();
             prometheus.labels("up", 0, 1).await.unwrap();
             assert_eq!(prometheus.was_partial(), is_partial);
         }
