@@ -43,7 +43,12 @@ impl Root {
     /// The innermost folder that is not named after a tool.
     pub fn name(&self) -> String {
         let mut names = self.0.iter().map(|name| name.to_string_lossy().into_owned());
-        names.rfind(|name| !words(name).iter().all(|word| is_in(TOOLS, word))).unwrap_or_default()
+        names.rfind(|name| !names_tool(name)).unwrap_or_default()
+    }
+
+    /// The name of the folder itself, by which `--deployment` also finds the only deployment.
+    pub fn alias(&self) -> String {
+        words(&self.0.file_name().unwrap_or_default().to_string_lossy()).join("-")
     }
 
     pub fn locate(&self, path: &Path) -> Location {
@@ -77,6 +82,10 @@ impl Location {
     pub fn environment(&self) -> Option<&'static str> {
         environment_in(self.environment_part()?)
     }
+}
+
+pub fn names_tool(name: &str) -> bool {
+    words(name).iter().all(|word| is_in(TOOLS, word))
 }
 
 pub fn environment_in(name: &str) -> Option<&'static str> {

@@ -146,6 +146,10 @@ pub fn survey_with(
 
     let (clusters, failures) = all_clusters(deployed, &files, &scopes, &root, record)?;
     let mut deployments = assemble_all(clusters, &failures, &files, &scopes, &root, &tree, record)?;
+    deployments
+        .iter_mut()
+        .filter(|deployment| !deployment.is_example)
+        .for_each(|deployment| deployment.aliases.push(root.alias()));
     deployments.sort_by(|a, b| a.name.cmp(&b.name));
     let listed: BTreeSet<_> = deployments.iter().flat_map(Deployment::listed_paths).collect();
     let ignored = files.into_iter().map(|file| file.path).filter(|path| !listed.contains(path)).collect();
@@ -242,11 +246,11 @@ fn assemble_all(
         }
     }
     let mut sites: Vec<&Site> = clusters.iter().map(|cluster| &cluster.site).collect();
-    let mut names = share::names(&sites, &root.name());
+    let mut names = share::names(&sites, &root.name(), files);
     // Examples do not change the name of the only real deployment.
     if let [only] = Vec::from_iter((0..sites.len()).filter(|index| !clusters[*index].deployed.is_example))[..]
     {
-        let alone = share::names(&[sites[only]], &root.name()).remove(0);
+        let alone = share::names(&[sites[only]], &root.name(), files).remove(0);
         if !names.contains(&alone) {
             names[only] = alone;
         }

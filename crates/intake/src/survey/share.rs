@@ -1,7 +1,8 @@
 //! Names the deployments, and decides to which of them each other file belongs.
 
 use super::clusters::Site;
-use crate::location::{Location, words};
+use super::recognise::File;
+use crate::location::{Location, names_tool, words};
 
 /// Such words do not tell one deployment from another.
 const COMMON_WORDS: &str = "vault openbao bao server config configs conf etc d templates template files \
@@ -9,7 +10,7 @@ const COMMON_WORDS: &str = "vault openbao bao server config configs conf etc d t
                             compose";
 
 /// A unique name for each site: the shortest of its environment, its folders and its file that no other site has.
-pub fn names(sites: &[&Site], root_name: &str) -> Vec<String> {
+pub fn names(sites: &[&Site], root_name: &str, files: &[File]) -> Vec<String> {
     if let [only] = sites {
         let own = only.variables_of.as_deref().or(only.environment()).unwrap_or(root_name);
         return vec![Some(words(own).join("-")).filter(|name| !name.is_empty()).unwrap_or("default".into())];
@@ -27,7 +28,11 @@ pub fn names(sites: &[&Site], root_name: &str) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for own in &choices {
         let is_unique = |(rank, name): &(usize, &String)| {
-            !name.is_empty() && choices.iter().filter(|other| other[*rank] == **name).count() == 1
+            // The name of a tool is the last resort, unless a sheet of facts already uses it.
+            let is_wanted = !names_tool(name) || files.iter().any(|file| is_sheet_of(&file.location, name));
+            is_wanted
+                && !name.is_empty()
+                && choices.iter().filter(|other| other[*rank] == **name).count() == 1
         };
         let name = own
             .iter()

@@ -72,13 +72,15 @@ fn only_files_that_could_change_a_fact_are_asked_about() {
 
 #[test]
 fn a_deployment_is_not_named_after_the_folder_of_a_tool() {
-    assert_eq!(one(&[("shop/k8s/argo-cd/vault.hcl", &sound())]).name, "shop");
+    let deployment = one(&[("shop/k8s/argo-cd/vault.hcl", &sound())]);
+    assert!(deployment.name == "shop" && deployment.aliases.contains(&"argo-cd".to_owned()));
 }
 
 #[test]
 fn a_chart_ignores_the_keys_of_later_versions() {
     let values = "server: { ha: { enabled: true, raft: { enabled: true } } }\n\
-                  serverTelemetry: { serviceMonitor: { enabled: true, matchLabels: { vault-internal: 'true' } } }";
+                  serverTelemetry: { serviceMonitor: { enabled: true, matchLabels: { vault-internal: 'true' } }, \
+                  prometheusRules: { enabled: true, rules: [{ alert: A, expr: vault_core_unsealed == 0 }] } }";
     for (version, is_ignored) in [("0.31.0", true), ("0.32.0", false)] {
         let script = format!("helm install vault hashicorp/vault --version {version} -f values.yaml");
         let deployment = one(&[("install.sh", &script), ("values.yaml", values)]);

@@ -157,7 +157,8 @@ fn may_be_values<'f>(file: &File, files: &'f Files<'f>) -> bool {
         && chart_of(file, files).is_none_or(|chart| has_units(chart, files))
 }
 
-/// Other charts have some of the keys too. Beside `vault/values.yaml`, this keeps `vault/prod.yaml` and drops `consul/values.yaml`.
+/// Other charts have some of the keys too. Beside `vault/values.yaml`, this keeps `vault/prod.yaml` and drops
+/// `consul/values.yaml`.
 fn without_other_charts<'f>(mut all: Vec<Bare<'f>>, servers: &[Server]) -> Vec<Bare<'f>> {
     let keys = ["server.ha.raft", "server.ha.config", "server.standalone.config", "global.tlsDisable"];
     let certain = all
