@@ -350,7 +350,7 @@ mod tests {
     fn a_violation_is_accepted_only_as_named_also_when_its_run_is_replayed() {
         let accepted = AcceptFile::parse(FILE).unwrap().violations;
         let server = |version: &str| Server { product: "openbao".into(), version: version.into() };
-        assert_eq!(accepted[0].versions, ["only 2.7.2"]);
+        assert_eq!(["2.7.2", "2.7.3"].map(|it| accepted[0].applies_to(&server(it))), [true, false]);
         assert!(!accepted[0].concerns(&server("2.7.2")), "later releases would inherit it");
         let fits = |code, text: &str| accepted[0].describes(&Violation::new(code, text.into(), vec![]));
         assert!(fits(ViolationCode::StaleRead, "key 1") && !fits(ViolationCode::StaleRead, "key 2"));

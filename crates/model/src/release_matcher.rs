@@ -68,6 +68,12 @@ impl<'s> ReleaseMatcher<'s> {
 }
 
 impl Server {
+    /// Whether a version of an entry names this server with [`ONLY`].
+    #[doc(hidden)]
+    pub fn is_only(&self, product: &str, version: &str) -> bool {
+        version.strip_prefix(ONLY).is_some_and(|version| self.is_release(product, version))
+    }
+
     /// The listed server whose entries this one inherits. `listed` are the product and version of all entries of a
     /// file. `None` if this one is listed itself, or is neither newer than all nor a later release of a listed series.
     pub fn inherits_from<'a>(&self, listed: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Server> {

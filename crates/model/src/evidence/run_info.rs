@@ -212,7 +212,13 @@ impl NodeRoleFilter {
 pub const PRODUCTS: [&str; 2] = [Product::OpenBao.name(), Product::Vault.name()];
 
 impl KnownFinding {
+    /// Whether the finding names this server in any way.
+    pub fn applies_to(&self, server: &Server) -> bool {
+        self.concerns(server) || self.versions.iter().any(|version| server.is_only(&self.server, version))
+    }
+
     /// Each product and version that the entry names.
+    #[doc(hidden)]
     pub fn releases(&self) -> impl Iterator<Item = (&str, &str)> {
         self.versions.iter().map(|version| (self.server.as_str(), version.as_str()))
     }
