@@ -195,5 +195,7 @@ pub fn nearest(name: &str, candidates: impl IntoIterator<Item = &'static str>) -
 
 /// Whether one slip of the keyboard turns one name into the other.
 pub fn is_near_miss(one: &str, other: &str) -> bool {
-    one.len().max(other.len()) < 256 && strsim::osa_distance(one, other) == 1
+    one.chars().count().abs_diff(other.chars().count()) <= 1
+        && one.len() < 256
+        && strsim::osa_distance(one, other) == 1
 }

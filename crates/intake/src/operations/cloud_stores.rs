@@ -3,17 +3,26 @@
 use crate::Placed;
 use crate::operation_notes::RecoveryNotes;
 use crate::terraform::{Resource, Stack, Value};
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_rules::details::{Bucket, Expiry, GRACE_DAYS, KmsKey};
 
 const ALARMS: [&str; 5] =
     ["_metric_alarm", "_alert_policy", "_metric_alert", "_rules_alert", "datadog_monitor"];
+/// The arguments by which a resource names the one that it configures, with the kind of that one.
+const LINKS: [(&str, &str); 4] = [
+    ("bucket", "aws_s3_bucket"),
+    ("storage_account_id", "azurerm_storage_account"),
+    ("target_key_id", "aws_kms_key"),
+    ("primary_key_arn", "aws_kms_key"),
+];
 /// The options and variables by which a seal names its key, in lower case.
 const KEY_OPTIONS: [&str; 4] = ["kms_key_id", "seal_key_id", "crypto_key", "key_name"];
 
 pub(super) fn read(stack: &Stack, notes: &mut RecoveryNotes) {
+    let around = Surroundings::of(stack);
     for resource in stack.resources.iter().filter(|resource| resource.doubt().is_none()) {
-        notes.buckets.extend(bucket(resource, stack));
-        notes.keys.extend(key(resource, stack));
+        notes.buckets.extend(bucket(resource, &around));
+        notes.keys.extend(key(resource, &around, stack));
         if ALARMS.iter().any(|kind| resource.kind.contains(kind)) {
             let values = &resource.values;
             let ignores_silence =
@@ -45,43 +54,79 @@ fn prevents_destroy(resource: &Resource) -> Option<bool> {
     is_on(&resource.values, "lifecycle.prevent_destroy").filter(|_| is_source)
 }
 
-/// The arguments of the resources of a kind that name this one under a key.
-fn attached<'s>(resource: &Resource, kind: &str, key: &str, stack: &'s Stack) -> Vec<&'s Value> {
-    let all = stack.resources.iter().filter(|other| other.kind == kind).map(|other| &other.values);
-    all.filter(|values| values.get(key).is_some_and(|name| resource.is_named_by(&name))).collect()
+/// What the other resources mean for each bucket and key. It is collected once, because a state can have thousands of those.
+#[derive(Default)]
+struct Surroundings<'s> {
+    /// The resources that configure another one, by its address.
+    attached: BTreeMap<&'s str, Vec<&'s Resource>>,
+    regions: BTreeSet<String>,
+    locations: BTreeSet<String>,
+    copies_buckets: bool,
+    denies_key_deletion: bool,
+    /// The addresses of the resources whose attributes go into the option for a seal's key.
+    given_to_seal: BTreeSet<&'s str>,
 }
 
-fn bucket(resource: &Resource, stack: &Stack) -> Option<Bucket> {
+impl<'s> Surroundings<'s> {
+    fn of(stack: &'s Stack) -> Self {
+        let mut all = Self::default();
+        for resource @ Resource { kind, values, .. } in &stack.resources {
+            for (argument, owner) in LINKS {
+                for owner in values.get(argument).iter().flat_map(|name| stack.named_by(name, owner)) {
+                    all.attached.entry(&owner.address).or_default().push(resource);
+                }
+            }
+            all.regions.extend(values.text_at("region"));
+            all.locations.extend(values.text_at("location"));
+            all.copies_buckets |=
+                ["transfer_job", "object_replication", "backup_plan"].iter().any(|end| kind.ends_with(end));
+            if kind.contains("policy") || kind == "aws_kms_key" {
+                let text = values.to_json().to_string();
+                all.denies_key_deletion |= text.contains("Deny") && text.contains("ScheduleKeyDeletion");
+            }
+            for (before, address) in
+                values.parts().into_iter().filter_map(Value::rendered).flat_map(|text| &text.attributes)
+            {
+                if !before.contains('#')
+                    && KEY_OPTIONS.iter().any(|option| before.to_lowercase().contains(option))
+                {
+                    all.given_to_seal.insert(address);
+                }
+            }
+        }
+        all
+    }
+
+    fn attached(&self, owner: &Resource, kind: &str) -> Vec<&'s Value> {
+        let all = self.attached.get(&*owner.address).into_iter().flatten().copied();
+        all.filter(|other| other.kind == kind).map(|other| &other.values).collect()
+    }
+}
+
+fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
     let Resource { values, place, .. } = resource;
     let leaves_region = match resource.kind.as_str() {
         "aws_s3_bucket" => values.get("provider").or(values.get("region")).is_none().then_some(false),
         "google_storage_bucket" => values.text_at("location").and_then(|location| {
-            let is_shared =
-                |other: &Resource| other.values.text_at("region") == Some(location.to_lowercase());
             if location.contains('-') {
-                stack.resources.iter().any(is_shared).then_some(false)
+                around.regions.contains(&location.to_lowercase()).then_some(false)
             } else {
                 Some(true)
             }
         }),
         "azurerm_storage_account" => values.text_at("account_replication_type").and_then(|kind| {
-            let mut locations = stack.resources.iter().filter_map(|other| other.values.text_at("location"));
-            let is_beside = locations.all(|other| Some(other) == values.text_at("location"));
+            let is_beside = around.locations.iter().eq(&values.text_at("location"));
             if kind.contains('G') { Some(true) } else { is_beside.then_some(false) }
         }),
         _ => return None,
     };
-    let of_aws = |part: &str| attached(resource, &format!("aws_s3_bucket_{part}"), "bucket", stack);
+    let of_aws = |part: &str| around.attached(resource, &format!("aws_s3_bucket_{part}"));
     let is_copied = !of_aws("replication_configuration").is_empty()
         || values.get("replication_configuration").is_some()
-        || stack.resources.iter().any(|other| {
-            ["transfer_job", "object_replication", "backup_plan"]
-                .iter()
-                .any(|kind| other.kind.ends_with(kind))
-        });
+        || around.copies_buckets;
     let mut rules = values.all("lifecycle_rule");
     rules.extend(of_aws("lifecycle_configuration").iter().flat_map(|own| own.all("rule")));
-    let of_azure = attached(resource, "azurerm_storage_management_policy", "storage_account_id", stack);
+    let of_azure = around.attached(resource, "azurerm_storage_management_policy");
     rules.extend(of_azure.iter().flat_map(|own| own.all("rule")));
     let name = values.text_at("bucket").or(values.text_at("name"));
     let is_versioned = |own: &&Value| {
@@ -128,25 +173,21 @@ fn expiry(rule: &Value) -> Option<Expiry> {
     Some(Expiry { prefix: prefix.filter(|_| is_modelled), days })
 }
 
-fn key(resource: &Resource, stack: &Stack) -> Option<KmsKey> {
+fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsKey> {
     let values = &resource.values;
     let parent = |argument, kind| stack.follow(&values.get(argument)?, kind);
     let (mut names, mut addresses) = (Vec::new(), vec![&resource.address]);
     names.extend(["name", "key_id", "arn"].iter().filter_map(|key| values.text_at(key)));
     let (seal, leaves_region, has_other_protection, grace_days) = match resource.kind.as_str() {
         "aws_kms_key" => {
-            for alias in attached(resource, "aws_kms_alias", "target_key_id", stack) {
+            for alias in around.attached(resource, "aws_kms_alias") {
                 names.extend(alias.text_at("name"));
                 addresses.extend(&alias.references);
             }
-            let has_replica = !attached(resource, "aws_kms_replica_key", "primary_key_arn", stack).is_empty();
+            let has_replica = !around.attached(resource, "aws_kms_replica_key").is_empty();
             let leaves = is_on(values, "multi_region").filter(|is_multi| *is_multi == has_replica);
-            let denies = |other: &Resource| {
-                let text = other.values.to_json().to_string();
-                text.contains("Deny") && text.contains("ScheduleKeyDeletion")
-            };
             let days = values.get("deletion_window_in_days").and_then(|days| days.parsed());
-            ("awskms", leaves, (!stack.resources.iter().any(denies)).then_some(false), days)
+            ("awskms", leaves, (!around.denies_key_deletion).then_some(false), days)
         }
         "google_kms_crypto_key" => {
             let location = parent("key_ring", "key_ring").and_then(|ring| ring.text_at("location"));
@@ -162,12 +203,7 @@ fn key(resource: &Resource, stack: &Stack) -> Option<KmsKey> {
         _ => return None,
     };
     let words = format!("{} {names:?} {:?}", resource.address, values.text_at("description"));
-    let texts = stack.resources.iter().flat_map(|other| other.values.parts()).filter_map(Value::rendered);
-    let is_referred_to = texts.flat_map(|text| &text.attributes).any(|(before, address)| {
-        addresses.contains(&address)
-            && !before.contains('#')
-            && KEY_OPTIONS.iter().any(|option| before.to_lowercase().contains(option))
-    });
+    let is_referred_to = addresses.into_iter().any(|address| around.given_to_seal.contains(&**address));
     Some(KmsKey {
         seal,
         address: resource.address.to_string(),
