@@ -51,6 +51,8 @@ pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Opt
         {
             Path::new(folder).join(file.map_or(UNKNOWN, file_name)).display().to_string()
         }
+        // An unknown name may have folders.
+        Some((_, name)) if name.ends_with(UNKNOWN) => format!("{name}/"),
         other => other.map_or(UNKNOWN, |(_, name)| name).to_owned(),
     };
     let value = Upload {

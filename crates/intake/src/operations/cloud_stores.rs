@@ -61,7 +61,9 @@ struct Surroundings<'s> {
     attached: BTreeMap<&'s str, Vec<&'s Resource>>,
     regions: BTreeSet<String>,
     locations: BTreeSet<String>,
-    copies_buckets: bool,
+    /// The addresses of what a job for copies names, and whether one selects by tags or patterns.
+    copied: BTreeSet<&'s str>,
+    copies_any_bucket: bool,
     denies_key_deletion: bool,
     /// The addresses of the resources whose attributes go into the option for a seal's key.
     given_to_seal: BTreeSet<&'s str>,
@@ -78,12 +80,16 @@ impl<'s> Surroundings<'s> {
             }
             all.regions.extend(values.text_at("region"));
             all.locations.extend(values.text_at("location"));
-            all.copies_buckets |=
-                ["transfer_job", "object_replication", "backup_plan"].iter().any(|end| kind.ends_with(end));
-            if kind.contains("policy") || kind == "aws_kms_key" {
-                let text = values.to_json().to_string();
-                all.denies_key_deletion |= text.contains("Deny") && text.contains("ScheduleKeyDeletion");
+            if ["transfer_job", "object_replication", "backup_selection"]
+                .iter()
+                .any(|end| kind.ends_with(end))
+            {
+                let named = values.parts().into_iter().flat_map(|part| stack.named_by(part, ""));
+                all.copied.extend(named.map(|bucket| &*bucket.address));
+                all.copies_any_bucket |=
+                    values.get("selection_tag").is_some() || values.to_json().to_string().contains('*');
             }
+            all.denies_key_deletion |= kind.contains("policy") && denies_deletion(values);
             for (before, address) in
                 values.parts().into_iter().filter_map(Value::rendered).flat_map(|text| &text.attributes)
             {
@@ -101,6 +107,11 @@ impl<'s> Surroundings<'s> {
         let all = self.attached.get(&*owner.address).into_iter().flatten().copied();
         all.filter(|other| other.kind == kind).map(|other| &other.values).collect()
     }
+}
+
+fn denies_deletion(policy: &Value) -> bool {
+    let text = policy.to_json().to_string();
+    text.contains("Deny") && text.contains("ScheduleKeyDeletion")
 }
 
 fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
@@ -123,7 +134,8 @@ fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
     let of_aws = |part: &str| around.attached(resource, &format!("aws_s3_bucket_{part}"));
     let is_copied = !of_aws("replication_configuration").is_empty()
         || values.get("replication_configuration").is_some()
-        || around.copies_buckets;
+        || around.copies_any_bucket
+        || around.copied.contains(&*resource.address);
     let mut rules = values.all("lifecycle_rule");
     rules.extend(of_aws("lifecycle_configuration").iter().flat_map(|own| own.all("rule")));
     let of_azure = around.attached(resource, "azurerm_storage_management_policy");
@@ -181,13 +193,15 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
     let (seal, leaves_region, has_other_protection, grace_days) = match resource.kind.as_str() {
         "aws_kms_key" => {
             for alias in around.attached(resource, "aws_kms_alias") {
-                names.extend(alias.text_at("name"));
+                names.extend(alias.text_at("name").filter(|_| alias.any_doubt().is_none()));
                 addresses.extend(&alias.references);
             }
             let has_replica = !around.attached(resource, "aws_kms_replica_key").is_empty();
             let leaves = is_on(values, "multi_region").filter(|is_multi| *is_multi == has_replica);
+            let may_deny = around.denies_key_deletion
+                || values.get("policy").is_some_and(|policy| denies_deletion(&policy));
             let days = values.get("deletion_window_in_days").and_then(|days| days.parsed());
-            ("awskms", leaves, (!around.denies_key_deletion).then_some(false), days)
+            ("awskms", leaves, (!may_deny).then_some(false), days)
         }
         "google_kms_crypto_key" => {
             let location = parent("key_ring", "key_ring").and_then(|ring| ring.text_at("location"));

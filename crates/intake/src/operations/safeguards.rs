@@ -8,7 +8,7 @@ use crate::running::api_place;
 use crate::shell::has_gap;
 use crate::{Deployment, Fact, FileRole, Placed, Safeguard, Source, Tree, rules};
 use vaultquake_rules::Uncertain;
-use vaultquake_rules::details::{BackupJob, Bucket, Kept, KmsKey, Upload};
+use vaultquake_rules::details::{BRIEF_DAYS, BackupJob, Bucket, Kept, KmsKey, Upload};
 
 const CLOUD_SEALS: [&str; 5] = ["awskms", "gcpckms", "azurekeyvault", "ocikms", "alicloudkms"];
 const REMOTE_MOUNTS: [&str; 11] = [
@@ -93,9 +93,12 @@ fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncerta
     let mut guess = None;
     for source in tree.sources().filter(|source| uses(source, &REMOTE_MOUNTS)) {
         let code = source.code_if_it_has(&REMOTE_MOUNTS);
-        if code.lines().any(|line| has_word(line, &REMOTE_MOUNTS) && names_folder(line)) {
+        let mut mounts = code.lines().filter(|line| has_word(line, &REMOTE_MOUNTS));
+        let mut units = code.lines().filter(|line| line.starts_with("Where="));
+        if mounts.clone().any(names_folder) || units.any(names_folder) {
             return None;
         } else if names_folder(&code)
+            || mounts.any(|line| line.contains(['$', '{']))
             || source.file == place.file
             || folders.first().is_none_or(|folder| has_gap(folder))
         {
@@ -141,7 +144,7 @@ fn expiry<'b>(object: &str, bucket: &'b Bucket) -> Option<(&'b Placed<u32>, bool
         Some(prefix) if !has_unknown_folder || !prefix.starts_with(known) => None,
         _ => Some((&rule.days, false)),
     });
-    rules.min_by_key(|(days, is_certain)| (days.value, !is_certain))
+    rules.min_by_key(|(days, is_certain)| (days.value > BRIEF_DAYS, !is_certain, days.value))
 }
 
 /// No drill makes the metric of such an alert, so that it works is a guess.

@@ -36,6 +36,10 @@ const SEVERAL_COMMANDS: Schedule = Schedule::Never {
     why: "systemd refuses several `ExecStart` in a service of this type",
     advice: "Set `Type=oneshot`, and check the unit with `systemd-analyze verify`.",
 };
+const RESTARTED_ONESHOT: Schedule = Schedule::Never {
+    why: "systemd refuses this `Restart` in a service of `Type=oneshot`",
+    advice: "Remove `Restart`, and check the unit with `systemd-analyze verify`.",
+};
 const NO_SHELL: Schedule = Schedule::Never {
     why: "systemd passes the shell's syntax in its command on as arguments, and replaces `%s` by a path",
     advice: "Move the command into a script.",
@@ -91,6 +95,10 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
         && service.text("Service.Type").is_none_or(|kind| kind != "oneshot" && !has_gap(kind))
     {
         SEVERAL_COMMANDS
+    } else if service.text("Service.Type") == Some("oneshot")
+        && matches!(service.text("Service.Restart"), Some("always" | "on-success"))
+    {
+        RESTARTED_ONESHOT
     } else if service
         .command_lines()
         .any(|line| needs_shell(&line.value) && line.value.contains("snapshot save"))

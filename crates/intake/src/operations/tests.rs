@@ -142,6 +142,7 @@ fn a_schedule_that_never_fires_is_no_backup_and_says_why() {
     for (timer, service, why) in [
         ("OnUnitActiveSec=1h", "", "the first one"),
         ("OnBootSec=1h", "", "only once"),
+        ("OnCalendar=daily", "\nType=oneshot\nRestart=always", "this `Restart`"),
         ("OnCalendar=daily", "\nExecStart=/bin/true", "several `ExecStart`"),
         ("OnCalendar=*-*-* */6:00", "", "does not accept"),
         ("OnCalendar=daily", "\nRemainAfterExit=yes", "stays active"),

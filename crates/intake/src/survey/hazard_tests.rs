@@ -37,6 +37,7 @@ fn each_weakness_on_a_cloud_adds_its_finding() {
             ["= 90", "= 50", ""],
             ["days = 30", "days = 1", "backup-kept-briefly"],
             ["prefix = \"scratch/\"", "object_size_greater_than = 9", "backup-kept-briefly?"],
+            ["kept/raft/", "kept/$(cat /etc/name)", "backup-kept-briefly?"],
             ["export VAULT_TOKEN", "", "backup-loses-access"],
             ["euo pipefail\nVAULT_TOKEN=$(cat /etc/token)\nexport", "a\nVAULT_TOKEN=a\necho", ""],
             ["-recovery-shares=5", "> /opt/vault/init.json", "no-spare-share"],

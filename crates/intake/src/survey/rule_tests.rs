@@ -28,7 +28,8 @@ const DEFAULTS: [(&str, &str); 7] = [
     ("\"aws_kms_key\" \"unseal\" {", "\ndeletion_window_in_days = 30"),
     ("  rule {", "\nstatus = \"Enabled\""),
 ];
-const UNRELATED: [(&str, &str); 4] = [
+const UNRELATED: [(&str, &str); 5] = [
+    ("database.tf", "resource \"aws_backup_plan\" \"shop\" { name = \"shop\" }\n"),
     ("Makefile", "all:\n\tgo mod tidy\n"),
     ("shop/build.sh", "#!/bin/sh\nping -c1 shop && make post_install_hook\n"),
     (

@@ -5,6 +5,8 @@ use crate::{Place, Placed};
 use std::path::PathBuf;
 use vaultquake_model::Span;
 
+/// A deletion on a Friday is noticed later than this.
+pub const BRIEF_DAYS: u32 = 3;
 /// The default of AWS and of Google for [`KmsKey::grace_days`].
 pub const GRACE_DAYS: u32 = 30;
 

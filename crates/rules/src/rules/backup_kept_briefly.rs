@@ -11,8 +11,6 @@ pub const RULE: Rule = Rule {
     checks: &[Check::One(check)],
 };
 
-const BRIEF_DAYS: u32 = 3;
-
 fn check(context: &Context) -> Option<Finding> {
     let of_bucket = || {
         context.backup_bucket().filter(|bucket| !bucket.keeps_versions && !bucket.is_copied)?;
