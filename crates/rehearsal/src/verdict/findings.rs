@@ -306,7 +306,10 @@ fn steps(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
     let is_cut_off = facts.broken_off.as_ref().is_some_and(|end| end.by != Cause::Server);
     for step in report.steps.iter().filter(|step| step.stage == CopyStage::Upgrade) {
         let node = &step.node;
-        if step.back_ms.is_none() && is_cut_off {
+        let is_undecided = report.load.as_ref().is_some_and(|load| load.verdict == Inconclusive);
+        if step.back_ms.is_none() && step.from == step.to && step.last_words.is_empty() && is_undecided {
+            found.add(Inconclusive, format!("The step of {node} did not take effect."), "Rehearse again.");
+        } else if step.back_ms.is_none() && is_cut_off {
             let what = format!("The rehearsal ended before {node} was back on {}.", step.to);
             found.add(Inconclusive, what, "Rehearse again.");
         } else if step.back_ms.is_none() {

@@ -157,6 +157,16 @@ fn a_node_that_nobody_waited_for_is_no_failure() {
 }
 
 #[test]
+fn a_step_that_left_the_old_version_in_an_undecided_run_is_no_failure() {
+    let mut facts = copy_facts();
+    facts.after = None;
+    facts.load = Some(vaultquake_model::CopyLoad { verdict: Verdict::Inconclusive, said: "overload".into() });
+    let step = facts.steps.last_mut().unwrap();
+    (step.back_ms, step.to) = (None, step.from.clone());
+    assert_eq!(judge(&facts, false).verdict, Verdict::Inconclusive);
+}
+
+#[test]
 fn what_could_not_be_read_is_not_gone() {
     let mut facts = copy_facts();
     let after = facts.after.as_mut().unwrap();
