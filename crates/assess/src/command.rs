@@ -77,6 +77,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let places = options.jobs.map_or_else(|| Places::of_this_machine(planned.plan.weight), Places::at_most);
     let outline = page::Outline {
         variant: &planned,
+        old_facts: old.as_ref().map(|old| old.facts.sheet()),
         ignored: ignored.len(),
         server: &servers[0],
         at_once: places.now,

@@ -27,6 +27,8 @@ const FILES_SHOWN_BRIEFLY: usize = 5;
 pub struct Outline<'o> {
     pub variant: &'o Variant,
     pub options: &'o AssessOptions,
+    /// The facts of the files that `--against` names.
+    pub old_facts: Option<Vec<vaultquake_intake::SheetRow>>,
     /// The number of files of no known kind.
     pub ignored: usize,
     pub server: &'o str,
@@ -60,8 +62,7 @@ impl Outline<'_> {
             section("Your promises and rates", self.promises()),
             section("What more files would add", missing(deployment)),
         ];
-        let of_drills = plan.assumptions.iter().filter(|_| self.is_verbose);
-        let hint = "With -v: the files, each unknown loss, and what the drills assume and leave out.";
+        let hint = "With -v: the files, each unknown loss, and the drills that are not needed.";
         let text = group![
             self.title(),
             section(&format!("{source}, and not tried"), risks.iter().map(risk).chain(no_risk)),
@@ -70,13 +71,22 @@ impl Outline<'_> {
             (!deployment.not_understood.is_empty()).then(|| Main
                 .titled(facts::NOT_UNDERSTOOD, facts::not_understood(&deployment.not_understood, shown))),
             self.is_verbose.then_some(details),
+            section("Changed from the old files", self.changed_facts()),
             section("Growth", self.growth.clone()),
-            section("Assumed", of_drills.chain(&deployment.assumptions).cloned()),
+            section("Assumed", plan.assumptions.iter().chain(&deployment.assumptions).cloned()),
             self.drills(),
             self.questions(),
             (!self.is_verbose).then(|| group![Block::Gap, Normal.text(hint)]),
         ];
         terminal::render(&text, colour)
+    }
+
+    fn changed_facts(&self) -> impl Iterator<Item = String> {
+        let rows = self.old_facts.iter().flatten().zip(self.variant.deployment.facts.sheet());
+        rows.filter(|(old, new)| old.value != new.value).map(|(old, new)| {
+            let [from, to] = [&old.value, &new.value].map(|value| value.as_deref().unwrap_or("unknown"));
+            format!("{}: from {from} to {to}", new.fact.describe().label)
+        })
     }
 
     pub fn json(&self, risks: &[Risk]) -> Value {
