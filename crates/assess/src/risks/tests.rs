@@ -129,7 +129,7 @@ fn a_group_that_replaces_its_machines_needs_their_voters_removed() {
 }
 
 #[test]
-fn the_token_of_a_transit_seal_must_be_periodic() {
+fn the_token_of_a_transit_seal_must_be_a_periodic_orphan() {
     let found = |options: &str| {
         let seal = "seal \"transit\" {\naddress = \"https://kms\"\nkey_name = \"prod\"\n}\n";
         let script = format!(
@@ -139,7 +139,7 @@ fn the_token_of_a_transit_seal_must_be_periodic() {
         harm(Code::SealTokenExpires, &[RAFT, ("seal.hcl", seal), ("setup.sh", &script)]).is_some()
     };
     assert_eq!(
-        ["-policy unseal -policy=a", "-policy=unseal -period=24h", "-policy=a"].map(found),
+        ["-policy unseal -policy=a", "-policy=unseal -orphan -period=24h", "-policy=a"].map(found),
         [true, false, false]
     );
 }

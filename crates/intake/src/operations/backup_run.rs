@@ -5,6 +5,7 @@ use crate::Placed;
 use crate::operation_notes::Upload;
 use crate::shell::{Certainty, Command, UNKNOWN, file_name, has_gap, option};
 use std::path::Path;
+use vaultquake_input::shell::DATE;
 use vaultquake_rules::details::JobFlaws;
 
 const ENCRYPTERS: [&str; 8] = ["gpg", "age", "openssl", "sops", "restic", "borg", "kopia", "duplicity"];
@@ -52,7 +53,7 @@ pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Opt
             Path::new(folder).join(file.map_or(UNKNOWN, file_name)).display().to_string()
         }
         // An unknown name may have folders.
-        Some((_, name)) if name.ends_with(UNKNOWN) => format!("{name}/"),
+        Some((_, name)) if has_gap(&file_name(name).replace(DATE, "")) => format!("{name}/"),
         other => other.map_or(UNKNOWN, |(_, name)| name).to_owned(),
     };
     let value = Upload {

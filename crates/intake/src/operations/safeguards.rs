@@ -189,8 +189,11 @@ fn link_key(Deployment { facts, operations, .. }: &mut Deployment, setting: &Set
         |key: &&KmsKey| key.names.iter().any(|name| name == wanted || wanted.ends_with(&format!(":{name}")));
     let linked =
         only(keys.clone().filter(has_name)).or_else(|| only(keys.clone().filter(|key| key.is_referred_to)));
-    let has_other_alias =
-        |key: &KmsKey| wanted.starts_with("alias/") && !has_gap(wanted) && !key.names.is_empty();
+    let has_other_alias = |key: &KmsKey| {
+        wanted.starts_with("alias/")
+            && !has_gap(wanted)
+            && key.names.iter().any(|name| name.starts_with("alias/") && !name.contains("seal"))
+    };
     let key = linked.or_else(|| only(keys.filter(|key| key.is_named_for_seal && !has_other_alias(key))))?;
     for (safeguard, holds) in
         [(Safeguard::KeyOffRegion, key.leaves_region), (Safeguard::KeyProtected, key.is_protected)]
