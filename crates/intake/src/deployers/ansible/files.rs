@@ -11,6 +11,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use vaultquake_model::fits_glob;
 
 const ENDINGS: [&str; 4] = [".yml", ".yaml", ".json", ""];
 
@@ -74,7 +75,7 @@ impl<'t> Files<'t> {
             let pattern = file_name(&path).replace(GAP, "*");
             self.tree
                 .below(&folder_of(&path))
-                .filter(|source| fits(&pattern, file_name(&source.file)))
+                .filter(|source| fits_glob(&pattern, file_name(&source.file)))
                 .collect()
         };
         // A name that is nothing but a gap would fit every file of the project.
@@ -232,14 +233,6 @@ pub fn folder_of(file: &Path) -> PathBuf {
 
 pub fn file_name(path: &Path) -> &str {
     path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
-}
-
-/// In the pattern, `*` stands for any text.
-pub fn fits(pattern: &str, name: &str) -> bool {
-    let mut parts = pattern.split('*');
-    let (Some(first), Some(last)) = (parts.next(), parts.next_back()) else { return pattern == name };
-    let middle = name.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
-    middle.and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1))).is_some()
 }
 
 /// Splits at the spaces outside of quotes and braces.

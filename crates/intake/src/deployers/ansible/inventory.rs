@@ -1,6 +1,6 @@
 //! The hosts and groups of an inventory in INI or YAML, and the variables that it gives each host.
 
-use super::files::{Files, fits, folder_of, is_yaml, number, unquoted, words};
+use super::files::{Files, folder_of, is_yaml, number, unquoted, words};
 use crate::budget::{Budget, ITEM_STEPS, STEPS_MAX};
 use crate::template::GAP;
 use crate::template::jinja::{Layer, Scope, Variable, guess, unknown};
@@ -11,6 +11,7 @@ use minijinja::value::Serde;
 use regex_lite::Regex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use vaultquake_model::fits_glob;
 
 /// One name more than the budget covers.
 const RANGE_MAX: usize = STEPS_MAX / ITEM_STEPS + 1;
@@ -171,8 +172,9 @@ impl Inventory {
         let regex = term.strip_prefix('~').and_then(|pattern| Regex::new(&format!("^(?:{pattern})")).ok());
         let (pattern, slice) =
             term.trim_end_matches(']').split_once('[').filter(|_| regex.is_none()).unwrap_or((term, ":"));
-        let is_meant =
-            |name: &&String| regex.as_ref().map_or_else(|| fits(pattern, name), |regex| regex.is_match(name));
+        let is_meant = |name: &&String| {
+            regex.as_ref().map_or_else(|| fits_glob(pattern, name), |regex| regex.is_match(name))
+        };
         let of_groups = self.groups.keys().filter(is_meant).flat_map(|group| self.members(group));
         let hosts = distinct(of_groups.chain(self.hosts.keys().filter(is_meant).cloned()));
         let (first, last) = slice.split_once(':').unwrap_or((slice, slice));

@@ -1,12 +1,13 @@
 //! The keywords, arguments and options of Ansible that are modelled, or known to change no fact. Any other
 //! makes a guess of what it may affect.
 
-use super::files::{Files, fits, folder_of, options};
+use super::files::{Files, folder_of, options};
 use super::task::{Module, Task};
 use crate::Place;
 use crate::template::jinja::is_yes;
 use crate::yaml_tree::Node;
 use std::path::Path;
+use vaultquake_model::fits_glob;
 
 const KEYWORDS: &str = "name when vars tags register notify listen args loop with_* block rescue \
     always become* sudo* user remote_user port connection environment collections delegate_to delegate_facts \
@@ -33,7 +34,7 @@ const DEFAULTS: &str = "hash_behaviour=replace private_role_vars=false private_r
 const READERS: &str = "*vault *bao cat grep test [ stat ls diff *sum chmod chown chgrp restorecon echo";
 
 fn is_among(patterns: &str, name: &str) -> bool {
-    patterns.split(' ').any(|pattern| fits(pattern, name))
+    patterns.split(' ').any(|pattern| fits_glob(pattern, name))
 }
 
 /// The entries of a play, a block or a task that are no modelled keyword. A task's module is one of them.
