@@ -41,9 +41,11 @@ impl Files {
     }
 
     pub fn read(&self) -> Deployment {
-        let folder = tempfile::tempdir().unwrap();
+        // An Agent is named after its folder.
+        let parent = tempfile::tempdir().unwrap();
+        let folder = parent.path().join("shop");
         for (name, text) in &self.0 {
-            let path = folder.path().join(name);
+            let path = folder.join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, text).unwrap();
         }
@@ -51,6 +53,6 @@ impl Files {
             .0
             .get_key_value(Path::new(RECORD_FILE))
             .map(|(path, text)| Record::parse(path, text).unwrap());
-        crate::survey_with(&[folder.path().to_owned()], &[], record.as_ref()).unwrap().deployments.remove(0)
+        crate::survey_with(&[folder], &[], record.as_ref()).unwrap().deployments.remove(0)
     }
 }
