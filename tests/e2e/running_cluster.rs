@@ -119,9 +119,11 @@ impl Team {
     /// Forms a cluster of four voters, and writes a token that has only the printed policy.
     fn set_up(place: PathBuf) -> Result<Self, Failed> {
         let mut team = Self { place, runtime: tokio::runtime::Runtime::new()?, root_token: String::new() };
-        let keys = team.post(1, "sys/init", json!({ "secret_shares": 1, "secret_threshold": 1 }));
+        let keys = team.post(1, "sys/init", json!({ "secret_shares": 3, "secret_threshold": 2 }));
         team.root_token = keys["root_token"].as_str().ok_or("no root token")?.to_owned();
-        (1..=4).for_each(|node| drop(team.post(node, "sys/unseal", json!({ "key": keys["keys"][0] }))));
+        for (node, share) in (1..=4).flat_map(|node| [(node, 0), (node, 1)]) {
+            team.post(node, "sys/unseal", json!({ "key": keys["keys"][share] }));
+        }
         team.post(
             1,
             "sys/storage/raft/autopilot/configuration",
@@ -186,6 +188,7 @@ fn assesses(vault: &Path, prometheus: &Path) -> Result<(), Failed> {
     drop(nodes.remove(0));
 
     let record = team.collect(|record| record["members"][0]["is_alive"] == false);
+    assert_eq!(record["shares"], json!({ "total": 3, "threshold": 2 }));
     assert_eq!(record["roles"][0]["token_ttl"], "2h", "{record:#}");
     assert_eq!(
         [&record["history"]["restarts"], &record["history"]["incidents"][0]["event"]],
