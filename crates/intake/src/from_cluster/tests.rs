@@ -77,6 +77,9 @@ fn the_cluster_overrides_the_files_and_each_disagreement_is_named() {
         Vec::from_iter(differing.map(|finding| finding.places()[0].line))
     };
     assert_eq!(surveyed(SOUND, &[("vaultquake.yaml", "nodes: 5")]).facts.node_count(), 3);
+    let one_share = format!("{SOUND}shares: {{ total: 1, threshold: 1 }}");
+    let stale = surveyed(&one_share, &[("vaultquake.yaml", "safeguards: { spare_share: true }")]);
+    assert_eq!(stale.findings[0].code, Code::NoSpareShare);
     assert!(lines(file).is_empty());
     assert_eq!(
         lines(&file.replace("= 1", "= 2").replace("awskms", "gcpckms").replace("24h", "9h")),

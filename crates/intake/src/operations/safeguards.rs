@@ -212,12 +212,16 @@ fn read_shares(Deployment { facts, operations, running, .. }: &mut Deployment) {
     let (all, details) = (&operations.notes.recovery.initialisations, &mut operations.details);
     details.initialisation =
         all.first().filter(|first| all.iter().all(|other| other.value == first.value)).cloned();
-    let stated = facts.safeguards.get(Safeguard::SpareShare);
-    let of_sheet = stated.known().copied().zip(stated.place().cloned());
     let of_cluster = running
         .as_ref()
         .and_then(|record| record.shares.as_ref())
         .map(|shares| (shares.total > shares.threshold, api_place("sys/seal-status")));
+    if let Some((false, _)) = of_cluster {
+        // A statement can be stale, so what the cluster has told counts before it.
+        facts.safeguards.remove(Safeguard::SpareShare);
+    }
+    let stated = facts.safeguards.get(Safeguard::SpareShare);
+    let of_sheet = stated.known().copied().zip(stated.place().cloned());
     let of_script = details
         .initialisation
         .as_ref()

@@ -96,6 +96,10 @@ impl Safeguards {
         self.0.insert(safeguard, self.get(safeguard).clone().or(fact));
     }
 
+    pub fn remove(&mut self, safeguard: Safeguard) {
+        self.0.remove(&safeguard);
+    }
+
     pub fn or(mut self, other: Self) -> Self {
         other.0.into_iter().for_each(|(safeguard, fact)| self.add(safeguard, fact));
         self
