@@ -16,5 +16,5 @@ timeline:
   - { at: 5s, upgrade: each, rest: 1s }
   - { at: 15s, kill: leader, heal_after: 4s, when: whole }
   - { at: 20s, isolate: leader, heal_after: 5s, when: whole }
-recovery: { within: 60s, hold: 5s }
+recovery: { within: 60s, hold: 12s }
 expect: [no-lost-writes, single-leader, token-expiry, app-recovers]

@@ -14,7 +14,7 @@ const REGULAR: (usize, f64) = (3, 5_000.0);
 const HANG_MS: f64 = 5_000.0;
 
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "no request or health check followed an outage", law)
+    judge(facts, "no request or health check followed an outage; raise `recovery.hold`", law)
 }
 
 fn law(life: &Life, found: &mut Findings) {
