@@ -107,17 +107,23 @@ fn images_run_as_they_are(engine: &RemoteEngine) {
     let config = fs::read_to_string(run.folder.private().join("nodes/n1/server.hcl")).unwrap();
     assert!(config.contains("/openbao/plugins"));
 
-    let (container, context) = (engine.docker("create team:broken"), place("shell-form"));
-    let change = r#"ENTRYPOINT ["busybox", "sh", "-c", "entrypoint server"]"#;
-    output(engine.aim(Command::new("docker"), "commit --change").args([
-        change,
-        container.trim(),
-        "team:shell",
-    ]));
+    let container = engine.docker("create team:broken");
+    for (name, script, last_words) in [
+        ("shell-form", "entrypoint server", "unable-to-set-capabilities"),
+        ("like-a-server", "echo Error initializing secrets; exit 1", "Error initializing secrets"),
+        ("lost-file", "bao server -config=/lost.hcl", "/lost.hcl"),
+    ] {
+        let change = format!(r#"ENTRYPOINT ["busybox", "sh", "-c", "{script}"]"#);
+        output(engine.aim(Command::new("docker"), "commit --change").args([
+            &change,
+            container.trim(),
+            &format!("team:{name}"),
+        ]));
+        let run = finish(engine.run(&place(name), &long_kill(), &format!("--server image:team:{name}")));
+        run.ended.expect_code(3);
+        run.ended.expect_stderr(&[last_words]);
+    }
     engine.docker(&format!("rm {container}"));
-    let run = finish(engine.run(&context, &long_kill(), "--server image:team:shell"));
-    run.ended.expect_code(3);
-    run.ended.expect_stderr(&["unable-to-set-capabilities"]);
     assert_eq!(engine.objects(), "");
 }
 

@@ -6,23 +6,17 @@ use futures_util::StreamExt;
 use std::path::Path;
 use std::time::Duration;
 
-const TRIAL_WITHIN: Duration = Duration::from_secs(20);
-/// What a server prints that has started with another configuration than ours, or with none.
-const SERVER_WORDS: [&str; 7] = [
-    "error initializing",
-    "error configuring seal",
-    "server configuration:",
-    "error loading configuration",
-    "storage backend must be specified",
-    "no configuration files found",
-    "must specify at least one config path",
-];
+const TRIAL_WITHIN: Duration = Duration::from_secs(30);
+/// A script may start the server in the background, and fail afterwards.
+const KEEPS_RUNNING_FOR: Duration = Duration::from_secs(5);
+const USAGE: &str = " server [options]";
+const BANNER: &str = " server started! Log data will stream in below";
 
 /// What an image's own start did with the arguments `server -h`.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum StartTrial {
     PassesArguments,
-    /// It reached the server, with arguments of its own.
+    /// It started a server with arguments of its own, and kept running.
     IgnoresArguments,
     MissesServer,
 }
@@ -94,11 +88,12 @@ impl Engine {
             self.start_container(&plan.name).await.ok()?;
             let mut output = std::pin::pin!(self.output(&plan.name, true));
             loop {
-                let text = String::from_utf8_lossy(&output.next().await?.ok()?).to_lowercase();
-                if text.contains("server [options]") {
+                let text = String::from_utf8_lossy(&output.next().await?.ok()?).into_owned();
+                if text.contains(USAGE) {
                     return Some(StartTrial::PassesArguments);
-                } else if SERVER_WORDS.iter().any(|words| text.contains(words)) {
-                    return Some(StartTrial::IgnoresArguments);
+                } else if text.contains(BANNER) {
+                    let has_ended = tokio::time::timeout(KEEPS_RUNNING_FOR, output.count()).await.is_ok();
+                    return (!has_ended).then_some(StartTrial::IgnoresArguments);
                 }
             }
         };

@@ -24,8 +24,7 @@ pub(super) struct NodeImage {
     program: String,
     /// `None` if it is plain.
     config: Option<ImageConfig>,
-    /// Why the nodes start without its entrypoint and its user.
-    bypass: Option<&'static str>,
+    trial: StartTrial,
 }
 
 impl NodeImage {
@@ -36,7 +35,7 @@ impl NodeImage {
         (id, program): (&str, &str),
     ) -> Result<Self, DockerError> {
         let config = Some(engine.image_config(id).await?).filter(|config| !config.is_plain(program));
-        let mut bypass = None;
+        let mut trial = StartTrial::PassesArguments;
         if let Some(config) = &config {
             let plan = ContainerPlan {
                 name: owner.name("trial"),
@@ -48,20 +47,14 @@ impl NodeImage {
                 binds: Vec::new(),
                 network: None,
             };
-            bypass = match engine.try_start(owner, &plan).await? {
-                StartTrial::IgnoresArguments => Some("it does not pass `server -config` on"),
-                // Only root can read the files that another user's server writes.
-                StartTrial::PassesArguments if !geteuid().is_root() => {
-                    Some("this scenario needs root for that")
-                }
-                StartTrial::PassesArguments | StartTrial::MissesServer => None,
-            };
+            trial = engine.try_start(owner, &plan).await?;
         }
-        Ok(Self { id: id.to_owned(), program: program.to_owned(), config, bypass })
+        Ok(Self { id: id.to_owned(), program: program.to_owned(), config, trial })
     }
 
+    /// Only root can read the files that another user's server writes. A start that fails does so for anybody.
     fn followed(&self) -> Option<&ImageConfig> {
-        self.config.as_ref().filter(|_| self.bypass.is_none())
+        self.config.as_ref().filter(|_| geteuid().is_root() || self.trial == StartTrial::MissesServer)
     }
 
     pub fn is_plain(&self) -> bool {
@@ -75,18 +68,16 @@ impl NodeImage {
     /// `which` begins the sentence.
     pub fn remark(&self, which: &str) -> Option<String> {
         let config = self.config.as_ref()?;
-        let launcher = config.server_launcher(&self.program);
-        Some(match self.bypass {
-            // Its arguments may be secret.
-            None => format!(
-                "{which} starts with `{}` as its user {}, with IPC_LOCK, no route out, and the run's command and configuration in place of its own",
-                launcher[0],
-                if config.user.is_empty() { "root" } else { &config.user },
-            ),
-            Some(why) => format!(
-                "{which} reached its server in one trial start, but the nodes run without its entrypoint and its user, because {why}"
-            ),
-        })
+        // Its arguments may be secret.
+        let launcher = &config.server_launcher(&self.program)[0];
+        let user = if config.user.is_empty() { "root" } else { &config.user };
+        let start = match self.trial {
+StartTrial::MissesServer => format!("started no server in a trial of `{launcher}`, and the nodes start in the same way. If it only lacks its configuration, let it pass its arguments on, as `exec {} \"$@\"` does", self.program),
+_ if !self.runs_as_it_is() => "reached its server in a trial, but the nodes run without its entrypoint and its user, because this scenario needs root for that".to_owned(),
+StartTrial::IgnoresArguments => format!("started its server in a trial, but the nodes run as its user {user} without its entrypoint, which does not pass `server -config` on"),
+StartTrial::PassesArguments => format!("starts with `{launcher}` as its user {user}, with IPC_LOCK, no route out, and the run's command and configuration in place of its own"),
+};
+        Some(format!("{which} {start}"))
     }
 
     pub async fn create(
@@ -115,8 +106,10 @@ impl NodeImage {
         };
         let mut extras = Extras::default();
         if let Some(config) = self.followed() {
-            (plan.command, plan.user) = (config.server_launcher(&self.program), config.user.clone());
-
+            if self.trial != StartTrial::IgnoresArguments {
+                plan.command = config.server_launcher(&self.program);
+            }
+            plan.user = config.user.clone();
             extras.emptied = &CONFIG_FOLDERS;
         }
         plan.command.extend(["server".to_owned(), format!("-config={}", folder.config().display())]);
