@@ -51,7 +51,12 @@ impl Testbed {
                 Layout::NodeIds => Some("--node-ids"),
                 Layout::Mended => Some("--mended"),
             };
-            succeed(Command::new(SCRIPT).arg("install").arg(&self.bao).args(option));
+            let mut install = Command::new(SCRIPT);
+            install.arg("install").arg(&self.bao).args(option);
+            // Vaultquake has no part in this, and a new cluster can leave a pod unscheduled.
+            if !install.status().unwrap().success() {
+                succeed(&mut install);
+            }
             self.installed = Some(layout);
         }
     }
