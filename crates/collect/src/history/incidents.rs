@@ -137,13 +137,15 @@ pub fn history(changes: &[Change], until: i64, step: i64, voters: Voters) -> Opt
     ends.retain(|process, _| sees_all_nodes && !last.responding.contains_key(process));
     let restarts = sees_all_nodes.then_some(ends.len() as u32);
 
+    let first_complete = periods.iter().find(|period| period.responding.len() >= needed).unwrap_or(last);
     let may_hide_leader = |period: &Period| {
+        let never_scraped = usize::from(period.until <= first_complete.from);
         let runs_unseen = last_seen.iter().any(|(process, seen)| {
             let runs = process.started + UNSEALED_WITHIN_S + step < period.until && period.until < *seen;
             runs && !period.responding.contains_key(process)
         });
         period.responding.len() < period.targets.max(voters.living)
-            && (runs_unseen || period.with_role(Role::Standby).count() >= voters.quorum)
+            && (runs_unseen || period.with_role(Role::Standby).count() + never_scraped >= voters.quorum)
     };
     let Failovers { mut incidents, unobserved_s, mut doubtful_s } =
         changes_of_leader(periods, &mut ends, step, may_hide_leader)?;
@@ -319,6 +321,7 @@ mod tests {
             (["ll-----Ss", "sssssssll", "sssssssss"], 0),
             (["ll-----ss", "ss-----ll", "sssssssss"], 0),
             (["llsssssll", "sssssssss", "s       s"], 0),
+            (["ll-----Ss", "sssssssll", "--------S"], 0),
             (["llsssssll", "sssssssss", "sssssssss"], 150),
             (["ll-----Ss", "ss-----Ss", "sssssssll"], 150),
             (["llxxxxxll", "ssxxxxxss", "s-------S"], 150),
