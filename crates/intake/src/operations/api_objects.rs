@@ -65,7 +65,7 @@ pub(super) fn add_role<'t>(
     if let Some(known) = known.as_ref().filter(|known| known.place != place) {
         let without_ttl = &mut operations.details.token_ttls.roles_without;
         let has_none = without_ttl.contains(&known.place);
-        without_ttl.retain(|own| *own != known.place && (has_none || *own != place));
+        without_ttl.retain(|other| *other != known.place && (has_none || *other != place));
     }
     // Zero stands for the server's default, or for no limit.
     let span =

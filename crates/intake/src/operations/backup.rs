@@ -47,7 +47,7 @@ pub(super) fn job(command: &Command, all: &[Command], schedule: Placed<Schedule>
             .map(|value| Placed { value, place: place() }),
         file: kept.map(|value| Placed { value, place: place() }),
         never_sent: (file.is_some() && backup_run::sends_nothing(command, all)).then(place),
-        logs_in: all.iter().any(|own| own.mentions("/login") || own.mentions("-method")),
+        logs_in: all.iter().any(|command| command.mentions("/login") || command.mentions("-method")),
         upload: backup_run::upload(file, command, all),
         opens: if subject == Subject::Named { None } else { backup_run::opens(command, all) },
         flaws: backup_run::flaws(command, all),

@@ -97,8 +97,8 @@ pub(super) fn opens(save: &Command, all: &[Command]) -> Option<Placed<bool>> {
                     && !command.mentions("pub")
                     && command.has_any(&["get", "read"]))
     };
-    let is_known = |own: &Command| {
-        is_local(own) || matches!(own.program(), "aws" | "gsutil" | "gcloud" | "az" | "curl" | "scp")
+    let is_known = |command: &Command| {
+        is_local(command) || matches!(command.program(), "aws" | "gsutil" | "gcloud" | "az" | "curl" | "scp")
     };
     match all.iter().find(fetches_key) {
         Some(command) => Some(Placed { value: false, place: command.place.clone() }),
@@ -114,7 +114,7 @@ pub(super) fn flaws(save: &Command, all: &[Command]) -> JobFlaws {
     let pruning = all.iter().filter(|_| !is_copied).find_map(|command| {
         let days: u32 = option(&command.words, "-mtime")?.strip_prefix('+')?.parse().ok()?;
         let deletes =
-            command.has_any(&["-delete", "rm"]) && command.words.iter().any(|own| own.ends_with(".snap"));
+            command.has_any(&["-delete", "rm"]) && command.words.iter().any(|word| word.ends_with(".snap"));
         deletes.then(|| Placed { value: days.saturating_add(1), place: command.place.clone() })
     });
     JobFlaws {
@@ -135,6 +135,6 @@ fn ignores_status(save: &Command, all: &[Command]) -> bool {
         || save
             .later(all)
             .iter()
-            .any(|own| own.has_any(&["inspect", "tar", "gzip", "gunzip", "stat", "wc", "file"]));
+            .any(|command| command.has_any(&["inspect", "tar", "gzip", "gunzip", "stat", "wc", "file"]));
     save.program() == "curl" && !is_checked
 }

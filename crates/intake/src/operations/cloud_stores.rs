@@ -4,12 +4,14 @@ use crate::Placed;
 use crate::operation_notes::RecoveryNotes;
 use crate::terraform::{Resource, Stack, Value};
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_rules::Uncertain;
 use vaultquake_rules::details::{Bucket, Expiry, GRACE_DAYS, KmsKey};
 
 const ALARMS: [&str; 5] =
     ["_metric_alarm", "_alert_policy", "_metric_alert", "_rules_alert", "datadog_monitor"];
 /// The arguments by which a resource names the one that it configures, with the kind of that one.
-const LINKS: [(&str, &str); 4] = [
+const LINKS: [(&str, &str); 5] = [
+    ("key_id", "aws_kms_key"),
     ("bucket", "aws_s3_bucket"),
     ("storage_account_id", "azurerm_storage_account"),
     ("target_key_id", "aws_kms_key"),
@@ -29,7 +31,7 @@ pub(super) fn read(stack: &Stack, notes: &mut RecoveryNotes) {
                 values.text_at("comparison_operator").is_some_and(|test| test.starts_with("Less"))
                     && values
                         .get("treat_missing_data")
-                        .is_none_or(|own| own.text().is_some_and(|own| own != "breaching"))
+                        .is_none_or(|mode| mode.text().is_some_and(|mode| mode != "breaching"))
                     && values.get("insufficient_data_actions").or(values.get("metric_query")).is_none();
             let value =
                 !ignores_silence && is_about_backups(&format!("{} {}", resource.name, values.to_json()));
@@ -63,7 +65,7 @@ struct Surroundings<'s> {
     locations: BTreeSet<String>,
     /// The addresses of what a job for copies names, and whether one selects by tags or patterns.
     copied: BTreeSet<&'s str>,
-    copies_any_bucket: bool,
+    may_select_buckets: bool,
     denies_key_deletion: bool,
     /// The addresses of the resources whose attributes go into the option for a seal's key.
     given_to_seal: BTreeSet<&'s str>,
@@ -86,8 +88,9 @@ impl<'s> Surroundings<'s> {
             {
                 let named = values.parts().into_iter().flat_map(|part| stack.named_by(part, ""));
                 all.copied.extend(named.map(|bucket| &*bucket.address));
-                all.copies_any_bucket |=
-                    values.get("selection_tag").is_some() || values.to_json().to_string().contains('*');
+                let covers_buckets = |arn: String| arn == "*" || arn.contains(":s3:") && arn.contains('*');
+                all.may_select_buckets |= values.get("selection_tag").is_some()
+                    || values.all("resources").iter().filter_map(Value::text).any(covers_buckets);
             }
             all.denies_key_deletion |= kind.contains("policy") && denies_deletion(values);
             for (before, address) in
@@ -134,15 +137,14 @@ fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
     let of_aws = |part: &str| around.attached(resource, &format!("aws_s3_bucket_{part}"));
     let is_copied = !of_aws("replication_configuration").is_empty()
         || values.get("replication_configuration").is_some()
-        || around.copies_any_bucket
         || around.copied.contains(&*resource.address);
     let mut rules = values.all("lifecycle_rule");
-    rules.extend(of_aws("lifecycle_configuration").iter().flat_map(|own| own.all("rule")));
+    rules.extend(of_aws("lifecycle_configuration").iter().flat_map(|policy| policy.all("rule")));
     let of_azure = around.attached(resource, "azurerm_storage_management_policy");
-    rules.extend(of_azure.iter().flat_map(|own| own.all("rule")));
+    rules.extend(of_azure.iter().flat_map(|policy| policy.all("rule")));
     let name = values.text_at("bucket").or(values.text_at("name"));
-    let is_versioned = |own: &&Value| {
-        own.text_at("versioning_configuration.status").is_none_or(|status| status == "Enabled")
+    let is_versioned = |versioning: &&Value| {
+        versioning.text_at("versioning_configuration.status").is_none_or(|status| status == "Enabled")
     };
     Some(Bucket {
         is_named_for_backups: is_about_backups(&format!("{} {name:?}", resource.address))
@@ -150,6 +152,7 @@ fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
         name,
         leaves_region,
         is_copied,
+        may_be_selected: around.may_select_buckets && resource.kind == "aws_s3_bucket",
         keeps_versions: of_aws("versioning").iter().any(is_versioned)
             || ["versioning.enabled", "blob_properties.versioning_enabled"]
                 .iter()
@@ -198,10 +201,9 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
             }
             let has_replica = !around.attached(resource, "aws_kms_replica_key").is_empty();
             let leaves = is_on(values, "multi_region").filter(|is_multi| *is_multi == has_replica);
-            let may_deny = around.denies_key_deletion
-                || values.get("policy").is_some_and(|policy| denies_deletion(&policy));
+
             let days = values.get("deletion_window_in_days").and_then(|days| days.parsed());
-            ("awskms", leaves, (!may_deny).then_some(false), days)
+            ("awskms", leaves, Some(false), days)
         }
         "google_kms_crypto_key" => {
             let location = parent("key_ring", "key_ring").and_then(|ring| ring.text_at("location"));
@@ -210,15 +212,20 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
             ("gcpckms", location.map(|location| !location.contains('-')), Some(false), days)
         }
         "azurerm_key_vault_key" => {
-            let is_kept =
-                parent("key_vault_id", "key_vault").and_then(|own| is_on(&own, "purge_protection_enabled"));
+            let is_kept = parent("key_vault_id", "key_vault")
+                .and_then(|vault| is_on(&vault, "purge_protection_enabled"));
             ("azurekeyvault", None, is_kept, Some(0))
         }
         _ => return None,
     };
     let words = format!("{} {names:?} {:?}", resource.address, values.text_at("description"));
     let is_referred_to = addresses.into_iter().any(|address| around.given_to_seal.contains(&**address));
+    let policies = around.attached(resource, "aws_kms_key_policy").into_iter().chain([values]);
+    let is_denied = policies.filter_map(|holder| holder.get("policy")).any(|policy| denies_deletion(&policy));
+    let guess = (seal == "awskms" && around.denies_key_deletion)
+        .then_some("your policy against deleting keys does not cover this one");
     Some(KmsKey {
+        is_deletion_denied: Uncertain::new(is_denied, guess),
         seal,
         address: resource.address.to_string(),
         is_named_for_seal: words.to_lowercase().replace("sealed", "").contains("seal"),

@@ -126,7 +126,7 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         let kept = kept.find(|before| cuts && !before.ends_with(['\\', '{', '<']));
         let first_job = reader.operations.notes.backups.len();
         let trigger =
-            entry.calendar.map_or(Trigger::Once, |own| Trigger::Scheduled(calendar::schedule(&[own])));
+            entry.calendar.map_or(Trigger::Once, |times| Trigger::Scheduled(calendar::schedule(&[times])));
         let has_bash = source.text.lines().any(|line| line.starts_with("SHELL") && line.contains("bash"));
         let doubt = (cuts && !has_bash && !entry.command.contains("bash") && needs_bash(entry.command))
             .then_some(LACKS_BASH);

@@ -74,20 +74,24 @@ fn workload(object: &Node, reader: &mut Reader) {
         if has_several
             && is_only
             && let Some(whole) =
-                commands.iter().find_map(|own| backup::job(own, &commands, job.schedule.clone()))
+                commands.iter().find_map(|command| backup::job(command, &commands, job.schedule.clone()))
         {
             *job = BackupJob { doubt: job.doubt, is_in_container: true, ..whole };
         }
         job.file.take_if(|_| has_several);
-        let may_send = pod.list("containers").iter().any(|own| own.get("command").is_none() && has_several)
-            || pod.list("volumes").iter().any(|own| own.get("csi").or(own.get("nfs")).is_some());
+        let may_send =
+            pod.list("containers").iter().any(|container| container.get("command").is_none() && has_several)
+                || pod.list("volumes").iter().any(|volume| volume.get("csi").or(volume.get("nfs")).is_some());
         job.never_sent.take_if(|_| may_send);
         job.flaws.no_deadline = can_hang(object, pod);
         if job.file.as_ref().is_some_and(|file| !is_kept(&file.value, pod)) {
             job.doubt = Some("the job writes to no lasting volume, and no command was seen to copy the file");
         }
     }
-    let is_opaque = pod.list("containers").iter().all(|own| own.get("command").or(own.get("args")).is_none());
+    let is_opaque = pod
+        .list("containers")
+        .iter()
+        .all(|container| container.get("command").or(container.get("args")).is_none());
     if let Trigger::Scheduled(value) = trigger
         && jobs.is_empty()
         && is_opaque
@@ -109,7 +113,7 @@ fn volume<'p>(mount: &Node, pod: &'p Node) -> Option<&'p Node> {
 
 /// Whether a file outlives its pod.
 fn is_kept(file: &Path, pod: &Node) -> bool {
-    let mounts = pod.list("containers").iter().flat_map(|own| own.list("volumeMounts"));
+    let mounts = pod.list("containers").iter().flat_map(|container| container.list("volumeMounts"));
     let mut mounts = mounts.filter(|mount| {
         file.is_relative() || mount.text("mountPath").is_some_and(|path| file.starts_with(path))
     });
@@ -149,7 +153,7 @@ fn started<'m, 'n>(mut machine: Shell<'m>, command: impl Iterator<Item = &'n Nod
 fn workflow(document: &Node, reader: &mut Reader) {
     let schedules = document.list("on.schedule");
     let calendars: Vec<_> =
-        schedules.iter().filter_map(|own| Calendar::from_cron(own.text("cron")?)).collect();
+        schedules.iter().filter_map(|schedule| Calendar::from_cron(schedule.text("cron")?)).collect();
     for job in document.get("jobs").into_iter().flat_map(Node::children).filter(|_| !calendars.is_empty()) {
         let mut run = reader.machine.clone();
         for step in job.list("steps").iter().chain([job]) {

@@ -160,7 +160,7 @@ impl RotationStanza {
 
     fn per_month(&self) -> Option<f64> {
         let mut names = self.options.iter().rev().map(|words| &words[0]).take_while(|name| *name != "size");
-        names.find_map(|name| Some(PER_MONTH.iter().find(|(own, _)| own == name)?.1))
+        names.find_map(|name| Some(PER_MONTH.iter().find(|(period, _)| period == name)?.1))
     }
 }
 

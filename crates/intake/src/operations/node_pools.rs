@@ -12,7 +12,7 @@ const OF_MACHINE: &str =
 
 /// Of several pools, each may hold only a part of the servers.
 pub(super) fn read(stack: &Stack, Operations { notes, details, .. }: &mut Operations) {
-    let is_own = |own: &&Resource| POOLS.contains(&&*own.kind) && names_the_server(&own.name);
+    let is_own = |pool: &&Resource| POOLS.contains(&&*pool.kind) && names_the_server(&pool.name);
     let [Resource { values, place, .. }] = Vec::from_iter(stack.resources.iter().filter(is_own))[..] else {
         return;
     };

@@ -28,7 +28,7 @@ impl<'s> Options<'s> {
     }
 
     pub fn all(&self, key: &str) -> impl Iterator<Item = &Placed<&'s str>> {
-        self.0.iter().filter(move |(own, _)| *own == key).map(|(_, value)| value)
+        self.0.iter().filter(move |(name, _)| *name == key).map(|(_, value)| value)
     }
 
     pub fn text(&self, key: &str) -> Option<&'s str> {

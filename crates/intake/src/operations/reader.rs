@@ -188,7 +188,8 @@ impl<'r> Reader<'r> {
     }
 
     fn add_unsealer(&mut self, trigger: Trigger, doubt: Doubt, place: &Place) {
-        let program = |own: Doubt| read_unless(doubt.or(self.doubt).or(own), Unsealer::Program, place);
+        let program =
+            |of_program: Doubt| read_unless(doubt.or(self.doubt).or(of_program), Unsealer::Program, place);
         let people = |why: &str| Fact::guessed(Unsealer::People, format!("{place} unseals, but {why}"));
         let found = match trigger {
             Trigger::WithServer | Trigger::Supervised => program(None),

@@ -51,7 +51,8 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
         }
         let only_configures =
             |resource: &Resource| resource.kind.trim_start_matches("data.").starts_with("vault_");
-        let (own, others): (Vec<_>, Vec<_>) = stack.resources.iter().partition(|own| only_configures(own));
+        let (own, others): (Vec<_>, Vec<_>) =
+            stack.resources.iter().partition(|resource| only_configures(resource));
         for file in stack.files.iter().filter(|file| !own.is_empty() && paths.contains(file)) {
             if others.iter().all(|other| other.place.file != *file) {
                 reader.take(file, FileRole::Terraform);
@@ -167,7 +168,9 @@ fn database(stack: &Stack, reader: &mut Reader) {
             "azurerm_postgresql_flexible_server_configuration" => vec![values.clone()],
             _ => continue,
         };
-        let line = |own: &Value| Some(format!("{} = {}\n", own.text_at("name")?, own.text_at("value")?));
+        let line = |parameter: &Value| {
+            Some(format!("{} = {}\n", parameter.text_at("name")?, parameter.text_at("value")?))
+        };
         if names_the_server(&format!("{address} {}", values.text_at("name").unwrap_or_default()))
             && let Some(text) = parameters.iter().map(line).collect()
         {

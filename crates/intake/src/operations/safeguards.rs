@@ -126,7 +126,8 @@ fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
     };
     deployment.facts.safeguards.add(Safeguard::BackupOffRegion, leaves_region);
     let backup = &mut deployment.operations.details.backup;
-    backup.bucket = Some(Uncertain::new(bucket.clone(), guess));
+    let unselected = bucket.may_be_selected.then_some("no backup plan selects that bucket");
+    backup.bucket = Some(Uncertain::new(bucket.clone(), guess.or(unselected)));
     // The object that is kept longest counts.
     let expiries: Option<Vec<_>> = upload.objects.iter().map(|object| expiry(object, bucket)).collect();
     let (days, is_certain) = expiries?.into_iter().max_by_key(|(days, _)| days.value)?;
@@ -139,9 +140,10 @@ fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
 fn expiry<'b>(object: &str, bucket: &'b Bucket) -> Option<(&'b Placed<u32>, bool)> {
     let has_unknown_folder = object.rsplit_once('/').is_some_and(|(folder, _)| has_gap(folder));
     let known = object.split(['$', '{']).next()?;
+    let may_fill_gap = |rest: &str| has_unknown_folder || known != object && !rest.contains('/');
     let rules = bucket.expiries.iter().filter_map(|rule| match &rule.prefix {
         Some(prefix) if known.starts_with(prefix) => Some((&rule.days, true)),
-        Some(prefix) if !has_unknown_folder || !prefix.starts_with(known) => None,
+        Some(prefix) if !prefix.strip_prefix(known).is_some_and(may_fill_gap) => None,
         _ => Some((&rule.days, false)),
     });
     rules.min_by_key(|(days, is_certain)| (days.value > BRIEF_DAYS, !is_certain, days.value))

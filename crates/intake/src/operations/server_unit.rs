@@ -32,10 +32,14 @@ pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place
     let command = run.commands.iter().find(|command| mode(command) == Some(Mode::Server));
     let words = command.map_or(&[][..], |command| &command.words);
     process.set_flags(words);
-    for (name, value) in run.variables.values.iter().chain(command.iter().flat_map(|own| &own.environment)) {
+    for (name, value) in
+        run.variables.values.iter().chain(command.iter().flat_map(|command| &command.environment))
+    {
         process.set_variable(
             name,
-            &["%H", "%l", "%i", "%m"].iter().fold(value.clone(), |text, own| text.replace(own, UNKNOWN)),
+            &["%H", "%l", "%i", "%m"]
+                .iter()
+                .fold(value.clone(), |text, specifier| text.replace(specifier, UNKNOWN)),
         );
     }
     if let Some(file) = unit.get("Service.EnvironmentFile").filter(|_| run.variables.unset == Unset::Unknown)

@@ -13,14 +13,15 @@ pub(super) fn initialises(command: &Command) -> bool {
 pub(super) fn read(all: &[Command], Operations { notes, details, .. }: &mut Operations) {
     // A restore replaces the keys, and a script for Compose is seldom that of production.
     let counts = |init: &&Command| {
-        !init.mentions("compose") && !init.later(all).iter().any(|own| own.has_any(&["restore"]))
+        !init.mentions("compose") && !init.later(all).iter().any(|command| command.has_any(&["restore"]))
     };
-    if let Some(init) = all.iter().find(|own| initialises(own)).filter(counts) {
+    if let Some(init) = all.iter().find(|command| initialises(command)).filter(counts) {
         let value = Initialisation { has_spare_share: has_spare_share(init), kept: kept(init, all) };
         notes.recovery.initialisations.push(Placed { value, place: init.place.clone() });
     }
-    for write in
-        all.iter().filter(|own| own.arguments_of(&["vault", "bao"]).is_some() && own.has_any(&["write"]))
+    for write in all
+        .iter()
+        .filter(|command| command.arguments_of(&["vault", "bao"]).is_some() && command.has_any(&["write"]))
     {
         let options = write.words.iter().filter_map(|word| word.split_once('='));
         details.sightings.extend(
@@ -41,17 +42,20 @@ fn has_spare_share(init: &Command) -> Option<bool> {
 
 fn kept(init: &Command, all: &[Command]) -> Option<Kept> {
     let later = init.later(all);
-    let passes_on = |own: &Command| copies(own) || matches!(own.program(), "gpg" | "age" | "sops" | "op");
-    let has_shares =
-        |own: &&Command| ["unseal", "recovery", "-init", "init."].iter().any(|word| own.mentions(word));
+    let passes_on =
+        |command: &Command| copies(command) || matches!(command.program(), "gpg" | "age" | "sops" | "op");
+    let has_shares = |command: &&Command| {
+        ["unseal", "recovery", "-init", "init."].iter().any(|word| command.mentions(word))
+    };
     let is_removed = |file: &String| {
-        all.iter().any(|own| matches!(own.program(), "rm" | "shred" | "trap") && own.mentions(file))
+        all.iter()
+            .any(|command| matches!(command.program(), "rm" | "shred" | "trap") && command.mentions(file))
     };
     let stores = |words: &[&str]| {
         init.output.as_ref().is_none_or(is_removed)
-            && later.iter().filter(has_shares).any(|own| own.after(words).is_some())
+            && later.iter().filter(has_shares).any(|command| command.after(words).is_some())
     };
-    let uses_cloud = later.iter().any(|own| matches!(own.program(), "aws" | "gcloud" | "az"));
+    let uses_cloud = later.iter().any(|command| matches!(command.program(), "aws" | "gcloud" | "az"));
     if init.mentions("pgp-keys") || uses_cloud || later.iter().any(passes_on) {
         None
     } else if stores(&["create", "secret"]) {
@@ -66,11 +70,13 @@ fn kept(init: &Command, all: &[Command]) -> Option<Kept> {
 }
 
 fn expiring_reviewer(all: &[Command]) -> Option<Place> {
-    let write =
-        all.iter().find(|own| option(&own.words, "token_reviewer_jwt").is_some_and(|jwt| !jwt.is_empty()))?;
-    let is_bound =
-        |own: &Command| own.mentions("serviceaccount/token") || own.after(&["create", "token"]).is_some();
+    let write = all
+        .iter()
+        .find(|command| option(&command.words, "token_reviewer_jwt").is_some_and(|jwt| !jwt.is_empty()))?;
+    let is_bound = |command: &Command| {
+        command.mentions("serviceaccount/token") || command.after(&["create", "token"]).is_some()
+    };
     let mut earlier = all[..all.len() - write.later(all).len()].iter().rev();
-    let source = earlier.find(|own| is_bound(own) || own.after(&["get", "secret"]).is_some())?;
+    let source = earlier.find(|command| is_bound(command) || command.after(&["get", "secret"]).is_some())?;
     is_bound(source).then(|| write.place.clone())
 }

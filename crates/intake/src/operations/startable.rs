@@ -28,7 +28,11 @@ pub(super) fn doubt(script: &Source, path: &Path, tree: &Tree) -> Doubt {
         Some("nothing makes that script executable")
     } else {
         // The `sh` of most images is that of BusyBox, which has these features.
-        let is_in_image = || tree.mentions_any(&["image:", "FROM "]);
+
+        let uses_it =
+            |source: &Source| source.file == script.file || source.mentions_any(&[stem(path), "COPY . "]);
+        let is_in_image =
+            || tree.sources().any(|source| source.mentions_any(&["image:", "FROM "]) && uses_it(source));
         (interpreter == "/bin/sh" && needs_bash(&script.code_if_it_has(&[""])) && !is_in_image())
             .then_some(LACKS_BASH)
     }

@@ -263,8 +263,8 @@ fn excuses_crash(unit: &Unit) -> bool {
 fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
     if reader.doubt.is_none() {
         let operations = &mut *reader.operations;
-        if let Some(restart) = unit.get("Service.Restart").filter(|own| own.value == "on-failure")
-            && let Some(file) = commands.last().and_then(|own| option(&own.words, "-config"))
+        if let Some(restart) = unit.get("Service.Restart").filter(|restart| restart.value == "on-failure")
+            && let Some(file) = commands.last().and_then(|command| option(&command.words, "-config"))
             && unit.is_wanted()
             && !unit.is_on("Service.RemainAfterExit")
         {

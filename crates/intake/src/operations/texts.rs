@@ -106,7 +106,7 @@ pub(crate) fn read_all(
 fn has_extension(path: &Path, extensions: &str) -> bool {
     stem(path)
         .rsplit_once('.')
-        .is_some_and(|(_, own)| extensions.split(' ').any(|extension| extension == own))
+        .is_some_and(|(_, found)| extensions.split(' ').any(|extension| extension == found))
 }
 
 fn is_document(item: &Item) -> bool {
@@ -144,7 +144,7 @@ fn read_triggers(items: &[Item], reader: &mut Reader) {
             let name = unit.name.trim_end_matches(".service");
             let is_off = masked.contains(&name) || disabled.contains(&name) && unit.is_wanted();
             unit.doubt = is_off.then_some("a script or a task turns that unit off").or(unit.doubt);
-            let is_enabled = enabled.iter().any(|own| *own == name || own.contains(['$', '\\', '{']));
+            let is_enabled = enabled.iter().any(|unit| *unit == name || unit.contains(['$', '\\', '{']));
             if !is_installed && !is_enabled && name.ends_with(".timer") && is_copied(name, items) {
                 unit.doubt = unit.doubt.or(Some("the script that installs the timer does not enable it"));
             }

@@ -85,7 +85,7 @@ impl Unit {
     /// An empty value drops those before it.
     pub fn all(&self, key: &str) -> Vec<&Placed<String>> {
         let mut all: Vec<_> =
-            self.options.iter().filter(|(own, _)| own == key).map(|(_, option)| option).collect();
+            self.options.iter().filter(|(name, _)| name == key).map(|(_, option)| option).collect();
         all.split_off(all.iter().rposition(|option| option.value.is_empty()).map_or(0, |index| index + 1))
     }
 

@@ -38,6 +38,7 @@ fn each_weakness_on_a_cloud_adds_its_finding() {
             ["days = 30", "days = 1", "backup-kept-briefly"],
             ["prefix = \"scratch/\"", "object_size_greater_than = 9", "backup-kept-briefly?"],
             ["kept/raft/", "kept/$(cat /etc/name)", "backup-kept-briefly?"],
+            ["\"scratch/\"", "\"raft/1\"", "backup-kept-briefly?"],
             ["export VAULT_TOKEN", "", "backup-loses-access"],
             ["euo pipefail\nVAULT_TOKEN=$(cat /etc/token)\nexport", "a\nVAULT_TOKEN=a\necho", ""],
             ["-recovery-shares=5", "> /opt/vault/init.json", "no-spare-share"],
@@ -80,12 +81,34 @@ fn a_bucket_or_a_key_that_only_its_name_suggests_gives_a_question() {
 }
 
 #[test]
+fn a_plan_or_a_policy_for_other_resources_hides_no_risk() {
+    let with = |kind, body: &str| {
+        Files::of("cloud").with("more.tf", &format!("resource \"{kind}\" \"a\" {{\n{body}\n}}"))
+    };
+    for (selection, code) in [
+        ("resources = [\"arn:aws:ec2:*:*:volume/*\"]", "backup-deletable"),
+        ("resources = [\"*\"]", "backup-deletable?"),
+        ("selection_tag { key = \"daily\" }", "backup-deletable?"),
+    ] {
+        assert_adds(
+            &with("aws_backup_selection", selection),
+            &[["force_destroy = false", "force_destroy = true", code]],
+        );
+    }
+    for (key, code) in [("aws_kms_key.unseal.id", ""), ("\"other\"", "key-unprotected?")] {
+        let policy = format!("key_id = {key}\npolicy = \"Deny kms:ScheduleKeyDeletion\"");
+        assert_adds(&with("aws_kms_key_policy", &policy), &[["prevent_destroy = true", "", code]]);
+    }
+}
+
+#[test]
 fn a_job_that_may_not_start_is_a_guess() {
     let is_read = |files: Files| files.read().facts.backup.is_known();
     let cloud = Files::of("cloud");
     assert!(
         !is_read(cloud.edited("chmod +x", "ls"))
             && !is_read(cloud.edited("bash\nset", "sh\nset"))
+            && !is_read(cloud.edited("bash\nset", "sh\nset").with("shop.yaml", "image: shop"))
             && is_read(cloud)
     );
     let script = "#!/bin/bash\nvault operator raft snapshot save /mnt/$(date +%s)\n";

@@ -150,6 +150,8 @@ pub struct Bucket {
     pub leaves_region: Option<bool>,
     /// Whether some resource may replicate it.
     pub is_copied: bool,
+    /// Whether a backup plan selects by tags or patterns, which are not evaluated.
+    pub may_be_selected: bool,
     pub keeps_versions: bool,
     pub expiries: Vec<Expiry>,
     /// Whether Terraform may delete it together with its objects.
@@ -169,6 +171,7 @@ pub struct KmsKey {
     pub place: Place,
     pub leaves_region: Option<bool>,
     pub is_protected: Option<bool>,
+    pub is_deletion_denied: Uncertain<bool>,
     /// For how long its deletion can be undone.
     pub grace_days: u32,
 }

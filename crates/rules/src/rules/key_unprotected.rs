@@ -13,8 +13,9 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let KmsKey { address, place, grace_days, .. } =
-        context.seal_key().filter(|key| key.is_protected == Some(false))?;
+    let KmsKey { address, place, grace_days, .. } = context
+        .seal_key()
+        .filter(|key| key.is_protected == Some(false) && !context.read(&key.is_deletion_denied))?;
     let when = match grace_days {
         0 => "at once".to_owned(),
         days => format!("after {}", counted((*days).into(), "day")),
