@@ -156,11 +156,10 @@ pub fn prepare(
 ) -> io::Result<PreparedNodes> {
     let blueprint = settings.blueprint;
     let ca = if blueprint.tls.enabled { Some(RunCa::create(&folder.join("tls"))?) } else { None };
-    let tls = match &ca {
-        None => None,
-        Some(ca) => Some(TlsMaterial::from_files(&ca.ca_file(), None).map_err(io::Error::other)?),
-    };
-    let mut prepared = PreparedNodes { nodes: Vec::new(), folders: Vec::new(), ca_file: None, ca: None };
+    let ca_file = ca.as_ref().map(RunCa::ca_file);
+    let tls = ca_file.as_ref().map(|file| TlsMaterial::from_files(file, None));
+    let tls = tls.transpose().map_err(io::Error::other)?;
+    let (mut nodes, mut folders) = (Vec::new(), Vec::new());
     for (number, addresses) in (1..).zip(addresses) {
         let id = format!("n{number}");
         let root = folder.join(&id);
@@ -189,10 +188,8 @@ pub fn prepare(
         let node_folder = NodeFolder { root, certificate, log, raft_addr, audit_files, disks };
         // The configuration may contain the token of a seal.
         put_whole(&node_folder.config(), config.as_bytes(), 0o600)?;
-        prepared.folders.push(node_folder);
-        prepared.nodes.push(Node { id: NodeId(id), endpoint });
+        folders.push(node_folder);
+        nodes.push(Node { id: NodeId(id), endpoint });
     }
-    prepared.ca_file = ca.as_ref().map(RunCa::ca_file);
-    prepared.ca = ca;
-    Ok(prepared)
+    Ok(PreparedNodes { nodes, folders, ca_file, ca })
 }

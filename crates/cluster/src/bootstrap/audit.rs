@@ -53,14 +53,7 @@ pub async fn enable_temporary_audit(
 
 async fn enable(operator: &Client, name: &str, device: Value) -> Result<(), ClientError> {
     let path = format!("sys/audit/{name}");
-    let response = operator.call(Method::PUT, &path, Some(&device)).await?;
-    match response.is_success() {
-        true => Ok(()),
-        false => {
-            let what = format!("PUT {path}");
-            Err(ClientError::Refused { what, status: response.status, errors: response.errors() })
-        }
-    }
+    operator.call(Method::PUT, &path, Some(&device)).await?.expect_success(&format!("PUT {path}")).map(drop)
 }
 
 #[cfg(test)]

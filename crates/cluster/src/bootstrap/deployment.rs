@@ -8,13 +8,17 @@ use crate::backend::{Credentials, TenantAccess};
 use serde_json::{Value, json};
 use std::time::Instant;
 use vaultquake_client::{Client, ClientError};
-use vaultquake_model::Blueprint;
+use vaultquake_model::{AppRole, Blueprint};
 
 const TENANT: &str = "{tenant_id}";
 
 /// The name of a policy or role for one tenant.
 pub fn policy_name(pattern: &str, tenant_id: &str) -> String {
     pattern.replace(TENANT, tenant_id)
+}
+
+pub fn tenant_policies(approle: &AppRole, prefix: &str, tenant_id: &str) -> Vec<String> {
+    approle.policies.iter().map(|policy| format!("{prefix}{}", policy_name(policy, tenant_id))).collect()
 }
 
 /// Tenant ids have the documented form: UUIDs, counted up.
@@ -59,10 +63,7 @@ pub async fn apply_with(
         let path = format!("{prefix}{}", mount.path);
         tracing::info!("enabling the {} engine at {path}/", mount.engine.name());
         record_before_create(made, CreatedResource::Mount { path: path.clone() })?;
-        let done = match mount.empty {
-            true => engines::enable_empty(operator, &path, &mount.engine).await?,
-            false => engines::enable(operator, &path, &mount.engine).await?,
-        };
+        let done = engines::enable(operator, &path, mount).await?;
         progress.step(&format!("{} {path}/{done}", mount.engine.name()), began.elapsed());
     }
     let began = Instant::now();
@@ -111,18 +112,16 @@ async fn write_policies(
             for mount in &blueprint.mounts {
                 rules = rules.replace(&format!("\"{}/", mount.path), &format!("\"{prefix}{}/", mount.path));
             }
-            operator
-                .call(
-                    reqwest::Method::PUT,
-                    &format!("sys/policies/acl/{name}"),
-                    Some(&json!({ "policy": rules })),
-                )
-                .await
-                .and_then(|response| response.expect_success("policy"))?;
+            put_policy(operator, &name, &rules).await?;
             written += 1;
         }
     }
     Ok(written)
+}
+
+async fn put_policy(operator: &Client, name: &str, rules: &str) -> Result<(), ClientError> {
+    let (path, body) = (format!("sys/policies/acl/{name}"), json!({ "policy": rules }));
+    operator.call(reqwest::Method::PUT, &path, Some(&body)).await?.expect_success("policy").map(drop)
 }
 
 const OPERATOR: &str = "vaultquake-operator";
@@ -131,9 +130,7 @@ const OPERATOR: &str = "vaultquake-operator";
 pub async fn make_operator(root: &Client) -> Result<String, BootstrapError> {
     let rules = "path \"*\" {\n  capabilities = [\"create\", \"read\", \"update\", \"patch\", \"delete\", \
                  \"list\", \"sudo\"]\n}\n";
-    let path = format!("sys/policies/acl/{OPERATOR}");
-    let response = root.call(reqwest::Method::PUT, &path, Some(&json!({ "policy": rules }))).await?;
-    response.expect_success("policy")?;
+    put_policy(root, OPERATOR, rules).await?;
     let asked = json!({ "policies": [OPERATOR], "period": "24h", "display_name": OPERATOR });
     let made = root.post("auth/token/create-orphan", asked).await?;
     let token = made.body["auth"]["client_token"].as_str().map(str::to_owned);
@@ -185,12 +182,7 @@ async fn make_tenant(
 ) -> Result<TenantAccess, BootstrapError> {
     let name = format!("{prefix}{}", policy_name(&blueprint.approle.role, tenant_id));
     let role = format!("auth/{mount}/role/{name}");
-    let policies: Vec<_> = blueprint
-        .approle
-        .policies
-        .iter()
-        .map(|policy| format!("{prefix}{}", policy_name(policy, tenant_id)))
-        .collect();
+    let policies = tenant_policies(&blueprint.approle, prefix, tenant_id);
     let mut body = json!({ "token_policies": policies, "token_ttl": seconds(blueprint.approle.token_ttl) });
     if let Some(max) = blueprint.approle.token_max_ttl {
         body["token_max_ttl"] = seconds(max);

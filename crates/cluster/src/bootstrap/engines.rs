@@ -5,36 +5,24 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use std::time::Duration;
 use vaultquake_client::Client;
-use vaultquake_model::{Engine, Kv, Pki, Span};
+use vaultquake_model::{Engine, Kv, Mount, Pki, Span};
 
 /// Enables the engine and sets it up. Returns a remark for the progress line if the engine existed before.
 pub(super) async fn enable(
     operator: &Client,
     path: &str,
-    engine: &Engine,
+    wanted: &Mount,
 ) -> Result<&'static str, BootstrapError> {
-    let was_there = mount(operator, path, engine).await?;
-    match engine {
+    let was_there = mount(operator, path, &wanted.engine).await?;
+    match &wanted.engine {
+        _ if wanted.empty => {}
         Engine::Kv(Kv { version: 2, .. }) if !was_there => wait_for_kv(operator, path).await?,
         // A database engine is connected later, and only if the run has a database.
         Engine::Kv(_) | Engine::Database(_) => {}
         Engine::Transit { key } => make_transit_key(operator, path, key).await?,
         Engine::Pki(pki) => make_authority(operator, path, pki).await?,
     }
-    Ok(remark(was_there))
-}
-
-fn remark(was_there: bool) -> &'static str {
-    if was_there { " (existed already)" } else { "" }
-}
-
-/// Enables the engine without setting anything up in it.
-pub(super) async fn enable_empty(
-    operator: &Client,
-    path: &str,
-    engine: &Engine,
-) -> Result<&'static str, BootstrapError> {
-    mount(operator, path, engine).await.map(remark)
+    Ok(if was_there { " (existed already)" } else { "" })
 }
 
 /// Returns whether the engine existed already.
@@ -131,7 +119,8 @@ mod tests {
             .await;
             let pki = Pki { role: "service".into(), ca_ttl: Span::from_secs(60), ..Pki::default() };
             let client = Client::new(&server.endpoint).unwrap();
-            let done = enable(&client, "pki", &Engine::Pki(pki)).await.unwrap();
+            let wanted = Mount { path: "pki".into(), empty: false, engine: Engine::Pki(pki) };
+            let done = enable(&client, "pki", &wanted).await.unwrap();
             assert_eq!(done, " (existed already)");
             assert_eq!(server.count("POST pki/root/generate/internal"), made);
             assert_eq!(server.count("POST pki/roles/service"), 1);
@@ -143,7 +132,9 @@ mod tests {
         let mounts = json!({ "data": { "transit/": { "type": "kv" } } });
         let server = Scripted::start(move |_, _| Some((200, mounts.clone()))).await;
         let client = Client::new(&server.endpoint).unwrap();
-        let error = enable(&client, "transit", &Engine::Transit { key: "k".into() }).await.unwrap_err();
+        let wanted =
+            Mount { path: "transit".into(), empty: false, engine: Engine::Transit { key: "k".into() } };
+        let error = enable(&client, "transit", &wanted).await.unwrap_err();
         assert!(error.to_string().contains("already mounted with another engine"), "{error}");
     }
 }

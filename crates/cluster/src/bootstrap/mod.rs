@@ -30,6 +30,7 @@ pub use audit::{enable_audit, enable_temporary_audit};
 pub use database::{add_database_role, set_up_database, set_up_static_role};
 pub use deployment::{
     Logins, apply, apply_with, choose_token_ids, login, make_operator, policy_name, tenant_id,
+    tenant_policies,
 };
 pub use identities::{Identities, remove_identities};
 pub use node_health::{HEALTH_CHECK, NodeHealth, wait_for_redundancy, wait_until_healthy};

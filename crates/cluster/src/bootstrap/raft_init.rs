@@ -3,7 +3,7 @@
 use super::node_health::{wait_for_redundancy, wait_until_healthy};
 use super::{BootstrapError, Progress, QuickStart, SavedState, unseal};
 use crate::backend::{Cluster, Credentials, DataDir, Node, Signal};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError, wait_until};
@@ -281,11 +281,9 @@ async fn initialise(
         let problem = format!("sys/init answered {}: {}", response.status, response.errors());
         return Err(BootstrapError::Unexpected(problem));
     }
-    let texts = |value: &Value| -> Vec<String> {
-        value.as_array().into_iter().flatten().filter_map(|key| key.as_str().map(str::to_owned)).collect()
-    };
     let given = if opens_itself { "recovery_keys_base64" } else { "keys_base64" };
-    let keys = texts(&response.body[given]);
+    let keys = response.body[given].as_array().into_iter().flatten();
+    let keys: Vec<String> = keys.filter_map(|key| key.as_str().map(str::to_owned)).collect();
     let is_whole = keys.len() == usize::from(seal.shares);
     let (unseal_keys, recovery_keys) = if opens_itself { (Vec::new(), keys) } else { (keys, Vec::new()) };
     let access = Credentials {

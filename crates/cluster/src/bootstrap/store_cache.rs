@@ -111,13 +111,10 @@ impl SavedState {
                 expires.map_or(Ok(()), |expires| fs::write(part.join(EXPIRES), expires.to_string()))?;
                 fs::rename(&part, &folder)
             });
-            match copied {
-                Ok(()) => Ok(()),
-                Err(error) => {
-                    let _ = fs::remove_dir_all(&part);
-                    if folder.is_dir() { Ok(()) } else { Err(error) }
-                }
-            }
+            copied.or_else(|error| {
+                let _ = fs::remove_dir_all(&part);
+                if folder.is_dir() { Ok(()) } else { Err(error) }
+            })
         });
         kept.await.map_err(cannot("save the storage for later runs"))
     }

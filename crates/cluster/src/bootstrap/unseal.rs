@@ -19,11 +19,11 @@ pub async fn unseal(client: &Client, access: &Credentials, within: Duration) -> 
     for (before, key) in access.unseal_keys.iter().take(access.threshold).enumerate() {
         let refused = wait_until("the node accepts an unseal key", within, EVERY, || async {
             if is_doubtful.load(Ordering::Relaxed) {
-                if accepted_key(client, before, access.threshold).await? {
-                    is_doubtful.store(false, Ordering::Relaxed);
+                let is_accepted = accepted_key(client, before, access.threshold).await?;
+                is_doubtful.store(false, Ordering::Relaxed);
+                if is_accepted {
                     return Ok(None);
                 }
-                is_doubtful.store(false, Ordering::Relaxed);
             }
             match client.call(reqwest::Method::PUT, "sys/unseal", Some(&json!({ "key": key }))).await {
                 Ok(response) if response.is_success() => Ok(None),
@@ -47,11 +47,8 @@ pub async fn unseal(client: &Client, access: &Credentials, within: Duration) -> 
         }
     }
     wait_until("the node is unsealed", within, EVERY, || async {
-        match client.get("sys/seal-status").await {
-            Ok(response) if response.body["sealed"] == false => Ok(()),
-            Ok(_) => Err("still sealed".to_owned()),
-            Err(error) => Err(error.to_string()),
-        }
+        let status = client.get("sys/seal-status").await?.body;
+        if status["sealed"] == false { Ok(()) } else { Err("still sealed".to_owned()) }
     })
     .await?;
     Ok(())

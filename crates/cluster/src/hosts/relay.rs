@@ -1,11 +1,12 @@
 //! Serves the connections of one port, usually by joining each with one on the other side of the sandbox.
 
+use super::host::Host;
 use crate::machine::priority;
 use crate::machine::tunnel::Stream;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
-use std::sync::LazyLock;
-use tokio::io::copy_bidirectional;
+use std::sync::{Arc, LazyLock};
+use tokio::io::{AsyncWriteExt, copy_bidirectional};
 use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
@@ -70,6 +71,28 @@ impl Relay {
         Self::new(listener, move || async move {
             let stream = TcpStream::connect(to).await?;
             stream.set_nodelay(true).map(|()| stream)
+        })
+    }
+
+    /// Connects to `to` as a client on `host` would. With `sends_proxy`, each connection begins with a PROXY header.
+    pub fn via(
+        listener: TcpListener,
+        host: Arc<Host>,
+        to: SocketAddr,
+        sends_proxy: bool,
+    ) -> io::Result<Self> {
+        Self::new(listener, move || {
+            let host = host.clone();
+            async move {
+                let mut stream = host.connect(to).await?;
+                if sends_proxy {
+                    let (from, family) = (stream.local_addr()?, if to.is_ipv4() { "TCP4" } else { "TCP6" });
+                    let header =
+                        format!("PROXY {family} {} {} {} {}\r\n", from.ip(), to.ip(), from.port(), to.port());
+                    stream.write_all(header.as_bytes()).await?;
+                }
+                Ok(stream)
+            }
         })
     }
 }

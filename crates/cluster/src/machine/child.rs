@@ -90,6 +90,15 @@ impl ChildProcess {
         self.ended
     }
 
+    pub(crate) fn running_pid(&mut self) -> Option<u32> {
+        self.ended().is_none().then(|| self.pid())
+    }
+
+    /// "process 12 ended with exit code 1", once it has ended.
+    pub(crate) fn how_ended(&mut self) -> Option<String> {
+        self.ended().map(|status| format!("process {} ended with {}", self.pid(), describe(status)))
+    }
+
     pub fn signal(&self, signal: Posix) -> io::Result<()> {
         let pid = Pid::from_raw(self.pid() as i32).ok_or(io::ErrorKind::InvalidInput)?;
         Ok(kill_process(pid, signal)?)

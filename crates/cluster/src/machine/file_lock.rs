@@ -135,15 +135,12 @@ fn open_lock_file(path: &Path) -> Result<File, LockError> {
         }
     };
     let about = file.metadata().map_err(|source| LockError::Open { path: path.to_owned(), source })?;
-    let suspicious = match about {
-        about if !about.is_file() => Some("not a regular file"),
-        about if about.nlink() > 1 => Some("a second name of another file"),
-        _ => None,
+    let what = match about {
+        about if !about.is_file() => "not a regular file",
+        about if about.nlink() > 1 => "a second name of another file",
+        _ => return Ok(file),
     };
-    match suspicious {
-        Some(what) => Err(LockError::Suspicious { path: path.to_owned(), what }),
-        None => Ok(file),
-    }
+    Err(LockError::Suspicious { path: path.to_owned(), what })
 }
 
 fn is_still_at(file: &File, path: &Path) -> bool {

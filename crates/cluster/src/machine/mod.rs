@@ -57,6 +57,7 @@ pub use mounted_disk::{MountedDisk, cut_power, unmount_left};
 pub use private_mounts::keep_mounts_private;
 pub use process_start::started_ticks;
 pub use run_id::random_run_id;
+pub(crate) use run_with_timeout::is_program;
 pub use run_with_timeout::{ProgramEnd, find_program, run_program};
 pub use sha256::Sha256;
 pub use socket_path::socket_path;

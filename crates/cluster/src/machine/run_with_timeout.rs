@@ -88,12 +88,13 @@ async fn drain(mut reader: Receiver, kept: Arc<Mutex<Vec<u8>>>, keep: usize) {
 
 /// The first executable file of that name in `first`, then in the absolute folders of a PATH value.
 pub fn find_program(name: &str, first: &[PathBuf], search_path: &OsStr) -> Option<PathBuf> {
+    // A relative folder would mean a different program in each working directory.
     let absolute = |folder: &PathBuf| folder.is_absolute();
     let folders = first.iter().cloned().chain(std::env::split_paths(search_path));
     folders.filter(absolute).map(|folder| folder.join(name)).find(|path| is_program(path))
 }
 
-fn is_program(path: &Path) -> bool {
+pub fn is_program(path: &Path) -> bool {
     path.metadata().is_ok_and(|about| about.is_file() && about.permissions().mode() & 0o111 != 0)
 }
 

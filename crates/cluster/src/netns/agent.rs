@@ -23,14 +23,8 @@ use vaultquake_model::error::{Context, Result};
 pub fn main() -> ExitCode {
     // A packet that is due must not wait for a core. The agent needs little processor time.
     priority::raise_thread_priority();
-    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            let _ = write_response(0, Response::Failed(format!("no runtime: {error}")));
-            return ExitCode::FAILURE;
-        }
-    };
-    match runtime.block_on(run()) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    match runtime.context("no runtime").and_then(|runtime| runtime.block_on(run())) {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
             let _ = write_response(0, Response::Failed(why.into()));
@@ -62,7 +56,7 @@ async fn serve() -> Result<()> {
         Err(why) => (Err(why.to_string()), Err(why)),
     };
     let agent = Agent { queue, probes };
-    write_response(0, Response::Ready { probe_port: agent.probes.port(), holds })?;
+    write_response(0, Response::Ready { probe_port: agent.probes.port, holds })?;
     let mut lines = input();
     while let Some(line) = lines.recv().await {
         let (number, response) = match serde_json::from_str::<RequestMessage>(&line) {
@@ -81,11 +75,7 @@ async fn serve() -> Result<()> {
 fn input() -> mpsc::UnboundedReceiver<String> {
     let (lines, received) = mpsc::unbounded_channel();
     std::thread::spawn(move || {
-        for line in io::stdin().lines().map_while(Result::ok) {
-            if lines.send(line).is_err() {
-                return;
-            }
-        }
+        io::stdin().lines().map_while(Result::ok).try_for_each(|line| lines.send(line))
     });
     received
 }

@@ -39,19 +39,13 @@ pub struct Connection {
     lost: AtomicBool,
 }
 
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 enum AgentError {
     /// The agent refused the request, for this reason.
     Refused(String),
     /// The agent can no longer be reached.
     Lost(String),
-}
-
-impl AgentError {
-    fn why(self) -> String {
-        match self {
-            AgentError::Refused(why) | AgentError::Lost(why) => why,
-        }
-    }
 }
 
 struct Open {
@@ -65,7 +59,7 @@ impl Connection {
     pub async fn open(entrance: &dyn AgentLauncher) -> Result<(Self, Abilities)> {
         let Pipe { input, output, keep } = entrance.open().await?;
         let mut open = Open { input, lines: output.lines(), asked: 0, _keep: keep };
-        match open.answer(0).await.map_err(AgentError::why)? {
+        match open.answer(0).await? {
             Response::Ready { probe_port, holds } => Ok((
                 Self { open: Mutex::new(Some(open)), lost: AtomicBool::new(false) },
                 Abilities { probe_port, holds },
@@ -91,12 +85,10 @@ impl Connection {
             Ok(Err(error)) => Err(AgentError::Lost(format!("the link agent has ended: {error}"))),
             Err(_) => Err(AgentError::Lost("the link agent does not read its requests".to_owned())),
         };
-        response.map_err(|error| {
-            if matches!(error, AgentError::Lost(_)) {
-                self.lost.store(true, Ordering::Relaxed);
-            }
-            error.why().into()
-        })
+        if matches!(response, Err(AgentError::Lost(_))) {
+            self.lost.store(true, Ordering::Relaxed);
+        }
+        Ok(response?)
     }
 
     /// Whether the agent was found to be gone. Its rules may still be in force.

@@ -1,5 +1,6 @@
 //! Finds the files that an agent needs in a container of its own, where nothing else of this machine exists.
 
+use super::nft_command::find_nft;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use tokio::process::Command;
@@ -8,11 +9,7 @@ use vaultquake_model::error::Result;
 
 /// The absolute paths of this program, of `nft`, and of the libraries of both.
 pub async fn agent_files(exe: &Path) -> Result<Vec<PathBuf>, String> {
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    // The PATH of an ordinary user may lack the folders with programs for administrators.
-    let folders = std::env::split_paths(&folders).chain(["/usr/sbin", "/sbin"].map(PathBuf::from));
-    let nft = folders.map(|folder| folder.join("nft")).find(|path| path.is_file());
-    let nft = nft.ok_or("nft is not installed; install nftables (Debian: apt install nftables)")?;
+    let nft = find_nft().ok_or("nft is not installed; install nftables (Debian: apt install nftables)")?;
     let output = Command::new("ldd").arg(exe).arg(&nft).output().await;
     let output = output.map_err(|error| format!("cannot tell which libraries nft needs: ldd: {error}"))?;
     let mut files = libraries(&String::from_utf8_lossy(&output.stdout))?;

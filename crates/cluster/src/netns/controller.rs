@@ -62,6 +62,7 @@ struct Agent {
     entrance: Arc<dyn AgentLauncher>,
 }
 
+#[derive(Default)]
 struct State {
     map: LinkMap,
     agents: BTreeMap<NodeId, Arc<Agent>>,
@@ -79,7 +80,7 @@ impl Controller {
     pub fn new(members: impl IntoIterator<Item = Member>) -> Self {
         Self {
             addresses: members.into_iter().map(|member| (member.id, member.address)).collect(),
-            state: Mutex::new(State { map: LinkMap::default(), agents: BTreeMap::new() }),
+            state: Mutex::default(),
             probes: AtomicU64::new(0),
         }
     }
@@ -153,11 +154,8 @@ impl Controller {
         let sending = Duration::from_millis(u64::from(PROBE_PACKETS) * PROBE_EVERY_MS);
         let until = Instant::now() + sending + link.delay.0 + link.spread.0 + PROBE_GRACE;
         loop {
-            let packets = match receiver.connection.ask(Request::ProbeSeen { probe }).await {
-                Ok(Response::Seen { packets }) => packets,
-                Ok(other) => return Err(wrong(to)(unexpected(&other))),
-                Err(why) => return Err(wrong(to)(why)),
-            };
+            let response = receiver.connection.ask(Request::ProbeSeen { probe }).await.map_err(wrong(to))?;
+            let Response::Seen { packets } = response else { return Err(wrong(to)(unexpected(&response))) };
             if packets.len() >= PROBE_PACKETS as usize || Instant::now() >= until {
                 return Ok(seen(&packets));
             }
@@ -231,7 +229,6 @@ impl Controller {
 }
 
 fn wrong(node: &NodeId) -> impl Fn(Error) -> NetnsError {
-    let node = node.clone();
     move |why| NetnsError { node: node.clone(), why: why.into() }
 }
 

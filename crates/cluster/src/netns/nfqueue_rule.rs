@@ -4,6 +4,7 @@ use super::netlink::{ACK, APPEND, CREATE, Messages, REQUEST, Socket, attribute, 
 use super::nft_command;
 use super::nft_rules::{HOLD, TABLE};
 use std::io;
+use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
 /// The number of the packet queue, which each namespace has for itself. It is high, so that it does not collide with
@@ -23,11 +24,10 @@ pub async fn fill() -> Result<String> {
     let Err(refused) = nft_command::apply(&rule).await else { return Ok("nftables queue".to_owned()) };
     match fill_by_target() {
         Ok(()) => Ok("NFQUEUE".to_owned()),
-        Err(error) => Err(format!(
+        Err(error) => bail!(
             "this kernel cannot hold packets back: it has no nftables queue ({refused}) and no NFQUEUE \
              ({error}); it needs CONFIG_NFT_QUEUE or CONFIG_NETFILTER_XT_TARGET_NFQUEUE"
-        )
-        .into()),
+        ),
     }
 }
 

@@ -17,7 +17,7 @@ const REMEMBERED: usize = 64;
 type Seen = BTreeMap<u64, Vec<(u64, u64)>>;
 
 pub struct Probes {
-    port: u16,
+    pub port: u16,
     seen: Arc<Mutex<Seen>>,
 }
 
@@ -32,10 +32,6 @@ impl Probes {
         let shared = seen.clone();
         std::thread::Builder::new().name("probes".to_owned()).spawn(move || receive(&socket, &shared))?;
         Ok(Self { port, seen })
-    }
-
-    pub fn port(&self) -> u16 {
-        self.port
     }
 
     /// Starts to record the packets of this probe. Its number must be higher than all earlier ones.
@@ -98,7 +94,7 @@ mod tests {
     #[test]
     fn counts_its_own_packets_and_no_others() {
         let probes = Probes::start().unwrap();
-        let to = SocketAddr::from((Ipv4Addr::LOCALHOST, probes.port()));
+        let to = SocketAddr::from((Ipv4Addr::LOCALHOST, probes.port));
         UdpSocket::bind("127.0.0.1:0").unwrap().send_to(b"something of twenty-four", to).unwrap();
         probes.listen(7);
         probes.send(8, to, 3, Duration::from_millis(1)).unwrap();

@@ -9,6 +9,7 @@ use vaultquake_model::{Cut, Impairment, LinkMap, Party};
 
 type Link = (Party, Party);
 
+#[derive(Default)]
 pub struct Network {
     map: watch::Sender<Arc<LinkMap>>,
     pacers: Mutex<BTreeMap<Link, Arc<Pacer>>>,
@@ -22,16 +23,6 @@ pub struct Network {
 }
 
 impl Network {
-    pub fn new() -> Arc<Self> {
-        Arc::new(Self {
-            map: watch::Sender::new(Arc::default()),
-            pacers: Mutex::default(),
-            open: Mutex::default(),
-            probes: Mutex::default(),
-            failure: Mutex::default(),
-        })
-    }
-
     /// Puts the map in force. Returns how many open connections it disturbs, and how many there are.
     pub fn set(&self, map: LinkMap) -> (usize, usize) {
         let map = Arc::new(map);

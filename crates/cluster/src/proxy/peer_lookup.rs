@@ -1,7 +1,7 @@
 //! Finds out which node opened a connection: the one whose process holds the other end.
 
 use super::link_state::Network;
-use crate::machine::sockets;
+use crate::machine::{blocking, sockets};
 use std::io;
 use std::net::{SocketAddr, SocketAddrV4};
 use std::sync::Arc;
@@ -37,8 +37,7 @@ impl Dialers {
                 tokio::time::sleep(FIRST_WAIT * 2u32.pow(attempt)).await;
             }
             let pids = pids.clone();
-            let found = tokio::task::spawn_blocking(move || node_of(peer, own, &pids())).await;
-            match found.unwrap_or_else(|error| Err(io::Error::other(error))) {
+            match blocking(move || node_of(peer, own, &pids())).await {
                 Ok(Some(node)) => return Ok(Party::Node(node)),
                 Ok(None) => failure = None,
                 // A process that is just ending shows no open files. The next list no longer contains it.

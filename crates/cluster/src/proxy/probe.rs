@@ -95,13 +95,9 @@ async fn receive(sink: TcpListener, began: Instant, until: Instant) -> Vec<Durat
     let Ok(Ok((mut stream, _))) = timeout_at(until, sink.accept()).await else { return delays };
     let mut record = [0; RECORD_BYTES];
     while delays.len() < RECORDS as usize {
-        match timeout_at(until, stream.read_exact(&mut record)).await {
-            Ok(Ok(_)) => {
-                let sent = Duration::from_nanos(u64::from_le_bytes(record));
-                delays.push(began.elapsed().saturating_sub(sent));
-            }
-            _ => break,
-        }
+        let Ok(Ok(_)) = timeout_at(until, stream.read_exact(&mut record)).await else { break };
+        let sent = Duration::from_nanos(u64::from_le_bytes(record));
+        delays.push(began.elapsed().saturating_sub(sent));
     }
     delays
 }

@@ -44,7 +44,7 @@ impl Proxy {
             let _ = runtime.block_on(stopped);
         })?;
         Ok(Self {
-            network: Network::new(),
+            network: Arc::default(),
             runtime: handle,
             fronts: Mutex::default(),
             stop: Some(stop),

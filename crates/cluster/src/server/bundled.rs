@@ -4,7 +4,7 @@
 
 use super::Product;
 use super::cache::{Slot, sha256_of};
-use super::find_in_path::is_program;
+use crate::machine::is_program;
 use std::path::PathBuf;
 
 /// The program of this version, if it was installed with Vaultquake. Verifies nothing.

@@ -6,7 +6,7 @@ use super::{Product, ServerError};
 use crate::machine::Sha256;
 use std::env;
 use std::fs::{self, File};
-use std::io::{self, Read};
+use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
 /// The cache folder: `$VAULTQUAKE_CACHE`, or else `vaultquake` in `$XDG_CACHE_HOME` or in `~/.cache`.
@@ -31,8 +31,8 @@ pub fn saved_stores_folder() -> Result<PathBuf, ServerError> {
 /// The paths of one version in the cache.
 pub(super) struct Slot {
     root: PathBuf,
-    product: Product,
-    version: String,
+    pub product: Product,
+    pub version: String,
 }
 
 impl Slot {
@@ -67,16 +67,12 @@ impl Slot {
             Product::OpenBao => "whl",
             Product::Vault => "zip",
         };
-        self.downloads().join(format!("{}.{kind}", self.download_name()))
+        self.downloads().join(format!("{}-{}.{kind}", self.product, self.version))
     }
 
     /// The beginning of the name of a download in progress.
     pub fn part_prefix(&self) -> String {
-        format!("{}.part-", self.download_name())
-    }
-
-    fn download_name(&self) -> String {
-        format!("{}-{}", self.product, self.version)
+        format!("{}-{}.part-", self.product, self.version)
     }
 }
 
@@ -88,17 +84,9 @@ pub(super) fn product_folder(root: &Path, product: Product) -> PathBuf {
 /// the start of a cluster. So it is computed each time: a record of the last check would need more trust than the
 /// file itself.
 pub fn sha256_of(path: &Path) -> io::Result<String> {
-    let mut file = File::open(path)?;
     let mut hasher = Sha256::default();
-    let mut buffer = vec![0; 1 << 18];
-    loop {
-        match file.read(&mut buffer) {
-            Ok(0) => return Ok(hasher.hex()),
-            Ok(len) => hasher.update(&buffer[..len]),
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
+    io::copy(&mut BufReader::with_capacity(1 << 18, File::open(path)?), &mut hasher)?;
+    Ok(hasher.hex())
 }
 
 /// Removes the unfinished files of a killed run. Only the holder of the lock may call this.

@@ -3,8 +3,8 @@
 
 use super::subprocess::run;
 use super::{Product, ServerError};
+use crate::machine::find_program;
 use std::ffi::OsStr;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -21,15 +21,7 @@ const VERSION_WITHIN: Duration = Duration::from_secs(15);
 
 /// The first executable file with this name in the absolute folders of a PATH value.
 pub fn find_in_path(name: &str, search_path: &OsStr) -> Option<PathBuf> {
-    // A relative folder would mean a different program in each working directory.
-    std::env::split_paths(search_path)
-        .filter(|folder| folder.is_absolute())
-        .map(|folder| folder.join(name))
-        .find(|path| is_program(path))
-}
-
-pub(super) fn is_program(path: &Path) -> bool {
-    path.metadata().is_ok_and(|about| about.is_file() && about.permissions().mode() & 0o111 != 0)
+    find_program(name, &[], search_path)
 }
 
 /// Runs `<path> version` and reads the product and version from its output.
@@ -62,6 +54,7 @@ pub fn read_version(output: &str) -> Option<(Product, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::os::unix::fs::PermissionsExt;
 
     #[test]
     fn reads_what_the_programs_say() {

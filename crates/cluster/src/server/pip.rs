@@ -43,12 +43,7 @@ pub struct Pip {
 impl Pip {
     /// The command as one would type it in a shell.
     pub fn command_line(&self) -> String {
-        let mut line = self.program.display().to_string();
-        for argument in self.arguments {
-            line.push(' ');
-            line.push_str(argument);
-        }
-        line
+        [&[&*self.program.to_string_lossy()], self.arguments].concat().join(" ")
     }
 }
 

@@ -3,11 +3,12 @@
 
 use super::binary::{Origin, ServerBinary};
 use super::cache::sha256_of;
-use super::find_in_path::{find_in_path, is_program, query_version};
+use super::find_in_path::{find_in_path, query_version};
 use super::install::{from_cache, installed};
 use super::options::ProvisionOptions;
 use super::strip_capabilities::unmarked;
 use super::{Product, ServerError, ServerSpec};
+use crate::machine::is_program;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -26,7 +27,7 @@ pub fn provision(
 pub fn at_hand(product: Product, version: &str, options: &ProvisionOptions) -> Option<ServerBinary> {
     let found = match on_path(product, &options.search_path) {
         Some((path, found)) if found == version => {
-            use_own(product, version, &path, Origin::Path, options, &mut |_| {}).ok()
+            use_own(product, version, &path, options, &mut |_| {}).ok()
         }
         _ => installed(product, version, options),
     };
@@ -46,21 +47,16 @@ fn find(
             let path = path.ok_or(ServerError::NotOnPath { product: *product })?;
             Ok(ServerBinary { origin: Origin::Path, ..explicit(spec, *product, &path)? })
         }
-        ServerSpec::Version { product, version } => {
-            let on_path = on_path(*product, &options.search_path);
-            match on_path {
-                Some((path, found)) if found == *version => {
-                    use_own(*product, version, &path, Origin::Path, options, progress)
+        ServerSpec::Version { product, version } => match on_path(*product, &options.search_path) {
+            Some((path, found)) if found == *version => use_own(*product, version, &path, options, progress),
+            on_path => {
+                if let Some((path, found)) = &on_path {
+                    let path = path.display();
+                    progress(&format!("{path} is {product} {found}, not {version}: not used"));
                 }
-                on_path => {
-                    if let Some((path, found)) = &on_path {
-                        let path = path.display();
-                        progress(&format!("{path} is {product} {found}, not {version}: not used"));
-                    }
-                    from_cache(*product, version, on_path.map(|(_, found)| found), options, progress)
-                }
+                from_cache(*product, version, on_path.map(|(_, found)| found), options, progress)
             }
-        }
+        },
     }
 }
 
@@ -95,7 +91,6 @@ fn use_own(
     product: Product,
     version: &str,
     path: &Path,
-    origin: Origin,
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerBinary, ServerError> {
@@ -104,5 +99,6 @@ fn use_own(
         // Distributions build their own binaries, and the user chose to install this one.
         progress(&format!("{} says it is {version}, but is not the official build", path.display()));
     }
-    Ok(ServerBinary { product, version: version.to_owned(), path: path.to_owned(), sha256, origin })
+    let (version, path) = (version.to_owned(), path.to_owned());
+    Ok(ServerBinary { product, version, path, sha256, origin: Origin::Path })
 }

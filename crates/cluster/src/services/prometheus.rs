@@ -12,7 +12,7 @@ use std::ffi::OsStr;
 use std::fmt::Display;
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{SocketAddr, TcpListener};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -49,7 +49,7 @@ pub enum PrometheusError {
     Failed(String),
 }
 
-fn failed(doing: &str) -> impl Fn(&dyn Display) -> PrometheusError {
+fn failed<E: Display>(doing: &str) -> impl Fn(E) -> PrometheusError {
     move |why| PrometheusError::Failed(format!("{doing}: {why}"))
 }
 
@@ -207,7 +207,7 @@ impl Prometheus {
             None if targets.len() == nodes => return Ok(prometheus),
             None => format!("only {} of {nodes} nodes are known", targets.len()),
         };
-        Err(failed("scrape every node")(&why))
+        Err(failed("scrape every node")(why))
     }
 
     /// Does not wait for anything.
@@ -220,14 +220,12 @@ impl Prometheus {
         extras: &RuleExtras,
     ) -> Result<Self, PrometheusError> {
         tracing::info!("starting Prometheus");
-        let reserve = failed("reserve a port");
-        let port = ports::reserve(1).map_err(|error| reserve(&error))?.remove(0);
-        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port.port()));
-        let make = failed("make its folder");
+        let port = ports::reserve(1).map_err(failed("reserve a port"))?.remove(0);
+        let address = port.addr();
         let (mut command, folder) =
-            prepare(program, private, address, &mut scraping).map_err(|error| make(&error))?;
+            prepare(program, private, address, &mut scraping).map_err(failed("make its folder"))?;
         put_whole(&folder.join(RULES), rule_file(rules, extras).as_bytes(), 0o600)
-            .map_err(|error| make(&error))?;
+            .map_err(failed("make its folder"))?;
         command
             .arg(format!("--config.file={}", Scraping::CONFIGURATION))
             .arg(format!("--web.listen-address={address}"))
@@ -235,10 +233,9 @@ impl Prometheus {
             .args((!scraping.of_leader.is_empty()).then_some("--scrape.discovery-reload-interval=1s"))
             // Idle threads would take processor time from the servers.
             .env("GOMAXPROCS", "1");
-        let start = failed("start it");
-        let process = ChildProcess::spawn(command, Signal::KILL).map_err(|error| start(&error))?;
-        let client = external_http::client(RootCertStore::empty()).map_err(|error| start(&error))?;
-        let http = client.no_proxy().timeout(ANSWER_WITHIN).build().map_err(|error| start(&error))?;
+        let process = ChildProcess::spawn(command, Signal::KILL).map_err(failed("start it"))?;
+        let client = external_http::client(RootCertStore::empty()).map_err(failed("start it"))?;
+        let http = client.no_proxy().timeout(ANSWER_WITHIN).build().map_err(failed("start it"))?;
         Ok(Self { process, port, folder, http, scraping })
     }
 
@@ -251,7 +248,7 @@ impl Prometheus {
             let asked = self.targets().await;
             if let Some(status) = self.process.ended() {
                 let reason = first_error(&self.folder.join("log"));
-                return Err(failed("start it")(&format!("{}: {reason}", describe(status))));
+                return Err(failed("start it")(format!("{}: {reason}", describe(status))));
             }
             let is_late = began.elapsed() >= READY_WITHIN;
             if asked.is_ok() || is_late {
@@ -315,7 +312,7 @@ impl Prometheus {
         self.scraping.of_leader.iter().enumerate().try_for_each(|(index, groups)| {
             let text = json!(leader.and_then(|leader| groups.get(leader)).as_slice()).to_string();
             put_whole(&self.folder.join(leader_file(index)), text.as_bytes(), 0o600)
-                .map_err(|error| failed("follow the leader")(&error))
+                .map_err(failed("follow the leader"))
         })
     }
 
@@ -332,12 +329,8 @@ impl Prometheus {
         let data = self.ask("rules?type=alert").await?;
         let mut seen = RulesSeen { active: Vec::new(), broken: Vec::new() };
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        for rule in data["groups"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .flat_map(|group| group["rules"].as_array().into_iter().flatten())
-        {
+        let groups = data["groups"].as_array().into_iter().flatten();
+        for rule in groups.flat_map(|group| group["rules"].as_array().into_iter().flatten()) {
             let name = text(&rule["name"]);
             if rule["health"] == "err" {
                 seen.broken.push(format!("{name}: {}", text(&rule["lastError"])));
@@ -375,20 +368,19 @@ impl Prometheus {
     #[doc(hidden)]
     pub fn also_scrape(&self, nodes: &[(String, String)], labels: &Labels) -> Result<(), PrometheusError> {
         let text = json!(groups(nodes, labels)).to_string();
-        put_whole(&self.folder.join(JOINED), text.as_bytes(), 0o600)
-            .map_err(|error| failed("add a node")(&error))
+        put_whole(&self.folder.join(JOINED), text.as_bytes(), 0o600).map_err(failed("add a node"))
     }
 
     async fn ask(&self, what: &str) -> Result<Value, PrometheusError> {
         let doing = format!("ask it for {}", what.split('?').next().unwrap_or(what));
-        let wrong = failed(&doing);
         let url = format!("http://127.0.0.1:{}/api/v1/{what}", self.port.port());
-        let response = self.http.get(url).send().await.map_err(|error| wrong(&error))?;
-        let body = response.text().await.map_err(|error| wrong(&error))?;
-        let body: Value = serde_json::from_str(&body).map_err(|_| wrong(&"its response is not JSON"))?;
+        let response = self.http.get(url).send().await.map_err(failed(&doing))?;
+        let body = response.text().await.map_err(failed(&doing))?;
+        let body: Value =
+            serde_json::from_str(&body).map_err(|_| failed(&doing)("its response is not JSON"))?;
         match body["status"].as_str() {
             Some("success") => Ok(body["data"].clone()),
-            _ => Err(wrong(&body["error"])),
+            _ => Err(failed(&doing)(&body["error"])),
         }
     }
 }
@@ -407,10 +399,7 @@ fn prepare(
     if let Some(host) = scraping.host.clone() {
         let folder = host.files.outside(WORKING_FOLDER);
         let command = host.command(program, &folder.join("log"))?;
-        scraping.relays.push(Relay::new(TcpListener::bind(address)?, move || {
-            let host = host.clone();
-            async move { host.connect(address).await }
-        })?);
+        scraping.relays.push(Relay::via(TcpListener::bind(address)?, host, address, false)?);
         return Ok((command, folder));
     }
     let folder = private.join("prometheus");

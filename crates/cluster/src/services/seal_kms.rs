@@ -184,7 +184,7 @@ impl SealKms {
         }
         match self.use_key(SILENT_AFTER).await {
             Err(Used::Silent) => {}
-            other => return Err(failed(format!("it was stopped, but: {}", other.words()))),
+            other => return Err(failed(format!("it was stopped, but: {}", describe_use(other)))),
         }
         let silent_ms = SILENT_AFTER.as_millis();
         Ok((
@@ -210,7 +210,7 @@ impl SealKms {
         let refused = wait_until("it refuses", REACTS_WITHIN, EVERY, || async {
             match self.use_key(SILENT_AFTER).await {
                 Err(Used::Refused(status)) => Ok(status),
-                other => Err(other.words()),
+                other => Err(describe_use(other)),
             }
         });
         let status = refused.await.map_err(failed)?;
@@ -225,12 +225,12 @@ impl SealKms {
 
     /// Delays everything, in both directions.
     pub async fn slow(&self, delay: Span) -> Done<(Instant, String)> {
-        let before = self.use_key(SLOW_ANSWER_WITHIN).await.map_err(|used| failed(used.words()))?;
+        let before = self.use_key(SLOW_ANSWER_WITHIN).await.map_err(failed)?;
         let impairment = Impairment { delay, ..Impairment::default() };
         let ways = [(Party::Clients, party()), (party(), Party::Clients)];
         let map = LinkMap(ways.into_iter().map(|way| (way, impairment.clone())).collect());
         let applied = self.proxy.set(map).await.map_err(failed)?;
-        let slow = self.use_key(SLOW_ANSWER_WITHIN).await.map_err(|used| failed(used.words()))?;
+        let slow = self.use_key(SLOW_ANSWER_WITHIN).await.map_err(failed)?;
         if slow < delay.0 * 2 {
             let ms = slow.as_millis();
             return Err(failed(format!("an answer that should take twice {delay} took {ms} ms")));
@@ -268,7 +268,7 @@ impl SealKms {
     /// Checks that the key can be used through the proxy, and returns the evidence.
     async fn check_usable(&self, how: &str) -> Done<String> {
         let used = wait_until("the key can be used", BACK_WITHIN, EVERY, || async {
-            self.use_key(SILENT_AFTER).await.map_err(|used| used.words())
+            self.use_key(SILENT_AFTER).await.map_err(|used| used.to_string())
         });
         let took = used.await.map_err(failed)?;
         self.mark_usable();
@@ -320,34 +320,21 @@ impl SealKms {
 }
 
 /// The reason why the key could not be used.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 enum Used {
+    #[error("it does not answer")]
     Silent,
+    #[error("it answers {0}")]
     Refused(u16),
+    #[error("{0}")]
     Failed(String),
 }
 
-impl Used {
-    fn words(&self) -> String {
-        match self {
-            Used::Silent => "it does not answer".to_owned(),
-            Used::Refused(status) => format!("it answers {status}"),
-            Used::Failed(why) => why.clone(),
-        }
-    }
-}
-
 /// Describes the result of an attempt that should have failed.
-trait Words {
-    fn words(&self) -> String;
-}
-
-impl Words for Result<Duration, Used> {
-    fn words(&self) -> String {
-        match self {
-            Ok(took) => format!("its key was used in {} ms", took.as_millis()),
-            Err(used) => used.words(),
-        }
+fn describe_use(used: Result<Duration, Used>) -> String {
+    match used {
+        Ok(took) => format!("its key was used in {} ms", took.as_millis()),
+        Err(error) => error.to_string(),
     }
 }
 

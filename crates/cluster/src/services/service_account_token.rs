@@ -18,8 +18,8 @@ pub(super) struct Signer(JwtKey);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Claims {
     iss: String,
-    sub: String,
-    aud: Vec<String>,
+    pub sub: String,
+    pub aud: Vec<String>,
     iat: i64,
     nbf: i64,
     exp: i64,
@@ -55,15 +55,6 @@ impl Claims {
                 serviceaccount: Named { name: name.to_owned(), uid: format!("{namespace}-{name}-uid") },
             },
         }
-    }
-
-    pub fn also_for(mut self, audience: Option<&str>) -> Self {
-        self.aud.extend(audience.map(str::to_owned));
-        self
-    }
-
-    pub fn subject(&self) -> &str {
-        &self.sub
     }
 
     pub fn is_for(&self, audience: &str) -> bool {

@@ -116,7 +116,9 @@ impl Kubernetes {
         name: &str,
         ends_in_s: i64,
     ) -> Result<String, String> {
-        Ok(self.cluster.signer.sign(&Claims::new(namespace, name, now_s(), ends_in_s).also_for(audience))?)
+        let mut claims = Claims::new(namespace, name, now_s(), ends_in_s);
+        claims.aud.extend(audience.map(str::to_owned));
+        Ok(self.cluster.signer.sign(&claims)?)
     }
 
     /// The token with which the server under test requests reviews.
@@ -162,27 +164,21 @@ async fn serve(listener: TcpListener, tls: TlsAcceptor, cluster: Arc<Cluster>) {
 impl Cluster {
     async fn answer(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
         if (request.method(), request.uri().path()) != (&Method::POST, REVIEWS) {
-            return answer(
-                StatusCode::NOT_FOUND,
-                &status("the server could not find the requested resource"),
-            );
+            return refusal(StatusCode::NOT_FOUND, "the server could not find the requested resource");
         }
         let bearer = request.headers().get("authorization").and_then(|value| value.to_str().ok());
         let bearer = bearer.and_then(|value| value.strip_prefix("Bearer ")).unwrap_or_default();
         match self.review(bearer) {
-            Err(_) => return answer(StatusCode::UNAUTHORIZED, &status("Unauthorized")),
+            Err(_) => return refusal(StatusCode::UNAUTHORIZED, "Unauthorized"),
             Ok(claims) if (claims.namespace(), claims.name()) != REVIEWER => {
-                return answer(
-                    StatusCode::FORBIDDEN,
-                    &status("tokenreviews.authentication.k8s.io is forbidden"),
-                );
+                return refusal(StatusCode::FORBIDDEN, "tokenreviews.authentication.k8s.io is forbidden");
             }
             Ok(_) => {}
         }
         let body = Limited::new(request.into_body(), BODY_MAX).collect().await;
         let asked: Option<Value> = body.ok().and_then(|body| serde_json::from_slice(&body.to_bytes()).ok());
         let Some(token) = asked.as_ref().and_then(|asked| asked["spec"]["token"].as_str()) else {
-            return answer(StatusCode::BAD_REQUEST, &status("no token to review"));
+            return refusal(StatusCode::BAD_REQUEST, "no token to review");
         };
         let wanted: Vec<&str> = match asked.as_ref().and_then(|asked| asked["spec"]["audiences"].as_array()) {
             Some(audiences) => audiences.iter().filter_map(Value::as_str).collect(),
@@ -197,7 +193,7 @@ impl Cluster {
                 "system:serviceaccounts".to_owned(),
                 format!("system:serviceaccounts:{}", claims.namespace()),
             ];
-            let user = json!({ "username": claims.subject(), "uid": claims.uid(), "groups": groups });
+            let user = json!({ "username": claims.sub, "uid": claims.uid(), "groups": groups });
             Ok(json!({ "authenticated": true, "audiences": for_whom, "user": user }))
         });
         let status =
@@ -218,8 +214,8 @@ impl Cluster {
     }
 }
 
-fn status(message: &str) -> Value {
-    json!({ "kind": "Status", "apiVersion": "v1", "status": "Failure", "message": message })
+fn refusal(status: StatusCode, message: &str) -> Response<Full<Bytes>> {
+    answer(status, &json!({ "kind": "Status", "apiVersion": "v1", "status": "Failure", "message": message }))
 }
 
 fn answer(status: StatusCode, body: &Value) -> Response<Full<Bytes>> {

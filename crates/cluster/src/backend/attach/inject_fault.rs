@@ -53,8 +53,7 @@ impl AttachCluster {
             .ok_or_else(|| ClusterError::Failed(no_hook(spec, hook, self.file.source())))?;
         let peers: Vec<_> =
             self.nodes.iter().map(|node| node.id.clone()).filter(|id| *id != spec.id).collect();
-        let ran = hooks.run(hook, command, &spec.id, &peers, began).await;
-        ran.map_err(|why| ClusterError::Failed(why.into()))
+        Ok(hooks.run(hook, command, &spec.id, &peers, began).await?)
     }
 
     /// Runs the hook that only reaches the host of a node, if there is one.
@@ -158,7 +157,11 @@ impl AttachCluster {
         // node may be silent for a moment, so this counts only closed ports.
         let is_closed = |reaction: Reaction| harm != OpenFault::Pause && reaction == Reaction::Refuses;
         let watching = react_until(node, HOOK_WITHIN, ANSWER_WITHIN, is_closed);
-        let (ran, closed) = self.act_while(watching, hook, spec, intent).await?;
+        let mut acting = pin!(self.act(&self.hooks, hook, spec, intent));
+        let (ran, closed) = tokio::select! {
+            seen = watching => (acting.await?, seen.ok()),
+            ran = &mut acting => (ran?, None),
+        };
         let seen = match closed {
             Some(seen) => Ok(seen),
             None => react_until(node, within, deadline, Reaction::is_gone).await,
@@ -172,35 +175,30 @@ impl AttachCluster {
                 "hook `{name}` exited 0, but the state of {id} is unknown: it {}",
                 reaction.in_words()
             ))),
-            Ok((Reaction::Refuses, _)) if harm == OpenFault::Pause => Err(ClusterError::Failed(format!(
+            Ok(Reaction::Refuses) if harm == OpenFault::Pause => Err(ClusterError::Failed(format!(
                 "hook `{name}` exited 0 but {id} refuses connections: it is not paused, it is down"
             ))),
-            Ok((reaction, _)) => {
-                let evidence = format!(
-                    "hook `{name}` of {id} exited 0 after {} ms; {id} {} {} ms after the hook began{}",
-                    ran.as_millis(),
-                    reaction.in_words(),
-                    began.elapsed().as_millis(),
-                    self.hooks.evidence(hook, id)
-                );
-                Ok(FaultEvidence { at: began, evidence })
-            }
+            Ok(reaction) => Ok(self.evidence(hook, id, began, ran, reaction)),
         }
     }
 
-    /// Runs a hook that harms a node. Also returns what `watching` has seen before the hook ended.
-    async fn act_while(
+    fn evidence(
         &self,
-        watching: impl Future<Output = Result<(Reaction, Duration), Reaction>>,
         hook: HookName,
-        spec: &AttachNode,
-        intent: u32,
-    ) -> Result<(Duration, Option<(Reaction, Duration)>), ClusterError> {
-        let mut acting = pin!(self.act(&self.hooks, hook, spec, intent));
-        tokio::select! {
-            seen = watching => Ok((acting.await?, seen.ok())),
-            ran = &mut acting => Ok((ran?, None)),
-        }
+        id: &NodeId,
+        at: Instant,
+        ran: Duration,
+        seen: Reaction,
+    ) -> FaultEvidence {
+        let evidence = format!(
+            "hook `{}` of {id} exited 0 after {} ms; {id} {} {} ms after the hook began{}",
+            hook.name(),
+            ran.as_millis(),
+            seen.in_words(),
+            at.elapsed().as_millis(),
+            self.hooks.evidence(hook, id)
+        );
+        FaultEvidence { at, evidence }
     }
 
     /// Runs the hook that brings a node back, and waits until the node responds.
@@ -226,16 +224,7 @@ impl AttachCluster {
         let ran = self.run_hook(&self.hooks, hook, spec, |_| Ok(())).await?;
         let responses = |reaction| reaction == Reaction::Answers;
         match react_until(node, BACK_WITHIN, ANSWER_WITHIN, responses).await {
-            Ok(_) => {
-                let evidence = format!(
-                    "hook `{}` of {id} exited 0 after {} ms; {id} answers {} ms after the hook began{}",
-                    hook.name(),
-                    ran.as_millis(),
-                    began.elapsed().as_millis(),
-                    self.hooks.evidence(hook, id)
-                );
-                Ok(FaultEvidence { at: began, evidence })
-            }
+            Ok(reaction) => Ok(self.evidence(hook, id, began, ran, reaction)),
             Err(reaction) => Err(ClusterError::Failed(format!(
                 "hook `{}` exited 0 but {id} does not answer within {} s: it {}",
                 hook.name(),

@@ -156,7 +156,7 @@ impl IntentLog {
             Line::Intended(intent) => Some(intent.number),
             _ => None,
         };
-        let last = read(path)?.iter().filter_map(number).max();
+        let last = DurableLines::<Line>::read(path)?.iter().filter_map(number).max();
         let next = Mutex::new(last.unwrap_or(0) + 1);
         Ok(Self { path: path.to_owned(), lines: DurableLines::open(path)?, next })
     }
@@ -211,7 +211,7 @@ impl IntentLog {
 /// The intents that are not known to be healed, oldest first. Empty if there is no file.
 pub fn open_intents(path: &Path) -> Result<Vec<OpenIntent>, RecordError> {
     let mut open = BTreeMap::new();
-    for line in read(path)? {
+    for line in DurableLines::<Line>::read(path)? {
         match line {
             Line::Intended(intent) => {
                 open.insert(intent.number, OpenIntent { intent, hook: None, act_ended: false });
@@ -228,10 +228,6 @@ pub fn open_intents(path: &Path) -> Result<Vec<OpenIntent>, RecordError> {
         }
     }
     Ok(open.into_values().collect())
-}
-
-fn read(path: &Path) -> Result<Vec<Line>, RecordError> {
-    DurableLines::read(path)
 }
 
 #[cfg(test)]

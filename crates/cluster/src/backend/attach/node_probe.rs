@@ -59,19 +59,18 @@ pub async fn react(node: &Node, within: Duration) -> Reaction {
     }
 }
 
-/// Repeats the request until the reaction `fits`, for `within` at most. Returns the last reaction and the time it
-/// took.
+/// Repeats the request until the reaction `fits`, for `within` at most. Returns the last reaction.
 pub async fn react_until(
     node: &Node,
     within: Duration,
     deadline: Duration,
     fits: impl Fn(Reaction) -> bool,
-) -> Result<(Reaction, Duration), Reaction> {
+) -> Result<Reaction, Reaction> {
     let began = Instant::now();
     loop {
         let reaction = react(node, deadline).await;
         if fits(reaction) {
-            return Ok((reaction, began.elapsed()));
+            return Ok(reaction);
         }
         if began.elapsed() >= within {
             return Err(reaction);

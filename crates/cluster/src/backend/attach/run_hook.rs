@@ -15,7 +15,7 @@ use tokio::process::Command;
 use vaultquake_input::kind_of;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{HookName, NodeId};
+use vaultquake_model::{HookName, NodeId, bail};
 
 /// A hook that takes longer is killed.
 pub const HOOK_WITHIN: Duration = Duration::from_secs(30);
@@ -24,6 +24,7 @@ const HEALS_LONGER: u32 = 6;
 const LAST_LINES: usize = 5;
 const EVIDENCE_CHARS_MAX: usize = 300;
 
+#[derive(Clone)]
 pub struct HookRunner {
     /// The folder for the output of hooks.
     folder: PathBuf,
@@ -45,10 +46,9 @@ impl HookRunner {
 
     /// The same runner, with one more variable for its hooks or another value for one.
     pub fn with(&self, name: &'static str, value: impl ToString) -> Self {
-        let Self { folder, hooks_in, variables, within } = self;
-        let mut variables = variables.clone();
-        variables.push((name, value.to_string()));
-        Self { folder: folder.clone(), hooks_in: hooks_in.clone(), variables, within: *within }
+        let mut runner = self.clone();
+        runner.variables.push((name, value.to_string()));
+        runner
     }
 
     /// Runs a hook to its end. The command starts only after `began` has recorded its process, so that it can always
@@ -90,10 +90,7 @@ impl HookRunner {
         let let_go = async {
             let process = HookProcess::of(child.id().unwrap_or_default())?;
             began_as(process)?;
-            match &mut gate {
-                Some(gate) => Ok(gate.write_all(b"go\n").await?),
-                None => Err("it has no standard input".into()),
-            }
+            Ok(gate.as_mut().ok_or("it has no standard input")?.write_all(b"go\n").await?)
         };
         let let_go: Result<()> = let_go.await;
         drop(gate);
@@ -106,16 +103,16 @@ impl HookRunner {
         tracing::info!("running {name}, at most {:.0} s", within.as_secs_f64());
         match tokio::time::timeout(within, child.wait()).await {
             Ok(Ok(status)) if status.success() => Ok(began.elapsed()),
-            Ok(Ok(status)) => Err(format!("{name} failed with {status}; {where_output}").into()),
+            Ok(Ok(status)) => bail!("{name} failed with {status}; {where_output}"),
             Ok(Err(error)) => {
-                Err(format!("{name}: cannot tell how it ended: {error}; {where_output}").into())
+                bail!("{name}: cannot tell how it ended: {error}; {where_output}")
             }
             Err(_) => {
                 if let Some(group) = group {
                     let _ = kill_process_group(group, Signal::KILL);
                 }
                 let _ = child.wait().await;
-                Err(format!("{name} was killed after {} s; {where_output}", within.as_secs_f64()).into())
+                bail!("{name} was killed after {} s; {where_output}", within.as_secs_f64())
             }
         }
     }

@@ -1,8 +1,7 @@
 //! How a server is started as a child process.
 
 use crate::backend::licence::{Licence, licence};
-use crate::backend::log_file::PipedLog;
-use crate::machine::{ChildProcess, process_clock};
+use crate::machine::ChildProcess;
 use crate::sandbox::without_network;
 use crate::server::NO_CALLS_OUT;
 use rustix::process::Signal;
@@ -10,25 +9,10 @@ use std::fs::OpenOptions;
 use std::io;
 use std::path::Path;
 use std::process::Command;
-use vaultquake_model::error::Result;
 
 /// Starts `binary server -config=…` in the configuration's folder, its output appended to `log`.
 pub fn spawn_server(binary: &Path, config: &Path, log: &Path) -> io::Result<ChildProcess> {
     ChildProcess::spawn(as_server(Command::new(binary), config, log)?, Signal::KILL)
-}
-
-/// The same for a node, whose clock may be off. A piped log can be replaced while the server runs.
-pub(super) fn spawn_node(
-    mut command: Command,
-    log: &Path,
-    pipes_log: bool,
-    clock_offset_s: i64,
-) -> Result<(ChildProcess, Option<PipedLog>)> {
-    let (piped, out) = pipes_log.then(|| PipedLog::start(log)).transpose()?.unzip();
-    if let Some(out) = out {
-        command.stdout(out.try_clone()?).stderr(out);
-    }
-    Ok((process_clock::spawn_shifted(command, clock_offset_s)?, piped))
 }
 
 /// Starts a server in a network namespace of its own. It reaches nothing, and nothing reaches it.

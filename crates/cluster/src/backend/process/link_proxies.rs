@@ -44,12 +44,6 @@ struct NodeFronts {
     clients: Option<Front>,
 }
 
-impl NodeFronts {
-    fn ports(&self) -> Vec<SocketAddr> {
-        self.peers.iter().chain(&self.clients).map(|front| front.listen).collect()
-    }
-}
-
 impl NodeLinks {
     /// Starts the proxies. `nodes` are the nodes with the API and cluster ports on which they listen. `None` if no
     /// link needs a proxy.
@@ -103,8 +97,10 @@ impl NodeLinks {
     pub async fn shut_down(&self) {
         // Without this, data that a cut holds back would be held forever.
         let _ = self.proxy.set(LinkMap::default()).await;
-        for listen in self.nodes.iter().flat_map(NodeFronts::ports).collect::<Vec<_>>() {
-            self.proxy.close(listen).await;
+        for node in &self.nodes {
+            for front in node.peers.iter().chain(&node.clients) {
+                self.proxy.close(front.listen).await;
+            }
         }
     }
 

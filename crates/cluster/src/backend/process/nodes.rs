@@ -11,7 +11,7 @@ use crate::backend::{
     NodeSeals, SealStanza, SharedStorage, Signal, UnexpectedExit, capabilities,
 };
 use crate::hosts::{Host, Supervised};
-use crate::machine::{MountedDisk, poll_until, process_clock};
+use crate::machine::{ChildProcess, MountedDisk, poll_until, process_clock};
 use crate::netns::{Controller, Member};
 use async_trait::async_trait;
 use rustix::process::Signal as Posix;
@@ -241,10 +241,8 @@ fn cannot(id: &NodeId, strain: &ResourceFault) -> ClusterError {
 }
 
 async fn refuses_connections(node: &Node) -> bool {
-    match TcpStream::connect(node.endpoint.address).await {
-        Err(error) => error.kind() == io::ErrorKind::ConnectionRefused,
-        Ok(_) => false,
-    }
+    let connected = TcpStream::connect(node.endpoint.address).await;
+    connected.is_err_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
 }
 
 #[async_trait]
@@ -463,13 +461,8 @@ impl Cluster for ProcessCluster {
         let began = Instant::now();
         let pid = {
             let mut guard = slot.process.lock().unwrap();
-            if let Some(process) = guard.as_mut()
-                && process.ended().is_none()
-            {
-                return Err(ClusterError::NotApplicable(format!(
-                    "{id} is running: process {}",
-                    process.pid()
-                )));
+            if let Some(pid) = guard.as_mut().and_then(ChildProcess::running_pid) {
+                return Err(ClusterError::NotApplicable(format!("{id} is running: process {pid}")));
             }
             if let Some(links) = &self.links {
                 links.open(id)?;
@@ -494,10 +487,8 @@ impl Cluster for ProcessCluster {
                     said: slot.folder.files().last_words(),
                 }));
             }
-            match client.get("sys/seal-status").await {
-                Ok(_) => Ok(Ok(())),
-                Err(error) => Err(error.to_string()),
-            }
+            client.get("sys/seal-status").await?;
+            Ok(Ok(()))
         });
         listening.await??;
         // A script that starts the server with `exec` does not pass its clock on.

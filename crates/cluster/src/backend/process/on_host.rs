@@ -9,7 +9,6 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex, OnceLock};
-use tokio::io::AsyncWriteExt;
 use vaultquake_model::{NodeId, Supervisor};
 
 const LICENCE: &str = "/.sandbox/licence";
@@ -74,25 +73,7 @@ impl HostedNode {
     pub(super) fn open_port(&self, port: SocketAddr) -> io::Result<()> {
         self.close_port();
         let Launch { client, api, expects_proxy, .. } = self.launch.lock().unwrap().clone();
-        let connect = move || {
-            let client = client.clone();
-            async move {
-                let mut stream = client.connect(api).await?;
-                if expects_proxy {
-                    let (from, family) = (stream.local_addr()?, if api.is_ipv4() { "TCP4" } else { "TCP6" });
-                    let header = format!(
-                        "PROXY {family} {} {} {} {}\r\n",
-                        from.ip(),
-                        api.ip(),
-                        from.port(),
-                        api.port()
-                    );
-                    stream.write_all(header.as_bytes()).await?;
-                }
-                Ok(stream)
-            }
-        };
-        *self.relay.lock().unwrap() = Some(Relay::new(TcpListener::bind(port)?, connect)?);
+        *self.relay.lock().unwrap() = Some(Relay::via(TcpListener::bind(port)?, client, api, expects_proxy)?);
         Ok(())
     }
 

@@ -1,12 +1,12 @@
 //! The process of one node, across its restarts.
 
-use super::child::{as_server, spawn_node};
+use super::child::as_server;
 use super::on_host::HostedNode;
 use crate::backend::log_file::PipedLog;
 use crate::backend::node_config::set_plugin_directory;
 use crate::backend::node_folders::NodeFolder;
 use crate::backend::{ClusterError, UnexpectedExit};
-use crate::machine::{ChildProcess, describe, poll_until};
+use crate::machine::{ChildProcess, poll_until, process_clock};
 use std::net::SocketAddr;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
@@ -37,12 +37,16 @@ impl Slot {
     /// `port` is the node's address on this machine.
     pub fn spawn(&self, binary: &Path, port: SocketAddr, pipes_log: bool) -> Result<ChildProcess> {
         let log = &self.folder.log;
-        let command = match &self.hosted {
+        let mut command = match &self.hosted {
             Some(hosted) => hosted.open_port(port).and_then(|()| hosted.command(binary, log))?,
             None => as_server(Command::new(binary), &self.folder.config(), log)?,
         };
-        let (process, piped) =
-            spawn_node(command, log, pipes_log, self.clock_offset_s.load(Ordering::Relaxed))?;
+        // A piped log can be replaced while the server runs.
+        let (piped, out) = pipes_log.then(|| PipedLog::start(log)).transpose()?.unzip();
+        if let Some(out) = out {
+            command.stdout(out.try_clone()?).stderr(out);
+        }
+        let process = process_clock::spawn_shifted(command, self.clock_offset_s.load(Ordering::Relaxed))?;
         *self.piped_log.lock().unwrap() = piped;
         Ok(process)
     }
@@ -66,30 +70,21 @@ impl Slot {
         f: impl FnOnce(&mut ChildProcess) -> Result<T, ClusterError>,
     ) -> Result<T, ClusterError> {
         let mut guard = self.process.lock().unwrap();
-        match guard.as_mut() {
-            None => Err(ClusterError::NotApplicable(format!("{id} has no process"))),
-            Some(process) => match process.ended() {
-                Some(status) => Err(ClusterError::NotApplicable(format!(
-                    "{id} is already down: its process {} ended with {}",
-                    process.pid(),
-                    describe(status)
-                ))),
-                None => f(process),
-            },
+        let process =
+            guard.as_mut().ok_or_else(|| ClusterError::NotApplicable(format!("{id} has no process")))?;
+        match process.how_ended() {
+            Some(how) => Err(ClusterError::NotApplicable(format!("{id} is already down: its {how}"))),
+            None => f(process),
         }
     }
 
     /// The process id, while the process runs.
     pub fn pid(&self) -> Option<u32> {
-        let mut guard = self.process.lock().unwrap();
-        guard.as_mut().and_then(|process| process.ended().is_none().then(|| process.pid()))
+        self.process.lock().unwrap().as_mut()?.running_pid()
     }
 
     pub fn ended(&self) -> Option<String> {
-        let mut guard = self.process.lock().unwrap();
-        guard.as_mut().and_then(|process| {
-            process.ended().map(|status| format!("process {} ended with {}", process.pid(), describe(status)))
-        })
+        self.process.lock().unwrap().as_mut()?.how_ended()
     }
 
     /// How the process ended, if it was not asked to.
@@ -99,8 +94,7 @@ impl Slot {
         let status = process.ended()?;
         self.hosted.as_ref().inspect(|hosted| hosted.close_port());
         let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();
-        let how = format!("process {} ended with {}", process.pid(), describe(status));
-        Some(UnexpectedExit::of_code(how, code))
+        Some(UnexpectedExit::of_code(process.how_ended()?, code))
     }
 
     /// Waits until the last words of a process that has ended are in its log.

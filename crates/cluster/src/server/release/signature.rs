@@ -29,16 +29,14 @@ pub(super) fn check(
     let keys = without_armour(&keys).map_err(|why| bad_key(why.to_owned()))?;
 
     let place = tempfile::tempdir().map_err(ReleaseError::Gpgv)?;
-    let files =
-        [("keys", keys.as_slice()), ("signature", signature), ("list", list)].map(|(name, content)| {
-            let path = place.path().join(name);
-            fs::write(&path, content).map(|()| path)
-        });
-    let [keys, signature, list] = files;
     let mut command = Command::new(gpgv);
     command.args(["--status-fd", "1", "--homedir"]).arg(place.path()).env("LC_ALL", "C");
-    command.arg("--keyring").arg(keys.map_err(ReleaseError::Gpgv)?);
-    command.arg(signature.map_err(ReleaseError::Gpgv)?).arg(list.map_err(ReleaseError::Gpgv)?);
+    command.arg("--keyring");
+    for (name, content) in [("keys", keys.as_slice()), ("signature", signature), ("list", list)] {
+        let path = place.path().join(name);
+        fs::write(&path, content).map_err(ReleaseError::Gpgv)?;
+        command.arg(path);
+    }
     let verified = run(&mut command, VERIFIED_WITHIN, &mut |_| {}).map_err(ReleaseError::Gpgv)?;
     // Both are needed: the exit code shows whether any signature is bad, and the line shows that there is one at all.
     if verified.status.success() && status(&verified.output, "VALIDSIG").is_some() {

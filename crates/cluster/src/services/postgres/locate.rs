@@ -21,10 +21,8 @@ pub enum Installation {
 
 impl fmt::Display for Installation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Installation::Folder(folder) => write!(f, "{}", folder.display()),
-            Installation::Wheel(wheel) => write!(f, "{}", wheel.display()),
-        }
+        let (Self::Folder(path) | Self::Wheel(path)) = self;
+        write!(f, "{}", path.display())
     }
 }
 

@@ -172,10 +172,6 @@ impl Database {
         self.own.as_ref()?.lock().await.pid()
     }
 
-    pub(super) fn operator_config(&self) -> Config {
-        self.operator.clone()
-    }
-
     /// A mark that must be part of the name of every role that the server creates.
     pub fn mark(&self) -> &str {
         &self.mark

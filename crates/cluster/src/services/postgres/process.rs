@@ -138,21 +138,17 @@ impl Instance {
         }
         // If we die, SIGQUIT lets it end its own children and release its shared memory.
         let process = ChildProcess::spawn(command, Signal::QUIT).map_err(failed)?;
-        let pid = process.pid();
-        self.process = Some(process);
-        Ok(pid)
+        Ok(self.process.insert(process).pid())
     }
 
     /// The process id, while the process runs.
     pub fn pid(&mut self) -> Option<u32> {
-        self.process.as_mut().and_then(|process| process.ended().is_none().then(|| process.pid()))
+        self.process.as_mut()?.running_pid()
     }
 
     /// How the process ended; `None` while it runs.
     pub fn ended(&mut self) -> Option<String> {
-        let process = self.process.as_mut()?;
-        let pid = process.pid();
-        process.ended().map(|status| format!("process {pid} ended with {}", describe(status)))
+        self.process.as_mut()?.how_ended()
     }
 
     /// Ends the database with SIGKILL, or with a clean shutdown that does not wait for clients. Returns when the

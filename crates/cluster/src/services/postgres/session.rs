@@ -59,7 +59,7 @@ impl Drop for Session {
     }
 }
 
-async fn connect(config: &Config) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
+pub(super) async fn connect(config: &Config) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
     let (client, connection) = config.connect(NoTls).await?;
     // The next request shows whether the connection has failed.
     Ok((client, tokio::spawn(async move { drop(connection.await) })))

@@ -1,12 +1,12 @@
 //! A separate database for one caller, in an instance that several callers share. It has an owner, whose account the
 //! server under test uses, and a table with one row.
 
-use super::session::Session;
+use super::session::{Session, connect};
 use super::{Database, ServerAccess, secret};
 use crate::services::PostgresError;
 use rand::RngExt;
 use std::time::Duration;
-use tokio_postgres::{Config, NoTls};
+use tokio_postgres::Config;
 
 /// The name of the table.
 pub const TABLE: &str = "orders";
@@ -46,7 +46,7 @@ impl Database {
         let failed = |error: String| PostgresError::failed("create a separate database", error);
         let number: u64 = rand::rng().random();
         let (name, password) = (format!("vq_{number:016x}"), secret());
-        let beside = self.operator_config();
+        let beside = self.operator.clone();
         let mut operator = beside.clone();
         operator.dbname(&name);
         let session = Session::open(&beside, "").await.map_err(|error| failed(error.to_string()))?;
@@ -92,7 +92,7 @@ impl TempDatabase {
         let mut config = self.operator.clone();
         config.user(username).password(password);
         let ran = async {
-            let (client, connection) = match config.connect(NoTls).await {
+            let (client, connection) = match connect(&config).await {
                 Ok(connected) => connected,
                 Err(error) => {
                     return match error.code() {
@@ -104,7 +104,6 @@ impl TempDatabase {
                     };
                 }
             };
-            let connection = tokio::spawn(async move { drop(connection.await) });
             let ran = client.batch_execute(statements).await;
             connection.abort();
             match ran {
@@ -124,13 +123,8 @@ impl TempDatabase {
         let session = Session::open(&self.operator, "").await.map_err(|error| error.to_string())?;
         let query = "SELECT extract(epoch FROM rolvaliduntil)::float8 FROM pg_roles WHERE rolname = $1";
         let rows = session.rows(query, &[&name]).await?;
-        match rows.first() {
-            Some(row) => {
-                let valid_until_s = row.try_get(0).map_err(|error| error.to_string())?;
-                Ok(Some(RoleFacts { valid_until_s }))
-            }
-            None => Ok(None),
-        }
+        let Some(row) = rows.first() else { return Ok(None) };
+        Ok(Some(RoleFacts { valid_until_s: row.try_get(0).map_err(|error| error.to_string())? }))
     }
 
     /// The roles that have any right to the table, except its owner.

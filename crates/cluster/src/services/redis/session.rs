@@ -17,13 +17,13 @@ pub struct Stored {
 }
 
 /// The types of keys, each with the command that reads the complete value.
-const KINDS: [(&str, &[&str]); 6] = [
-    ("string", &["GET"]),
-    ("hash", &["HGETALL"]),
-    ("list", &["LRANGE", "0", "-1"]),
-    ("set", &["SMEMBERS"]),
-    ("zset", &["ZRANGE", "0", "-1"]),
-    ("stream", &["XRANGE", "-", "+"]),
+const KINDS: [(&str, &str, &[&str]); 6] = [
+    ("string", "GET", &[]),
+    ("hash", "HGETALL", &[]),
+    ("list", "LRANGE", &["0", "-1"]),
+    ("set", "SMEMBERS", &[]),
+    ("zset", "ZRANGE", &["0", "-1"]),
+    ("stream", "XRANGE", &["-", "+"]),
 ];
 const KEYS_AT_A_TIME: &str = "1000";
 
@@ -61,14 +61,10 @@ impl RedisSession {
     pub async fn send(&mut self, words: &[&str]) -> Result<Value, RedisError> {
         let (name, arguments) =
             words.split_first().ok_or_else(|| RedisError::failed("send a command", "it is empty"))?;
-        let mut command = redis::cmd(name);
-        for argument in arguments {
-            command.arg(*argument);
-        }
-        self.run(command).await
+        self.run(redis::cmd(name).arg(arguments)).await
     }
 
-    async fn run(&mut self, command: redis::Cmd) -> Result<Value, RedisError> {
+    async fn run(&mut self, command: &redis::Cmd) -> Result<Value, RedisError> {
         command.query_async(&mut self.connection).await.map_err(|error| RedisError::failed("ask it", error))
     }
 
@@ -105,25 +101,15 @@ impl RedisSession {
     }
 
     async fn read_value(&mut self, key: Vec<u8>) -> Result<Option<Stored>, RedisError> {
-        let mut ask = redis::cmd("TYPE");
-        ask.arg(&key);
-        let kind = self.run(ask).await?;
+        let kind = self.run(redis::cmd("TYPE").arg(&key)).await?;
         let kind = String::from_utf8_lossy(&flatten(kind).concat()).into_owned();
         if kind == "none" {
             return Ok(None);
         }
-        let known = KINDS.iter().find(|(name, _)| *name == kind);
-        let (_, show) =
+        let known = KINDS.iter().find(|(name, ..)| *name == kind);
+        let (_, command, arguments) =
             known.ok_or_else(|| RedisError::failed("read a key", format!("its type is {kind}")))?;
-        let (name, rest) = show
-            .split_first()
-            .ok_or_else(|| RedisError::failed("read a key", "no command is known for it"))?;
-        let mut ask = redis::cmd(name);
-        ask.arg(&key);
-        for argument in rest {
-            ask.arg(*argument);
-        }
-        let parts = flatten(self.run(ask).await?);
+        let parts = flatten(self.run(redis::cmd(command).arg(&key).arg(*arguments)).await?);
         Ok(Some(Stored { key, parts }))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Done, failed};
 use crate::machine::ports::{self, ReservedPort};
-use crate::machine::{ChildProcess, describe, poll_until};
+use crate::machine::{ChildProcess, poll_until};
 use crate::server::{NO_CALLS_OUT, find_in_path};
 use reqwest::Method;
 use rustix::process::Signal;
@@ -79,14 +79,11 @@ impl Consul {
     }
 
     pub fn pid(&self) -> Option<u32> {
-        let mut process = self.process.lock().unwrap();
-        process.as_mut().and_then(|process| process.ended().is_none().then(|| process.pid()))
+        self.process.lock().unwrap().as_mut()?.running_pid()
     }
 
     fn ended(&self) -> Option<String> {
-        let mut process = self.process.lock().unwrap();
-        let process = process.as_mut()?;
-        process.ended().map(|status| format!("process {} ended with {}", process.pid(), describe(status)))
+        self.process.lock().unwrap().as_mut()?.how_ended()
     }
 
     /// Starts the server, unless it runs, and waits until it serves.
@@ -121,12 +118,9 @@ impl Consul {
     pub async fn end(&self, signal: Signal) -> Done<(Instant, String)> {
         self.pid().ok_or_else(|| failed("Consul is down already"))?;
         let asked = Instant::now();
-        self.process
-            .lock()
-            .unwrap()
-            .as_ref()
-            .map_or(Ok(()), |process| process.signal(signal))
-            .map_err(failed)?;
+        if let Some(process) = self.process.lock().unwrap().as_ref() {
+            process.signal(signal).map_err(failed)?;
+        }
         poll_until(ENDED_WITHIN, || self.ended().is_some()).await;
         let ended = self.ended().ok_or_else(|| failed("Consul is still running"))?;
         let ended = format!("{ended} after {} ms", asked.elapsed().as_millis());
