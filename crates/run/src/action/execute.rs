@@ -58,11 +58,18 @@ impl ActionContext {
         let ended = match &action.deed {
             ActionKind::Run(program) => self.run_command(program, node, token).await,
             ActionKind::Settings(step) => {
-                self.do_settings(*step, action.within.unwrap_or_default().0, node, token).await
+                match self.do_settings(*step, action.within.unwrap_or_default().0, node, token).await {
+                    Ok(text) => ActionEnded { status: Some(200), said: vec![text], ..ActionEnded::default() },
+                    Err(why) => self.unanswered(&why.to_string()),
+                }
             }
             _ => self.send(action, node, token, timeout).await,
         };
         ActionEnded { node: Some(node.id.clone()), ..ended }
+    }
+
+    fn unanswered(&self, why: &str) -> ActionEnded {
+        ActionEnded { unanswered: Some(self.unsecret.clean(why)), ..ActionEnded::default() }
     }
 
     async fn send(
@@ -78,10 +85,6 @@ impl ActionContext {
         };
         let refusals = node.endpoint.quota_refusals();
         let answered = tokio::time::timeout(within, self.request(action, node, token, timeout)).await;
-        let unanswered = |why: String| ActionEnded {
-            unanswered: Some(self.unsecret.clean(&why)),
-            ..ActionEnded::default()
-        };
         match answered {
             Ok(Ok((response, incomplete))) => ActionEnded {
                 unanswered: incomplete,
@@ -90,11 +93,11 @@ impl ActionContext {
                 warnings: self.texts(&response, "warnings"),
                 ..ActionEnded::default()
             },
-            Ok(Err(why)) => unanswered(why.into()),
+            Ok(Err(why)) => self.unanswered(&why.to_string()),
             Err(_) if node.endpoint.quota_refusals() > refusals => {
                 ActionEnded { unsent: Some(QUOTA_REFUSED.to_owned()), ..ActionEnded::default() }
             }
-            Err(_) => unanswered(format!("none within {} s", within.as_secs_f64())),
+            Err(_) => self.unanswered(&format!("none within {} s", within.as_secs_f64())),
         }
     }
 

@@ -66,16 +66,13 @@ impl ActionContext {
     /// The index of the node that is queried. A busy machine may delay the polls, so a missing one is waited
     /// for.
     async fn find(&self, whom: &NodeSelector) -> Option<usize> {
-        poll_for(FOUND_WITHIN, || self.of_now(whom)).await
-    }
-
-    fn of_now(&self, whom: &NodeSelector) -> Option<usize> {
         let view = &self.context.view;
-        match whom {
+        let look = || match whom {
             NodeSelector::Leader | NodeSelector::Each => view.leader(),
             NodeSelector::Follower => (0..view.ids().len()).find(|index| view.role(*index) == Role::Standby),
             NodeSelector::Node(id) => view.index_of(id),
-        }
+        };
+        poll_for(FOUND_WITHIN, look).await
     }
 
     /// `None` if the blueprint has no tenant.

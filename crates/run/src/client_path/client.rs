@@ -57,14 +57,8 @@ pub(super) async fn start(
     let is_own = client.kind == ClientKind::Command;
     let nodes = nodes_with_token(setting)?;
     let leader = &nodes[setting.view.followed()];
-    let own = create_login(
-        &client.id,
-        setting,
-        leader,
-        role_options(&client.id, &client.approle, setting),
-        is_own || config.needs_token,
-    )
-    .await;
+    let role = role_options(&client.id, &client.approle, setting);
+    let own = create_login(&client.id, setting, leader, role, is_own || config.needs_token).await;
     let own = own.context("its login cannot be created")?;
     let mut files = vec![(ROLE_ID_FILE, own.role_id.as_str()), (SECRET_ID_FILE, &own.secret_id)];
     files.extend(config.needs_token.then_some((LOGIN_TOKEN_FILE, own.token.as_str())));

@@ -4,7 +4,7 @@ use super::setting::Setting;
 use serde_json::{Value, json};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::TenantAccess;
-use vaultquake_cluster::bootstrap::{BootstrapError, login, policy_name};
+use vaultquake_cluster::bootstrap::{BootstrapError, login, tenant_policies};
 use vaultquake_model::error::Result;
 use vaultquake_model::{ClientRole, Route, RunningClient};
 
@@ -25,14 +25,8 @@ pub(super) fn role_options(id: &str, own: &ClientRole, setting: &Setting) -> Val
     let approle = &scenario.blueprint.approle;
     let has_load = scenario.load.iter().any(|load| load.route == Route::Service(id.to_owned()));
     let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });
-    let of_tenant = |tenant: &TenantAccess| -> Vec<String> {
-        approle
-            .policies
-            .iter()
-            .map(|policy| format!("{prefix}{}", policy_name(policy, &tenant.tenant_id)))
-            .collect()
-    };
-    let mut body = json!({ "token_policies": tenants.flat_map(of_tenant).collect::<Vec<_>>() });
+    let policies = tenants.flat_map(|tenant| tenant_policies(approle, prefix, &tenant.tenant_id));
+    let mut body = json!({ "token_policies": Vec::from_iter(policies) });
     let mut options = own.clone();
     options
         .token_ttl

@@ -32,12 +32,8 @@ pub struct ApplicationTargets {
     pub load_paths: Vec<String>,
 }
 
-fn operator(context: &FaultContext, node: &NodeId) -> Result<Client, FaultError> {
-    Ok(context.client(node)?.with_token(&context.access.root_token).without_quota_wait())
-}
-
 fn leader(context: &FaultContext) -> Result<Client, FaultError> {
-    operator(context, context.view.id(context.view.followed()))
+    Ok(context.operator(context.view.id(context.view.followed()))?.without_quota_wait())
 }
 
 pub struct LimitRate {
@@ -58,7 +54,7 @@ impl LimitRate {
         let at_ms = context.journal.now_ms();
         leader.post(QUOTA, json!({ "rate": 1, "interval": "1h" })).await?;
         for node in nodes {
-            let client = operator(context, node)?;
+            let client = context.operator(node)?.without_quota_wait();
             let is_refused = || async {
                 match client.call(Method::GET, "auth/token/lookup-self", None).await?.status {
                     429 => Ok(()),

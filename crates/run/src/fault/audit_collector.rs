@@ -78,10 +78,10 @@ impl JointFault for CollectorOutage {
 /// How the leader responds to requests that it must audit. Ends after `asked_for`, or as soon as a request is
 /// kept waiting.
 async fn leader_reaction(context: &FaultContext, asked_for: Duration) -> Result<String, FaultError> {
-    let Some(leader) = context.view.leader().map(|index| context.view.id(index)) else {
+    let Some(leader) = context.leader_id() else {
         return Ok("there was no leader to ask".to_owned());
     };
-    let client = context.client(leader)?.with_token(&context.access.root_token);
+    let client = context.operator(leader)?;
     let began = Instant::now();
     let (mut answered, mut refused) = (0, None);
     loop {
@@ -123,7 +123,7 @@ async fn wait_for_entries(
         if !matches!(context.view.role(index), Role::Active | Role::Standby) {
             continue;
         }
-        let client = context.client(node)?.with_token(&context.access.root_token);
+        let client = context.operator(node)?;
         let what = format!("an audit entry for a request through {node} arrives");
         wait_until(&what, within, EVERY, || async {
             let response = client.get(AUDITED).await?;

@@ -198,8 +198,7 @@ fn check_handshake(seen: &Handshake, given: &str, validity: Validity) -> Result<
 }
 
 async fn look(context: &FaultContext, node: &NodeId) -> Result<Handshake, FaultError> {
-    let none = || FaultError::Failed(format!("there is no node {node}"));
-    let endpoint = &context.cluster.node(node).ok_or_else(none)?.endpoint;
+    let endpoint = &context.node(node)?.endpoint;
     let Some(tls) = &endpoint.tls else {
         return Err(FaultError::NotApplicable(format!("{node} has no TLS")));
     };

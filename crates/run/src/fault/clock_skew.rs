@@ -4,7 +4,7 @@
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
 use std::time::Duration;
-use vaultquake_cluster::backend::{Ability, shows_clock};
+use vaultquake_cluster::backend::{Ability, Node, shows_clock};
 use vaultquake_model::{NodeId, ResourceFault, Span};
 
 pub struct Clock {
@@ -29,7 +29,7 @@ impl NodeFault for Clock {
             Some(hosts) => hosts.shift_clock(node, by_s, self.heal_after.0 + SPARE).await?,
             None => {
                 let mut took = context.cluster.strain(node, &ResourceFault::Clock { by_s }).await?;
-                took.evidence = reported(context, node, by_s, SHOWN_WITHIN).await?;
+                took.evidence = reported(context.node(node)?, by_s, SHOWN_WITHIN).await?;
                 took
             }
         };
@@ -50,20 +50,14 @@ impl NodeFault for Clock {
             Some(hosts) => hosts.heal_clock(node, self.by_s).await?.evidence,
             None => {
                 context.cluster.relieve(node, &ResourceFault::Clock { by_s: self.by_s }).await?;
-                reported(context, node, 0, context.back_within).await?
+                reported(context.node(node)?, 0, context.back_within).await?
             }
         };
         Ok(format!("{evidence}; {}", context.serves_again(node).await?))
     }
 }
 
-async fn reported(
-    context: &FaultContext,
-    node: &NodeId,
-    by_s: i64,
-    within: Duration,
-) -> Result<String, FaultError> {
-    let node = &context.cluster.nodes()[context.index(node)?];
+async fn reported(node: &Node, by_s: i64, within: Duration) -> Result<String, FaultError> {
     Ok(format!("sys/health shows that {}", shows_clock(node, by_s, within).await?))
 }
 
@@ -79,8 +73,9 @@ mod tests {
         let node = Scripted::start(move |_, _| Some((200, health()))).await;
         let (context, _folder) = context(&[&node], None);
         let n1 = NodeId::new("n1");
-        assert!(reported(&context, &n1, 0, SHOWN_WITHIN).await.is_ok());
-        let error = reported(&context, &n1, 300, Duration::from_secs(1)).await.unwrap_err().to_string();
+        assert!(reported(context.node(&n1).unwrap(), 0, SHOWN_WITHIN).await.is_ok());
+        let error =
+            reported(context.node(&n1).unwrap(), 300, Duration::from_secs(1)).await.unwrap_err().to_string();
         assert!(error.contains("300 s ahead"), "{error}");
     }
 }

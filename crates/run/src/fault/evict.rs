@@ -27,7 +27,7 @@ impl NodeFault for Evict {
             Evict::Pod => hosts.evict(node).await?,
             Evict::Host(how) => hosts.take_host(node, *how).await?,
         };
-        Ok(Applied { at_ms: context.journal.ms_of(took.at), evidence: took.evidence })
+        Ok(context.applied(took))
     }
 
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {

@@ -43,7 +43,7 @@ impl JointFault for Isolate {
         let Some(hosts) = context.cluster.hosts() else { return self.links.inject(context, id, nodes).await };
         let requested_ms = context.journal.now_ms();
         // The leader comes last, because the others show by its entries that they are cut off.
-        let leader = context.view.leader().map(|index| context.view.id(index));
+        let leader = context.leader_id();
         let mut order = nodes.to_vec();
         order.sort_by_key(|node| Some(node) == leader);
         let (mut hit, mut evidence, mut at_ms) = (Vec::new(), Vec::new(), requested_ms);

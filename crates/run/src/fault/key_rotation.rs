@@ -3,13 +3,13 @@
 //! token are tried afterwards, and must be rejected.
 
 use super::per_node::NodeFault;
-use super::{Applied, EVERY, FaultContext, FaultError};
+use super::{Applied, EVERY, FaultContext, FaultError, unless_refused};
 use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
-use vaultquake_client::{Client, Response, wait_until};
+use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Ability, Credentials};
 use vaultquake_model::{Event, NodeId};
 
@@ -28,15 +28,6 @@ const REKEYS_AT: [&str; 2] = ["sys/rotate/root", "sys/rekey"];
 const HEARD_WITHIN: Duration = Duration::from_secs(10);
 const SEALED_WITHIN: Duration = Duration::from_secs(30);
 
-fn unless_refused(response: Response, node: &NodeId, path: &str) -> Result<Response, FaultError> {
-    if response.is_success() {
-        Ok(response)
-    } else {
-        let why = format!("{node} answered {} to {path}: {}", response.status, response.errors());
-        Err(FaultError::Failed(why))
-    }
-}
-
 /// A field of a response, which is in `data` or at the top level. Some responses have it in both places.
 fn part<'a>(body: &'a Value, name: &str) -> &'a Value {
     if body["data"][name].is_null() { &body[name] } else { &body["data"][name] }
@@ -48,7 +39,7 @@ impl NodeFault for Rekey {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        let operator = context.client(node)?.with_token(&context.access.root_token);
+        let operator = context.operator(node)?;
         let before = context.keys();
         let shares =
             json!({ "secret_shares": before.unseal_keys.len(), "secret_threshold": before.threshold });
@@ -71,12 +62,8 @@ impl NodeFault for Rekey {
             let response = operator.call(Method::PUT, &format!("{place}/update"), Some(&body)).await?;
             last = unless_refused(response, node, place)?.body;
         }
-        let keys: Vec<String> = part(&last, "keys_base64")
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter_map(|key| key.as_str().map(str::to_owned))
-            .collect();
+        let keys = part(&last, "keys_base64").as_array().into_iter().flatten();
+        let keys: Vec<String> = keys.filter_map(|key| key.as_str().map(str::to_owned)).collect();
         if keys.len() != before.unseal_keys.len() {
             return Err(FaultError::Failed(format!("{node} returned {} new key shares", keys.len())));
         }
@@ -104,7 +91,7 @@ impl NodeFault for RotateKeyring {
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
         let before = newest_key(context, node).await?;
         let at_ms = context.journal.now_ms();
-        let operator = context.client(node)?.with_token(&context.access.root_token);
+        let operator = context.operator(node)?;
         unless_refused(operator.call(Method::PUT, "sys/rotate", None).await?, node, "sys/rotate")?;
         let nodes = context.running_nodes();
         let heard = nodes.iter().map(|other| async {
@@ -128,8 +115,7 @@ impl NodeFault for RotateKeyring {
 
 /// The number of the encryption key for new data.
 async fn newest_key(context: &FaultContext, node: &NodeId) -> Result<u64, FaultError> {
-    let operator = context.client(node)?.with_token(&context.access.root_token);
-    let response = operator.get("sys/key-status").await?;
+    let response = context.operator(node)?.get("sys/key-status").await?;
     let term = part(&response.body, "term").as_u64();
     term.ok_or_else(|| FaultError::Failed(format!("{node} does not report which encryption key it uses")))
 }
@@ -218,13 +204,9 @@ impl FaultContext {
     pub(super) async fn try_retired(&self, node: &NodeId, keys: &Credentials) -> Result<String, FaultError> {
         let client = self.client(node)?;
         wait_until(&format!("{node} accepts unseal keys"), SEALED_WITHIN, EVERY, || async {
-            match client.get("sys/seal-status").await {
-                Ok(response) if response.body["sealed"] == true && response.body["initialized"] == true => {
-                    Ok(())
-                }
-                Ok(_) => Err("it is unsealed or not initialised".to_owned()),
-                Err(error) => Err(error.to_string()),
-            }
+            let status = client.get("sys/seal-status").await?.body;
+            let takes_keys = status["sealed"] == true && status["initialized"] == true;
+            if takes_keys { Ok(()) } else { Err("it is unsealed or not initialised".to_owned()) }
         })
         .await?;
         let sent_ms = self.journal.now_ms();

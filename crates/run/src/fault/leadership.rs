@@ -17,10 +17,6 @@ use vaultquake_model::{NodeId, bail};
 const ATTEMPTS: usize = 6;
 const HANDS_OVER_WITHIN: Duration = Duration::from_secs(3);
 
-pub(super) fn operator(context: &FaultContext, node: &NodeId) -> Result<Client> {
-    Ok(context.client(node)?.with_token(&context.access.root_token))
-}
-
 pub(super) async fn leader(context: &FaultContext) -> Result<&Node> {
     Ok(leader_among(context, &context.running_nodes()).await?)
 }
@@ -51,10 +47,8 @@ pub(super) async fn transfer(context: &FaultContext, wanted: &[NodeId]) -> Resul
         let (mut paused, minority) = (Vec::new(), (nodes.len() - 1) / 2);
         for rival in nodes.iter().filter(|node| *node != leader && !wanted.contains(node)).take(minority) {
             // A pause that reports a failure may still have taken effect.
-            if !matches!(
-                context.cluster.signal(rival, Signal::Pause).await,
-                Err(ClusterError::NotApplicable(_))
-            ) {
+            let signalled = context.cluster.signal(rival, Signal::Pause).await;
+            if !matches!(signalled, Err(ClusterError::NotApplicable(_))) {
                 paused.push(rival);
             }
         }
@@ -68,13 +62,10 @@ pub(super) async fn transfer(context: &FaultContext, wanted: &[NodeId]) -> Resul
 }
 
 async fn step_down(context: &FaultContext, leader: &NodeId) -> Result<()> {
-    let client = operator(context, leader)?;
+    let client = context.operator(leader)?;
     // An entry of the log that changes nothing.
     client.delete("cubbyhole/vaultquake-step-down").await?;
     client.post("sys/step-down", json!({})).await?;
-    poll_until(HANDS_OVER_WITHIN, || {
-        context.view.leader().is_some_and(|index| context.view.id(index) != leader)
-    })
-    .await;
+    poll_until(HANDS_OVER_WITHIN, || context.leader_id().is_some_and(|now| now != leader)).await;
     Ok(())
 }

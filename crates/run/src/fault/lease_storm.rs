@@ -70,11 +70,10 @@ impl Nodes {
     }
 
     /// Repeats a request to the current leader until it succeeds. Returns whether it did in time.
-    async fn retry(&self, method: Method, path: &str, body: &Value, within: Duration) -> bool {
-        let began = Instant::now();
-        while began.elapsed() < within {
-            if self.lead(method.clone(), path, Some(body)).await.is_some_and(|response| response.is_success())
-            {
+    async fn retry(&self, path: &str, body: impl Fn() -> Value, until: Instant) -> bool {
+        while Instant::now() < until {
+            let response = self.lead(Method::POST, path, Some(&body())).await;
+            if response.is_some_and(|response| response.is_success()) {
                 return true;
             }
             sleep(AGAIN_AFTER).await;
@@ -127,18 +126,18 @@ impl LeaseStorm {
         let nodes = Nodes::new(context, Some(&context.access.root_token))?;
         let [storm, kept] = ["storm", "kept"].map(|what| format!("{}vq-{what}-{id}", context.prefix));
         for role in [&storm, &kept] {
-            let settings = json!({ "orphan": true, "renewable": false, "token_type": "service" });
-            if !nodes.retry(Method::POST, &format!("auth/token/roles/{role}"), &settings, ANSWER_WITHIN).await
-            {
+            let settings = || json!({ "orphan": true, "renewable": false, "token_type": "service" });
+            let until = Instant::now() + ANSWER_WITHIN;
+            if !nodes.retry(&format!("auth/token/roles/{role}"), settings, until).await {
                 return Err(FaultError::NotApplicable(format!("the role {role} could not be created")));
             }
         }
         let [storm, kept] = [storm, kept].map(|role| format!("auth/token/create/{role}"));
-        let untouched = make(&nodes, &kept, KEPT, |_| KEPT_TTL.to_owned()).await.len() as u32;
+        let untouched = make(&nodes, &kept, KEPT, || KEPT_TTL.to_owned()).await.len() as u32;
         let (began, began_ms) = (Instant::now(), context.journal.now_ms());
         let end = began + self.ttl.map_or(REVOKED_TTL, |ttl| ttl.0);
         // All leases end at the same moment, however long it takes to create them.
-        let left = move |_| format!("{}ms", end.saturating_duration_since(Instant::now()).as_millis().max(1));
+        let left = move || format!("{}ms", end.saturating_duration_since(Instant::now()).as_millis().max(1));
         let made = make(&nodes, &storm, self.count, left).await;
         let took = began.elapsed();
         let count = made.len() as u32;
@@ -196,26 +195,13 @@ async fn make(
     nodes: &Nodes,
     path: &str,
     count: u32,
-    ttl: impl Fn(u32) -> String + Send + Sync + 'static,
+    ttl: impl Fn() -> String + Send + Sync + 'static,
 ) -> Vec<Duration> {
     let (nodes, path, until) = (nodes.clone(), path.to_owned(), Instant::now() + MADE_WITHIN);
     let ttl = Arc::new(ttl);
-    all(count, AT_ONCE, move |number| {
+    all(count, AT_ONCE, move |_| {
         let (nodes, path, ttl) = (nodes.clone(), path.clone(), ttl.clone());
-        async move {
-            while Instant::now() < until {
-                let body = json!({ "ttl": ttl(number), "policies": ["default"] });
-                if nodes
-                    .lead(Method::POST, &path, Some(&body))
-                    .await
-                    .is_some_and(|response| response.is_success())
-                {
-                    return true;
-                }
-                sleep(AGAIN_AFTER).await;
-            }
-            false
-        }
+        async move { nodes.retry(&path, || json!({ "ttl": ttl(), "policies": ["default"] }), until).await }
     })
     .await
 }

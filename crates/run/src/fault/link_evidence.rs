@@ -19,11 +19,8 @@ const CHANCE_MIN: f64 = 0.0005;
 
 /// Every direction between two nodes.
 pub fn ways(nodes: &[NodeId]) -> Vec<Direction> {
-    let from = |from: &NodeId| {
-        let others = nodes.iter().filter(|to| *to != from).cloned().collect::<Vec<_>>();
-        others.into_iter().map(|to| (from.clone(), to)).collect::<Vec<_>>()
-    };
-    nodes.iter().flat_map(from).collect()
+    let pairs = nodes.iter().flat_map(|from| nodes.iter().map(move |to| (from.clone(), to.clone())));
+    pairs.filter(|(from, to)| from != to).collect()
 }
 
 pub fn requested_impairment(map: &LinkMap, (from, to): &Direction) -> Impairment {

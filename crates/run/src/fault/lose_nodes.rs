@@ -50,7 +50,7 @@ impl JointFault for Lose {
             evidence.push(recover(context, &left).await?);
         }
         let leader = leader_among(context, &left).await?;
-        let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
+        let operator = context.operator(&leader.id)?;
         let mut empty = Vec::new();
         for node in lost {
             let id = &node.id;
@@ -95,7 +95,7 @@ impl NodeFault for OneLost {
             && let Some(hosts) = context.cluster.hosts()
         {
             let took = hosts.lose_volume(node).await?;
-            return Ok(Applied { at_ms: context.journal.ms_of(took.at), evidence: took.evidence });
+            return Ok(context.applied(took));
         }
         let store = context.store(node)?;
         let killed = context.signal(node, Signal::Kill).await?;
@@ -135,7 +135,7 @@ async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, Fault
     if let Some(place) = places.iter().find(|place| place.recovery_file().exists()) {
         return Err(FaultError::Failed(format!("{} did not accept its recovery file", place.node)));
     }
-    let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
+    let operator = context.operator(&leader.id)?;
     let peers = peers(&operator).await?;
     let names: Vec<_> = peers.iter().map(String::as_str).collect();
     if peers.len() != left.len() || !left.iter().all(|node| names.contains(&node.id.as_str())) {
@@ -178,10 +178,8 @@ pub(super) async fn remove_peer(operator: &Client, node: &NodeId) -> Result<Stri
             return Ok(());
         }
         let body = serde_json::json!({ "server_id": node });
-        match operator.post("sys/storage/raft/remove-peer", body).await {
-            Ok(_) => Err("its removal was just requested".to_owned()),
-            Err(error) => Err(error.to_string()),
-        }
+        operator.post("sys/storage/raft/remove-peer", body).await?;
+        Err("its removal was just requested".to_owned())
     })
     .await?;
     Ok(format!("{what} after {} ms", began.elapsed().as_millis()))

@@ -33,7 +33,7 @@ impl NodeFault for Join {
         }
         context.view.set_presence(index, Presence::Joining);
         let leader = leader_among(context, &context.running_nodes()).await?;
-        let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
+        let operator = context.operator(&leader.id)?;
         let (node, ca) = (&context.cluster.nodes()[index], ca_text(context)?);
         let joining = async {
             Ok(join_within(node, &leader.endpoint.url, ca.as_deref(), &keys, &operator, context.back_within)
@@ -46,7 +46,7 @@ impl NodeFault for Join {
         let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
         journal.write(Event::NodeJoined { node: id.clone(), requested_ms, voter_ms });
         let serves = context.serves_again(id).await?;
-        if forwards(&context.client(id)?.with_token(&context.access.root_token)).await {
+        if forwards(&context.operator(id)?).await {
             journal.write(Event::StandbysForward { nodes: vec![id.clone()] });
         }
         context.view.set_presence(index, Presence::Running);
@@ -68,7 +68,7 @@ impl NodeFault for RemovePeer {
             return Err(FaultError::NotApplicable(format!("{id} is not dead")));
         }
         let leader = leader_among(context, &context.running_nodes()).await?;
-        let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
+        let operator = context.operator(&leader.id)?;
         let evidence = remove_peer(&operator, id).await?;
         context.view.set_presence(index, Presence::Removed);
         Ok(Applied { at_ms: context.journal.now_ms(), evidence })

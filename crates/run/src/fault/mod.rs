@@ -48,7 +48,6 @@ mod expiry;
 mod force_restore;
 mod isolate;
 mod key_rotation;
-mod kill;
 mod kms;
 mod leadership;
 mod lease_storm;
@@ -63,7 +62,6 @@ mod probes;
 mod recovery_failure;
 mod resolve_target;
 mod resource;
-mod restart;
 mod rotate_audit;
 mod seal;
 mod seal_migration;
@@ -90,9 +88,10 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::task::JoinSet;
-use vaultquake_client::{Client, ClientError, wait_until};
+use vaultquake_client::{Client, ClientError, Response, wait_until};
 use vaultquake_cluster::backend::{
-    Ability, Cluster, ClusterError, ClusterView, Credentials, HostFault, LinkNeeds, Signal,
+    Ability, Cluster, ClusterError, ClusterView, Credentials, FaultEvidence, HostFault, LinkNeeds, Node,
+    Signal,
 };
 use vaultquake_cluster::bootstrap::{BootstrapError, unseal};
 use vaultquake_cluster::services::{Collector, Database, SealKms};
@@ -175,6 +174,13 @@ impl From<BootstrapError> for FaultError {
     fn from(error: BootstrapError) -> Self {
         FaultError::Failed(error.to_string())
     }
+}
+
+fn unless_refused(response: Response, node: &NodeId, path: &str) -> Result<Response, FaultError> {
+    if response.is_success() {
+        return Ok(response);
+    }
+    Err(FaultError::Failed(format!("{node} answered {} to {path}: {}", response.status, response.errors())))
 }
 
 /// The result of an injection.
@@ -293,7 +299,7 @@ pub(crate) fn for_run(
         {
             Box::new(disturbed_kms(step))
         }
-        FaultKind::Kill => Box::new(PerNode(kill::Kill)),
+        FaultKind::Kill => Box::new(PerNode(stop::EndProcess::Kill)),
         FaultKind::PowerLoss => Box::new(PerNode(power_loss::PowerLoss)),
         FaultKind::FailDisk => Box::new(power_loss::FailDisk::default()),
         FaultKind::HangDisk => Box::new(PerNode(power_loss::HangDisk::default())),
@@ -303,12 +309,11 @@ pub(crate) fn for_run(
             Box::new(corrupt::Corrupt::new(step.corruption.unwrap_or_default(), seed, checks))
         }
         FaultKind::Lose => Box::new(lose_nodes::Lose),
-        FaultKind::Stop => Box::new(PerNode(stop::Stop)),
+        FaultKind::Stop | FaultKind::Restart => Box::new(PerNode(stop::EndProcess::Stop)),
         FaultKind::Pause => Box::new(PerNode(pause::Pause)),
         FaultKind::Evict => Box::new(PerNode(evict::Evict::Pod)),
         FaultKind::Drain => Box::new(PerNode(evict::Evict::Host(HostFault::Drained))),
         FaultKind::LoseHost => Box::new(PerNode(evict::Evict::Host(HostFault::Lost))),
-        FaultKind::Restart => Box::new(PerNode(restart::Restart)),
         FaultKind::StepDown => match &step.to {
             Some(successor) => Box::new(PerNode(step_down::StepDownTo(successor.clone()))),
             None => Box::new(PerNode(step_down::StepDown)),
@@ -394,8 +399,19 @@ const EVERY: Duration = Duration::from_millis(10);
 impl FaultContext {
     /// Sends the signal to the node's process. The cluster reports the time and the evidence.
     async fn signal(&self, node: &NodeId, signal: Signal) -> Result<Applied, FaultError> {
-        let took = self.cluster.signal(node, signal).await?;
-        Ok(Applied { at_ms: self.journal.ms_of(took.at), evidence: took.evidence })
+        Ok(self.applied(self.cluster.signal(node, signal).await?))
+    }
+
+    fn applied(&self, took: FaultEvidence) -> Applied {
+        Applied { at_ms: self.journal.ms_of(took.at), evidence: took.evidence }
+    }
+
+    pub(crate) fn leader_id(&self) -> Option<&NodeId> {
+        self.view.leader().map(|index| self.view.id(index))
+    }
+
+    fn node(&self, id: &NodeId) -> Result<&Node, FaultError> {
+        self.cluster.node(id).ok_or_else(|| FaultError::Failed(format!("there is no node {id}")))
     }
 
     fn index(&self, node: &NodeId) -> Result<usize, FaultError> {
@@ -403,9 +419,11 @@ impl FaultContext {
     }
 
     fn client(&self, node: &NodeId) -> Result<Client, FaultError> {
-        let node =
-            self.cluster.node(node).ok_or_else(|| FaultError::Failed(format!("there is no node {node}")))?;
-        Ok(Client::new(&node.endpoint)?)
+        Ok(Client::new(&self.node(node)?.endpoint)?)
+    }
+
+    fn operator(&self, node: &NodeId) -> Result<Client, FaultError> {
+        Ok(self.client(node)?.with_token(&self.access.root_token))
     }
 
     /// Waits until the observers see `node` in a role that `fits`, and describes how long it took. Only new
@@ -490,21 +508,17 @@ impl FaultContext {
     /// Autopilot reports a node as healthy long before that, and the next fault would then hit a cluster that
     /// has not recovered.
     async fn catch_up(&self, node: &NodeId) -> Result<String, FaultError> {
-        let Some(leader) =
-            self.view.leader().map(|index| self.view.id(index)).filter(|leader| *leader != node)
-        else {
+        let Some(leader) = self.leader_id().filter(|leader| *leader != node) else {
             return Ok(String::new());
         };
-        let index_of = |body: &serde_json::Value, name: &str| body[name].as_u64();
         // A leader that is just stepping down cannot respond, so there is nothing to compare with.
         let Ok(response) = self.client(leader)?.get("sys/leader").await else { return Ok(String::new()) };
-        let Some(goal) = index_of(&response.body, "raft_committed_index").filter(|goal| *goal > 0) else {
+        let Some(goal) = response.body["raft_committed_index"].as_u64().filter(|goal| *goal > 0) else {
             return Ok(String::new());
         };
         let client = self.client(node)?;
         wait_until(&format!("{node} has applied index {goal}"), self.back_within, EVERY, || async {
-            let response = client.get("sys/leader").await?;
-            let applied = index_of(&response.body, "raft_applied_index");
+            let applied = client.get("sys/leader").await?.body["raft_applied_index"].as_u64();
             let applied = applied.ok_or("it does not report its applied index")?;
             if applied >= goal { Ok(()) } else { Err(format!("it has applied {applied}")) }
         })

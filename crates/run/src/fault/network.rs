@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use vaultquake_cluster::backend::{Ability, Cluster, ClusterError, Links};
-use vaultquake_model::error::Result;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Between, Event, LinkFault, LinkMap, NodeId, ProbeWhen, Role};
 
@@ -40,9 +40,8 @@ impl JointFault for Link {
 
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
         let untouched = |why: String| Injected { hit: Vec::new(), applied: Err(why) };
-        let (fault, links) = match (&self.fault, context.cluster.links()) {
-            (Some(fault), Some(links)) => (fault, links),
-            _ => return untouched("this cluster has no network that could be disturbed".into()),
+        let (Some(fault), Some(links)) = (&self.fault, context.cluster.links()) else {
+            return untouched("this cluster has no network that could be disturbed".into());
         };
         let network = Network { context, id, links, between: fault.between };
         let all = &context.view.running();
@@ -63,28 +62,20 @@ impl JointFault for Link {
             let rounds = if fault.flap.is_some() { 1 } else { ROUNDS_MAX };
             let (seen, _) = network.proven(ProbeWhen::During, &map, &before, rounds).await?;
             let clients = network.clients_see(fault, nodes, false).await?;
-            Ok((at_ms, began, parts([fault.words(), format!("by {}", links.way()), seen, clients])))
-        };
-        let applied = match applied.await {
-            Ok((at_ms, began, evidence)) => {
-                if let Some(flap) = fault.flap {
-                    let flapping = flap_on(context, id, map, flap.0 / 2, began);
-                    *self.flapping.lock().unwrap() = Some(flapping);
-                }
-                Ok(Applied { at_ms, evidence })
+            let evidence = parts([fault.words(), format!("by {}", links.way()), seen, clients]);
+            if let Some(flap) = fault.flap {
+                *self.flapping.lock().unwrap() = Some(flap_on(context, id, map, flap.0 / 2, began));
             }
-            Err(why) => Err(why),
+            Ok(Applied { at_ms, evidence })
         };
-        Injected { hit: nodes.to_vec(), applied }
+        Injected { hit: nodes.to_vec(), applied: applied.await }
     }
 
     async fn heal(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Result<String, FaultError> {
         let flapping = self.flapping.lock().unwrap().take();
         if let Some(Flapping { stop, task }) = flapping {
             let _ = stop.send(());
-            task.await.map_err(|error| {
-                FaultError::Failed(format!("the task that made the network flap failed: {error}"))
-            })?;
+            task.await.context("the task that made the network flap failed")?;
         }
         let (Some(fault), Some(links)) = (&self.fault, context.cluster.links()) else {
             return Err(FaultError::Failed("this cluster's network is gone".into()));

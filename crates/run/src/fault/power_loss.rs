@@ -33,13 +33,8 @@ impl NodeFault for PowerLoss {
         if !disks.is_empty() {
             applied.evidence += &format!("; {lost}");
         }
-        for folder in host
-            .map(|host| host.files.lose_memory())
-            .transpose()
-            .context("cannot empty its memory")?
-            .into_iter()
-            .flatten()
-        {
+        let emptied = host.map_or(Ok(Vec::new()), |host| host.files.lose_memory());
+        for folder in emptied.context("cannot empty its memory")? {
             applied.evidence +=
                 &format!("; {} is not kept when a host restarts, and is empty", folder.display());
         }
@@ -69,7 +64,7 @@ impl JointFault for FailDisk {
         let injected = PerNode(DiskErrors).inject(context, id, nodes).await;
         if injected.applied.is_ok() {
             for (node, _) in self.failed.get_or_init(|| logs) {
-                symptoms::record(context, id, node, DamageEvent::DiskFailed);
+                symptoms::record(&context.journal, id, node, DamageEvent::DiskFailed);
             }
         }
         injected
@@ -83,7 +78,7 @@ impl JointFault for FailDisk {
                 .context("no leader reported its health");
             let skipped =
                 |error: Error| DamageEvent::Skipped { probe: DamageProbe::Monitoring, reason: error.into() };
-            symptoms::record(context, id, node, observed.flatten().unwrap_or_else(skipped));
+            symptoms::record(&context.journal, id, node, observed.flatten().unwrap_or_else(skipped));
         }
         PerNode(DiskErrors).heal(context, id, nodes).await
     }

@@ -150,10 +150,7 @@ async fn check(node: &Node, server: &Supervised, probe: &PodProbe) -> Result<()>
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let endpoint =
         Endpoint::new(&format!("{scheme}://{}", listener.local_addr()?), node.endpoint.tls.as_ref())?;
-    let _relay = Relay::new(listener, move || {
-        let host = host.clone();
-        async move { host.connect(at).await }
-    })?;
+    let _relay = Relay::via(listener, host, at, false)?;
     // The client's paths begin below `/v1`.
     let path = format!("../{}", probe.path.trim_start_matches('/'));
     match Client::new(&endpoint)?.without_quota_wait().get(&path).await {

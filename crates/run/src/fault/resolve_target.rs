@@ -22,6 +22,7 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<
     let ids = view.running();
     let leader = || view.leader().ok_or(TargetError::NoLeader);
     let without = |index: usize| ids.iter().filter(move |id| *id != view.id(index)).cloned();
+    let leader_first = || leader().map(|leader| [view.id(leader).clone()].into_iter().chain(without(leader)));
     Ok(match target {
         Target::Leader => vec![view.id(leader()?).clone()],
         Target::Follower => {
@@ -44,20 +45,13 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<
             }
             gone
         }
-        Target::Majority => {
-            let leader = leader()?;
-            [view.id(leader).clone()].into_iter().chain(without(leader)).take(ids.len() / 2 + 1).collect()
-        }
+        Target::Majority => leader_first()?.take(ids.len() / 2 + 1).collect(),
         Target::Node(id) => match view.index_of(id) {
             Some(_) => vec![id.clone()],
             None => return Err(TargetError::NoNode(id.clone())),
         },
         Target::Several(targets) => several(targets, view, rng)?,
-        Target::Minority => {
-            let leader = leader()?;
-            let most = ids.len().saturating_sub(1) / 2;
-            [view.id(leader).clone()].into_iter().chain(without(leader)).take(most).collect()
-        }
+        Target::Minority => leader_first()?.take(ids.len().saturating_sub(1) / 2).collect(),
         // The step itself names these nodes, so there is nothing to resolve.
         Target::Credential(_) | Target::Named => Vec::new(),
         Target::Database

@@ -38,7 +38,7 @@ impl NodeFault for LimitResource {
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
         let took = context.cluster.strain(node, &self.0).await?;
-        let mut applied = Applied { at_ms: context.journal.ms_of(took.at), evidence: took.evidence };
+        let mut applied = context.applied(took);
         match self.0 {
             ResourceFault::FullDisk(Disk::Audit) => {
                 let refused = refuses(context, node).await?;
@@ -81,7 +81,7 @@ impl NodeFault for LimitResource {
 
 /// Sends requests that must be audited until the node rejects one.
 async fn refuses(context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
-    let client = context.client(node)?.with_token(&context.access.root_token);
+    let client = context.operator(node)?;
     let what = format!("{node} rejects requests that it cannot audit");
     let refused = wait_until(&what, REFUSES_WITHIN, EVERY, || async {
         match client.get("auth/token/lookup-self").await {
@@ -96,7 +96,7 @@ async fn refuses(context: &FaultContext, node: &NodeId) -> Result<String, FaultE
 /// A node under steady load may never need more memory than it has. So it gets large requests, which change nothing, until it
 /// ends.
 async fn runs_out_of_memory(context: &FaultContext, node: &NodeId) -> Result<Option<String>, FaultError> {
-    let client = context.client(node)?.with_token(&context.access.root_token);
+    let client = context.operator(node)?;
     let large_requests = async {
         loop {
             tokio::time::sleep(LARGE_REQUEST_EVERY).await;

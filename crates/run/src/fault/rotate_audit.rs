@@ -177,7 +177,7 @@ async fn give_back(rotated: &[Rotated]) {
 
 /// Sends requests that must be audited until the new file contains an entry. Returns the size of the file.
 async fn grows(context: &FaultContext, node: &NodeId, file: &Path) -> Result<String, FaultError> {
-    let client = context.client(node)?.with_token(&context.access.root_token);
+    let client = context.operator(node)?;
     let what = format!("{node} writes to a new {}", name(file));
     let grown = wait_until(&what, REOPENED_WITHIN, EVERY, || async {
         let asked = client.get("auth/token/lookup-self").await;

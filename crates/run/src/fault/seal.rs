@@ -1,7 +1,7 @@
 //! `seal`: the API tells the node to discard its key. The node then serves nothing until it is unsealed.
 
 use super::per_node::NodeFault;
-use super::{Applied, FaultContext, FaultError};
+use super::{Applied, FaultContext, FaultError, unless_refused};
 use reqwest::Method;
 use std::time::Duration;
 use vaultquake_client::wait_until;
@@ -34,16 +34,12 @@ impl NodeFault for Seal {
             let ended = context.cluster.signal(node, Signal::Stop).await?;
             how = format!("{node} is a follower, which is sealed by a restart: {}; ", ended.evidence);
             how += &format!("{}; ", context.start(node).await?);
-        } else if !response.is_success() {
-            let why = format!("{node} answered {} to sys/seal: {}", response.status, response.errors());
-            return Err(FaultError::Failed(why));
+        } else {
+            unless_refused(response, node, "sys/seal")?;
         }
         wait_until(&format!("{node} is sealed"), SEALED_WITHIN, Duration::from_millis(5), || async {
-            match client.get("sys/seal-status").await {
-                Ok(response) if response.body["sealed"] == true => Ok(()),
-                Ok(_) => Err("unsealed".to_owned()),
-                Err(error) => Err(error.to_string()),
-            }
+            let status = client.get("sys/seal-status").await?.body;
+            if status["sealed"] == true { Ok(()) } else { Err("unsealed".to_owned()) }
         })
         .await?;
         let took_ms = context.journal.now_ms() - at_ms;

@@ -107,7 +107,7 @@ impl FaultContext {
 
     /// If a node with both seals leads, waits for its migration, and gives all nodes the new seal for their next start.
     pub(super) async fn notice_migration(&self, seals: &NodeSeals) -> Result<(), FaultError> {
-        let Some(leader) = self.view.leader().map(|index| self.view.id(index)) else { return Ok(()) };
+        let Some(leader) = self.leader_id() else { return Ok(()) };
         let migration = seals.of_node(leader);
         if migration.disabled != Some(seals.current()) || self.cluster.ended(leader).await.is_some() {
             return Ok(());

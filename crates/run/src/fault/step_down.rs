@@ -1,7 +1,7 @@
 //! `step-down`: the active node is asked to give up leadership. It may be elected again, unless `to` names its successor.
 
 use super::per_node::NodeFault;
-use super::{Applied, FaultContext, FaultError, leadership};
+use super::{Applied, FaultContext, FaultError, leadership, unless_refused};
 use reqwest::Method;
 use std::time::Duration;
 use vaultquake_cluster::backend::Ability;
@@ -17,14 +17,11 @@ impl NodeFault for StepDown {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        let operator = context.client(node)?.with_token(&context.access.root_token);
+        let operator = context.operator(node)?;
         let index = context.index(node)?;
         let at_ms = context.journal.now_ms();
         let response = operator.call(Method::PUT, "sys/step-down", None).await?;
-        if !response.is_success() {
-            let why = format!("{node} answered {} to sys/step-down: {}", response.status, response.errors());
-            return Err(FaultError::Failed(why));
-        }
+        let status = unless_refused(response, node, "sys/step-down")?.status;
         // A node that steps down may not respond for a while. Its silence alone says nothing about who leads.
         let other = || context.view.leader().filter(|leader| *leader != index);
         let left = context
@@ -33,7 +30,6 @@ impl NodeFault for StepDown {
             })
             .await?;
         let now = other().map_or_else(String::new, |leader| format!(", {} leads", context.view.id(leader)));
-        let status = response.status;
         Ok(Applied { at_ms, evidence: format!("{node} answered {status} to sys/step-down; {left}{now}") })
     }
 }

@@ -1,11 +1,12 @@
 //! What an operator can see of a damaged node: its exit, its health check, autopilot and its log.
 
 use super::FaultContext;
-use super::leadership::{leader, operator};
+use super::leadership::leader;
 use std::fs::File;
 use std::io::{BufRead, BufReader, Seek, SeekFrom};
 use std::time::{Duration, Instant};
 use vaultquake_model::error::Result;
+use vaultquake_model::record::Journal;
 use vaultquake_model::{DamageEvent, DamageRecord, Event, NodeId, Symptom, bail, exit_reason};
 
 const EVERY: Duration = Duration::from_millis(200);
@@ -38,8 +39,7 @@ pub(super) async fn observe(
 
 async fn health(context: &FaultContext, node: &NodeId) -> Result<Vec<Symptom>> {
     let check = context.client(node)?.get("sys/health?standbyok=true&perfstandbyok=true").await;
-    let state =
-        operator(context, &leader(context).await?.id)?.get("sys/storage/raft/autopilot/state").await?;
+    let state = context.operator(&leader(context).await?.id)?.get("sys/storage/raft/autopilot/state").await?;
     let is_healthy = state.body["data"]["servers"][node.as_str()]["healthy"]
         .as_bool()
         .ok_or("autopilot does not list the node")?;
@@ -47,12 +47,8 @@ async fn health(context: &FaultContext, node: &NodeId) -> Result<Vec<Symptom>> {
     Ok(failed.into_iter().chain((!is_healthy).then_some(Symptom::UnhealthyInAutopilot)).collect())
 }
 
-pub(super) fn record(context: &FaultContext, id: &str, node: &NodeId, event: DamageEvent) {
-    context.journal.write(Event::Damage(Box::new(DamageRecord {
-        fault: id.to_owned(),
-        node: node.clone(),
-        event,
-    })));
+pub(super) fn record(journal: &Journal, id: &str, node: &NodeId, event: DamageEvent) {
+    journal.write(Event::Damage(Box::new(DamageRecord { fault: id.to_owned(), node: node.clone(), event })));
 }
 
 pub(super) fn log_length(context: &FaultContext, node: &NodeId) -> u64 {

@@ -38,14 +38,11 @@ impl NodeFault for Replace {
         };
         let took = context.cluster.replace(node, self.edition).await?;
         context.installed(node, self.edition);
-        let at_ms = context.journal.ms_of(took.at);
+        let evidence = format!("{node} of version {before}: {}", took.evidence);
         Ok(match stepped_down {
             // The fault begins when the node steps down.
-            Some(first) => Applied {
-                at_ms: first.at_ms,
-                evidence: format!("{}; {node} of version {before}: {}", first.evidence, took.evidence),
-            },
-            None => Applied { at_ms, evidence: format!("{node} of version {before}: {}", took.evidence) },
+            Some(first) => Applied { evidence: format!("{}; {evidence}", first.evidence), ..first },
+            None => Applied { evidence, ..context.applied(took) },
         })
     }
 
@@ -59,7 +56,7 @@ impl NodeFault for Replace {
 impl FaultContext {
     /// Of these nodes, the first that runs this version and has the wanted role, or else the first that runs it.
     pub(crate) fn node_with(&self, side: UpgradeSide, leads: bool, nodes: &[NodeId]) -> Option<NodeId> {
-        let leader = self.view.leader().map(|index| self.view.id(index));
+        let leader = self.leader_id();
         let fitting = nodes.iter().filter(|node| self.edition_of(node) == side);
         fitting.min_by_key(|node| (Some(*node) == leader) != leads).cloned()
     }

@@ -53,10 +53,7 @@ fn open_listener(hosted: &HostedNodes, node: &SiteNode, relays: &mut Vec<Relay>)
     let from = if at.is_loopback() || to.is_ipv6() { host } else { hosted.front.clone() };
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let url = format!("{}://{}", scheme(open.body), listener.local_addr()?);
-    relays.push(Relay::new(listener, move || {
-        let from = from.clone();
-        async move { from.connect(to).await }
-    })?);
+    relays.push(Relay::via(listener, from, to, false)?);
     let client = hosted.client_certificate.as_ref().map(|(certificate, key)| (&**certificate, &**key));
     Ok(Some(Endpoint::new(&url, Some(&TlsMaterial::from_files(&hosted.site.ca.ca_file(), client)?))?))
 }

@@ -12,7 +12,7 @@ use vaultquake_cluster::hosts::{Host, Relay};
 use vaultquake_cluster::services::{NODE_LABEL, SCRAPE_EVERY, Scraping};
 use vaultquake_configcheck::{Address, EditedFile};
 use vaultquake_model::error::Result;
-use vaultquake_model::{BalancerKind, ConfigFile, FileDifference, Labels, Scenario, prometheus_duration};
+use vaultquake_model::{ConfigFile, FileDifference, Labels, Scenario, prometheus_duration};
 
 const NODES: &str = "node_sd_configs";
 /// After the user's relabelling, these labels replace the host or the whole address of a target.
@@ -199,12 +199,8 @@ impl Placing<'_> {
     }
 
     fn balancer(&self) -> Option<&ConfigFile> {
-        self.scenario.deployment.client_path.balancers.iter().find_map(|balancer| match &balancer.kind {
-            BalancerKind::HaproxyConfig { config, .. } | BalancerKind::NginxConfig { config, .. } => {
-                Some(config)
-            }
-            _ => None,
-        })
+        let balancers = &self.scenario.deployment.client_path.balancers;
+        balancers.iter().find_map(|balancer| Some(balancer.kind.file()?.0))
     }
 
     /// Makes a group of each target, which says what node it is and where it is found.

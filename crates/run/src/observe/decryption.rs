@@ -1,6 +1,7 @@
 //! After the cluster has settled: every node decrypts every acknowledged ciphertext, and the digests of the
 //! results are written to the journal.
 
+use super::Body;
 use serde::Deserialize;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -51,11 +52,6 @@ struct Asking<'a> {
 struct BatchResponse {
     plaintexts: Vec<(u32, String)>,
     refused: BTreeMap<u32, String>,
-}
-
-#[derive(Deserialize)]
-struct Body {
-    data: Results,
 }
 
 #[derive(Deserialize)]
@@ -130,7 +126,7 @@ impl Asking<'_> {
         let mut reply = BatchResponse::default();
         // If the server rejects one ciphertext, it returns 400 for the whole batch, but still gives a result
         // for each.
-        if let Ok(Body { data }) = serde_json::from_slice::<Body>(&response.body) {
+        if let Ok(Body { data }) = serde_json::from_slice::<Body<Results>>(&response.body) {
             if data.batch_results.len() != batch.len() {
                 return None;
             }
@@ -156,10 +152,6 @@ impl Asking<'_> {
     /// version, or until the attempts are used up.
     async fn key_version(&self) -> Option<u64> {
         #[derive(Deserialize)]
-        struct Body {
-            data: Key,
-        }
-        #[derive(Deserialize)]
         struct Key {
             latest_version: u64,
         }
@@ -172,7 +164,8 @@ impl Asking<'_> {
             else {
                 continue;
             };
-            let body = serde_json::from_slice::<Body>(&response.body).ok().filter(|_| response.status == 200);
+            let body =
+                serde_json::from_slice::<Body<Key>>(&response.body).ok().filter(|_| response.status == 200);
             known = body.map(|body| body.data.latest_version).or(known);
             if known >= Some(self.engine.ciphertexts.key_version()) {
                 break;

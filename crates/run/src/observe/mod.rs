@@ -162,6 +162,12 @@ async fn after(early: &[Presence], index: usize, view: Arc<ClusterView>, watch: 
     watch.await;
 }
 
+/// The envelope of a server's response.
+#[derive(serde::Deserialize)]
+struct Body<T> {
+    data: T,
+}
+
 /// Waits for the tasks and reports those that failed, because their observations are missing.
 pub async fn tell_of_panics(tasks: &mut JoinSet<()>, journal: &Journal) {
     while let Some(ended) = tasks.join_next().await {

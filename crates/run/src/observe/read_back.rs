@@ -1,5 +1,6 @@
 //! After recovery: reads every key that had an acknowledged write, and writes its versions to the journal.
 
+use super::Body;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -15,11 +16,6 @@ const DEADLINE: Duration = Duration::from_secs(10);
 /// No fault disturbs a restored store.
 const RESTORED_AGAIN_FOR: Duration = Duration::from_secs(10);
 const AGAIN_EVERY: Duration = Duration::from_millis(100);
-
-#[derive(Deserialize)]
-struct Body {
-    data: Metadata,
-}
 
 #[derive(Deserialize)]
 struct Metadata {
@@ -179,7 +175,7 @@ impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
         if response.status == 404 {
             return Ok(Content::Versions { current: None, versions: Vec::new(), others: Vec::new() });
         }
-        let Body { data } = match response.status {
+        let Body::<Metadata> { data } = match response.status {
             200 => serde_json::from_slice(&response.body).context("metadata")?,
             status => bail!("metadata: status {status}"),
         };

@@ -1,7 +1,7 @@
 //! Reads term, leader, members and redundancy from autopilot on the active node. The term is read about once a second.
 //! The redundancy is written when it changes. From the first fault on it is read five times a second, unless a node is down.
 
-use super::is_due;
+use super::{Body, is_due};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,11 +15,6 @@ use vaultquake_model::{Event, NodeId, Role};
 const EVERY: Duration = Duration::from_millis(200);
 const TERM_EVERY: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(1);
-
-#[derive(Deserialize)]
-struct Body {
-    data: State,
-}
 
 #[derive(Deserialize)]
 struct State {
@@ -121,7 +116,7 @@ pub async fn watch(clients: Vec<LoadClient>, view: Arc<ClusterView>, token: Stri
         else {
             continue;
         };
-        let Ok(Body { data }) = serde_json::from_slice(&response.body) else { continue };
+        let Ok(Body { data }) = serde_json::from_slice::<Body<State>>(&response.body) else { continue };
         let data = data.renamed(&view);
         for (node, is_member) in members.update(&data) {
             let node = NodeId(node);

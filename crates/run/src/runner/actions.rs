@@ -1,15 +1,15 @@
 //! Does the actions of a scenario at their times, one after the other, beside the faults.
 
+use super::run_context::Run;
 use super::{Progress, RunError, Stop, Testbed};
 use crate::action::{ActionContext, Names, creations, refusal};
 use crate::fault::FaultContext;
 use std::sync::Arc;
 use vaultquake_cluster::bootstrap::tenant_id;
 use vaultquake_load::ProgramPlan;
-use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Assertion, Scenario};
 
-fn names(scenario: &Scenario, testbed: &Testbed, tenant: Option<String>) -> Names {
+pub(super) fn names(scenario: &Scenario, testbed: &Testbed, tenant: Option<String>) -> Names {
     Names { mount: testbed.kv_mount(&scenario.blueprint), prefix: testbed.prefix.clone(), tenant }
 }
 
@@ -31,15 +31,10 @@ pub(super) fn prepare(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunE
     Ok(())
 }
 
-pub(super) fn acting(
-    scenario: &Scenario,
-    testbed: &Testbed,
-    context: Arc<FaultContext>,
-    programs: Option<ProgramPlan>,
-    folder: &RunFolder,
-) -> ActionContext {
+pub(super) fn acting(run: &Run, context: Arc<FaultContext>, programs: Option<ProgramPlan>) -> ActionContext {
     let tenant = context.access.tenants.first().map(|tenant| tenant.tenant_id.clone());
-    ActionContext::new(context, names(scenario, testbed, tenant), programs, folder.clone())
+    let names = names(&run.request.scenario, run.testbed, tenant);
+    ActionContext::new(context, names, programs, run.folder.clone())
 }
 
 /// Returns when the last action is over, or when the run is stopped.
@@ -53,10 +48,7 @@ pub(super) async fn run(acting: &ActionContext, scenario: &Scenario, stop: &Stop
         let id = format!("a{number}");
         progress.note(&format!("{id}: {}", action.words()));
         let timeout = scenario.deployment.action_timeout(number - 1).map(|timeout| timeout.0);
-        let ended = tokio::select! {
-            ended = acting.perform(&id, action, timeout) => ended,
-            () = stop.asked() => return,
-        };
+        let Some(ended) = stop.race(acting.perform(&id, action, timeout)).await else { return };
         if !action.is_met_by(&ended) {
             progress.note(&format!("{id} did not succeed: {}", ended.words()));
         }
@@ -65,11 +57,7 @@ pub(super) async fn run(acting: &ActionContext, scenario: &Scenario, stop: &Stop
 
 /// Asks the nodes what the scenario expects of them, unless the run is stopped.
 pub(super) async fn ask(acting: &ActionContext, expectations: &[Assertion], at_end: bool, stop: &Stop) {
-    if stop.is_asked() {
-        return;
-    }
-    tokio::select! {
-        () = acting.ask(expectations, at_end) => {}
-        () = stop.asked() => {}
+    if !stop.is_asked() {
+        stop.race(acting.ask(expectations, at_end)).await;
     }
 }

@@ -1,7 +1,8 @@
 //! Starts a Prometheus with the scenario's rules for the cluster, if the scenario expects alerts.
 
+use super::run_context::Run;
 use super::run_error::setup_failed;
-use super::{RunError, RunRequest, Testbed};
+use super::{RunError, Testbed};
 use crate::monitoring::{Jobs, Review, collect};
 use crate::observe::{AlertObserver, AlertSources};
 use std::path::absolute;
@@ -9,7 +10,6 @@ use std::sync::Arc;
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_cluster::backend::attach::connection_remarks;
 use vaultquake_cluster::services::{Prometheus, SCRAPE_EVERY, Scraping, Watched};
-use vaultquake_model::record::{Journal, RunFolder};
 use vaultquake_model::{
     AlertRule, Event, FileDifference, LoadedRule, RuleExtras, Scenario, Span, scaled_expression,
 };
@@ -26,23 +26,16 @@ pub(super) fn check_rules(scenario: &Scenario) -> Result<(), RunError> {
 }
 
 fn jobs(scenario: &Scenario) -> Result<Jobs, RunError> {
-    scenario
-        .deployment
-        .rules
-        .scrape
-        .as_ref()
-        .map_or_else(|| Ok(Jobs::default()), Jobs::parse)
-        .map_err(setup_failed)
+    let Some(file) = &scenario.deployment.rules.scrape else { return Ok(Jobs::default()) };
+    Jobs::parse(file).map_err(setup_failed)
 }
 
 pub(super) async fn watch(
-    request: &RunRequest,
-    testbed: &Testbed,
+    run: &Run<'_>,
     view: &Arc<ClusterView>,
-    folder: &RunFolder,
     token: &str,
-    journal: &Journal,
 ) -> Result<Option<AlertObserver>, RunError> {
+    let Run { request, testbed, folder, journal, .. } = *run;
     let scenario = &request.scenario;
     let Some(expected) = &scenario.alerts else { return Ok(None) };
     let none = || RunError::SetUp("no Prometheus was looked for".to_owned());

@@ -13,14 +13,14 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use vaultquake_client::{Client, ProxySettings};
-use vaultquake_cluster::backend::attach::{AttachCluster, Consent, proxies_of, unready_of};
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::attach::{AttachCluster, Consent, unready_of};
 use vaultquake_cluster::backend::{Cluster, Credentials, HealthSource, Node};
 use vaultquake_cluster::bootstrap::{
-    self, BootstrapError, CreatedResource, ResourceLog, find_ours, made_file, wait_until_healthy,
+    self, BootstrapError, ResourceLog, find_ours, made_file, wait_until_healthy,
 };
 use vaultquake_cluster::services::Database;
-use vaultquake_model::record::{RecordError, RunFolder};
+use vaultquake_model::record::RunFolder;
 use vaultquake_model::{AttachFile, Scenario, Server, is_active};
 
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
@@ -33,9 +33,9 @@ const TEAR_DOWN_WITHIN: Duration = Duration::from_secs(600);
 
 pub struct Attached {
     pub cluster: Arc<AttachCluster>,
-    file: AttachFile,
+    pub file: AttachFile,
     folder: RunFolder,
-    made: ResourceLog,
+    pub made: ResourceLog,
     watchdog: Arc<Mutex<Option<Watchdog>>>,
 }
 
@@ -88,10 +88,6 @@ impl Attached {
         Ok(Self { cluster: Arc::new(cluster), file, folder: folder.clone(), made, watchdog })
     }
 
-    pub fn about_to_make(&self, made: &CreatedResource) -> Result<(), RecordError> {
-        self.made.append(made)
-    }
-
     /// The trusted CA, and the client's certificate and key.
     pub fn trust(&self) -> (Option<PathBuf>, Option<(PathBuf, PathBuf)>) {
         let AttachFile { ca_cert, client_cert, client_key, .. } = &self.file;
@@ -111,17 +107,13 @@ impl Attached {
         variables
     }
 
-    pub fn proxies(&self) -> ProxySettings {
-        proxies_of(&self.file)
-    }
-
     /// Finds out how the health of the cluster can be read, and refuses what cannot be judged or undone on it. Returns
     /// remarks for the report.
     pub async fn survey(&self, scenario: &Scenario, to: Option<&Server>) -> Result<Vec<String>, RunError> {
         // The setup reports a token file that cannot be read.
         let token = self.cluster.access().map(|access| access.root_token).unwrap_or_default();
         let survey = Survey::take(&self.cluster, &token).await?;
-        let checked = survey.check(scenario, to, self.may_move());
+        let checked = survey.check(scenario, to, self.file.allow_move);
         checked.map_err(|what| RunError::Unsupported { backend: "attach", what: what.into() })?;
         self.cluster.found_health_source(survey.source);
         Ok(survey.remark().into_iter().collect())
@@ -271,11 +263,6 @@ impl Attached {
             )),
             None => error.into(),
         })
-    }
-
-    /// Whether an upgrade may turn Vault into OpenBao.
-    pub fn may_move(&self) -> bool {
-        self.file.allow_move
     }
 
     /// The database in the attach file.

@@ -104,23 +104,16 @@ impl Collecting<'_> {
             left if left <= LEASES_WITHIN => left + SERVER_TRIES_AGAIN_WITHIN,
             _ => Duration::ZERO,
         };
-        tokio::select! {
-            () = observe::wait_for_no_roles(database, left, self.journal) => {}
-            () = self.stop.asked() => {}
-        }
+        self.stop.race(observe::wait_for_no_roles(database, left, self.journal)).await;
     }
 
     async fn empty_cache(&self) {
         if self.cluster.storage().is_none() || self.scenario.timeline.is_empty() || self.stop.is_asked() {
             return;
         }
-        tokio::select! {
-            emptied = leader_cache::empty(self.cluster, self.view, self.operator_token) => {
-                if let Err(error) = emptied {
-                    not_compared("the storage and the leader's cache", error, self.journal);
-                }
-            }
-            () = self.stop.asked() => {}
+        let emptying = leader_cache::empty(self.cluster, self.view, self.operator_token);
+        if let Some(Err(error)) = self.stop.race(emptying).await {
+            not_compared("the storage and the leader's cache", error, self.journal);
         }
     }
 
@@ -150,10 +143,7 @@ impl Collecting<'_> {
         let (nodes, load_clients) = (self.running(self.nodes), self.running(self.load_clients));
         let asked =
             observe::decrypt_everywhere(&nodes, &load_clients, mount, self.engine, token, self.journal);
-        tokio::select! {
-            () = asked => {}
-            () = self.stop.asked() => {}
-        }
+        self.stop.race(asked).await;
     }
 
     async fn note_certificates(&self) {
@@ -164,24 +154,18 @@ impl Collecting<'_> {
         let (nodes, load_clients) = (self.running(self.nodes), self.running(self.load_clients));
         let noted =
             observe::note_certificates(&nodes, &load_clients, &self.mounts.pki, certificates, self.journal);
-        tokio::select! {
-            () = noted => {}
-            () = self.stop.asked() => {}
-        }
+        self.stop.race(noted).await;
     }
 
     async fn compare_configuration(&self) {
         let (Some(before), false) = (&self.configured, self.stop.is_asked()) else { return };
-        let read = match self.view.leader() {
-            Some(leader) => tokio::select! {
-                read = before.read_again(&self.nodes[leader], self.operator_token) => read,
-                () = self.stop.asked() => return,
-            },
-            None => return not_compared(CONFIGURATION, "no node leads", self.journal),
+        let Some(leader) = self.view.leader() else {
+            return not_compared(CONFIGURATION, "no node leads", self.journal);
         };
-        match read {
-            Ok(after) => before.journal_changes(&after, self.journal),
-            Err(error) => not_compared(CONFIGURATION, error, self.journal),
+        match self.stop.race(before.read_again(&self.nodes[leader], self.operator_token)).await {
+            Some(Ok(after)) => before.journal_changes(&after, self.journal),
+            Some(Err(error)) => not_compared(CONFIGURATION, error, self.journal),
+            None => {}
         }
     }
 
@@ -192,11 +176,8 @@ impl Collecting<'_> {
         if self.scenario.expects(NODE_AGREEMENT) && !is_lost && !self.stop.is_asked() {
             let listed = self.engine.keys.lists(&self.engine.written_keys());
             let nodes = self.running(self.nodes);
-            let compared = tokio::select! {
-                compared = observe::compare_nodes(&nodes, self.operator_token, &listed, self.journal) => compared,
-                () = self.stop.asked() => return,
-            };
-            if let Err(error) = compared {
+            let comparing = observe::compare_nodes(&nodes, self.operator_token, &listed, self.journal);
+            if let Some(Err(error)) = self.stop.race(comparing).await {
                 not_compared("the nodes", error, self.journal);
             }
         }

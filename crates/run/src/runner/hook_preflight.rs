@@ -19,7 +19,7 @@ use vaultquake_cluster::backend::{Ability, Cluster, Credentials, HostFault, Host
 use vaultquake_cluster::bootstrap::{self, HEALTH_CHECK, wait_until_healthy};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{FaultKind, HookName, NodeId, Scenario, Step, Target};
+use vaultquake_model::{FaultKind, HookName, NodeId, Scenario, Step, Target, bail};
 
 pub(super) struct HookPreflight<'a> {
     pub cluster: &'a AttachCluster,
@@ -53,34 +53,18 @@ const UNDO_AFTER: Duration = Duration::from_secs(180);
 const SHIFT_S: i64 = 60;
 
 impl HookFault {
-    const ALL: [HookFault; 9] = [
-        HookFault::Stop,
-        HookFault::Kill,
-        HookFault::Pause,
-        HookFault::Seal,
-        HookFault::Isolate,
-        HookFault::ShiftClock,
-        HookFault::Evict,
-        HookFault::Drain,
-        HookFault::LoseHost,
+    /// Each fault stands with the ability that a step needs for it.
+    const ALL: [(HookFault, Ability); 9] = [
+        (HookFault::Stop, Ability::Stop),
+        (HookFault::Kill, Ability::Kill),
+        (HookFault::Pause, Ability::Pause),
+        (HookFault::Seal, Ability::Unseal),
+        (HookFault::Isolate, Ability::Isolate),
+        (HookFault::ShiftClock, Ability::ShiftClock),
+        (HookFault::Evict, Ability::Evict),
+        (HookFault::Drain, Ability::Drain),
+        (HookFault::LoseHost, Ability::LoseHost),
     ];
-
-    /// Whether a fault that needs these abilities disturbs nodes in this way.
-    fn is_used(self, needs: &[Ability]) -> bool {
-        let has = |ability| needs.contains(&ability);
-        match self {
-            HookFault::Stop => has(Ability::Stop),
-            HookFault::Kill => has(Ability::Kill),
-            HookFault::Pause => has(Ability::Pause),
-            // Other faults that need the unseal keys also start the node.
-            HookFault::Seal => has(Ability::Unseal) && !has(Ability::Start),
-            HookFault::Isolate => has(Ability::Isolate),
-            HookFault::ShiftClock => has(Ability::ShiftClock),
-            HookFault::Evict => has(Ability::Evict),
-            HookFault::Drain => has(Ability::Drain),
-            HookFault::LoseHost => has(Ability::LoseHost),
-        }
-    }
 
     /// The hook that disturbs the node, and the one that heals it.
     fn hooks(self) -> &'static [HookName] {
@@ -120,7 +104,12 @@ fn ways(scenario: &Scenario, are_pods: bool) -> Vec<HookFault> {
         _ => of_step(&step).needs(),
     };
     let needs: Vec<Vec<Ability>> = scenario.possible_steps().map(needs).collect();
-    HookFault::ALL.into_iter().filter(|way| needs.iter().any(|needs| way.is_used(needs))).collect()
+    let is_used = |(way, ability): &(HookFault, Ability)| {
+        let mut steps = needs.iter().filter(|needs| needs.contains(ability));
+        // Other faults that need the unseal keys also start the node.
+        steps.any(|needs| *way != HookFault::Seal || !needs.contains(&Ability::Start))
+    };
+    HookFault::ALL.into_iter().filter(is_used).map(|(way, _)| way).collect()
 }
 
 impl HookPreflight<'_> {
@@ -227,8 +216,7 @@ impl HookPreflight<'_> {
         let node = self.cluster.node(id).ok_or_else(|| format!("there is no node {id}"))?;
         let client = Client::new(&node.endpoint)?;
         self.cluster.before_seal(id).await?;
-        let asked = client.with_token(&access.root_token).call(Method::PUT, "sys/seal", None).await;
-        let response = asked?;
+        let response = client.with_token(&access.root_token).call(Method::PUT, "sys/seal", None).await?;
         if response.errors().contains(STANDBYS_CANNOT) {
             // A standby of Vault is sealed by a restart, as the fault does it.
             let can_stop = self.cluster.has_hooks(id, HookFault::Stop.hooks());
@@ -236,13 +224,11 @@ impl HookPreflight<'_> {
             self.cluster.signal(id, signal).await?;
             self.cluster.start(id).await?;
         } else if !response.is_success() {
-            return Err(
-                format!("{id} answered {} to sys/seal: {}", response.status, response.errors()).into()
-            );
+            bail!("{id} answered {} to sys/seal: {}", response.status, response.errors());
         }
         let what = format!("{id} is sealed");
         let sealed = wait_until(&what, SEALED_WITHIN, LOOK_EVERY, || async {
-            let status = client.get("sys/seal-status").await.map_err(Error::from)?;
+            let status = client.get("sys/seal-status").await?;
             if status.body["sealed"] == true { Ok(()) } else { Err("unsealed".to_owned()) }
         });
         sealed.await.map_err(Error::from)
@@ -259,7 +245,7 @@ impl HookPreflight<'_> {
         let client = Client::new(&node.endpoint)?;
         let what = format!("{id} serves");
         let healthy = wait_until(&what, SERVES_WITHIN, LOOK_EVERY, || async {
-            let response = client.call(Method::GET, HEALTH_CHECK, None).await.map_err(Error::from)?;
+            let response = client.call(Method::GET, HEALTH_CHECK, None).await?;
             if response.is_success() { Ok(()) } else { Err(format!("its health is {}", response.status)) }
         });
         healthy.await?;

@@ -1,14 +1,13 @@
 //! Tells the load what it needs to know about the cluster and its database.
 
-use super::{RunError, Testbed};
+use super::RunError;
+use super::run_context::Run;
 use crate::client_path::RunningPath;
 use std::sync::Arc;
 use vaultquake_client::LoadClient;
-use vaultquake_cluster::backend::{Cluster, Credentials, Node};
+use vaultquake_cluster::backend::{Cluster, Node};
 use vaultquake_cluster::services::Database;
 use vaultquake_load::{DatabasePlan, ProgramPlan};
-use vaultquake_model::Scenario;
-use vaultquake_model::record::RunFolder;
 
 /// Clients of the services that loads can go through.
 pub(super) fn service_clients(
@@ -24,18 +23,14 @@ pub(super) fn service_clients(
     cluster.services().iter().chain(&path.services).map(client).collect()
 }
 
-pub(super) fn database_plan(
-    scenario: &Scenario,
-    testbed: &Testbed,
-    database: Arc<Database>,
-    access: &Credentials,
-) -> Option<DatabasePlan> {
+pub(super) fn database_plan(run: &Run, database: Arc<Database>, token: &str) -> Option<DatabasePlan> {
+    let scenario = &run.request.scenario;
     let (path, engine) = scenario.blueprint.database()?;
     Some(DatabasePlan {
-        mount: format!("{}{path}", testbed.prefix),
+        mount: format!("{}{path}", run.testbed.prefix),
         roles: engine.roles.iter().map(|role| role.name.clone()).collect(),
         database,
-        operator_token: access.root_token.clone(),
+        operator_token: token.to_owned(),
         leases: Arc::new(vaultquake_load::Leases::with_token_ttl(
             scenario.database_token_ttl().map(|ttl| ttl.0),
         )),
@@ -43,13 +38,9 @@ pub(super) fn database_plan(
 }
 
 /// What external programs need to know about the cluster; `None` if the scenario runs none.
-pub(super) fn program_plan(
-    scenario: &Scenario,
-    testbed: &Testbed,
-    folder: &RunFolder,
-    path: &RunningPath,
-) -> Result<Option<ProgramPlan>, RunError> {
-    if !scenario.runs_programs() {
+pub(super) fn program_plan(run: &Run, path: &RunningPath) -> Result<Option<ProgramPlan>, RunError> {
+    let Run { request, testbed, folder, .. } = *run;
+    if !request.scenario.runs_programs() {
         return Ok(None);
     }
     let urls = testbed.cluster.nodes().iter().chain(testbed.cluster.services()).chain(&path.services);

@@ -2,16 +2,15 @@
 //!
 //! The scenario's own load goes on beside them, because the checkers need requests whose right answers are known.
 
+use super::RunError;
+use super::run_context::Run;
 use super::run_error::setup_failed;
 use super::sizing::{faults_for, longest, steady_for};
-use super::{Progress, RunError, Stop};
-use std::sync::Arc;
 use vaultquake_cluster::backend::Node;
 use vaultquake_load::{LoadEngine, LoadPlan, Rhythm};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    Arrivals, Connections, Event, Load, LoadOptions, Rate, RatePlan, Route, RunInfo, Scenario, TrafficSource,
-    Workload,
+    Arrivals, Connections, Event, Load, LoadOptions, Rate, RatePlan, Route, RunInfo, TrafficSource, Workload,
 };
 use vaultquake_rehearsal::replay::{Playlist, Reach, Server};
 
@@ -19,27 +18,17 @@ use vaultquake_rehearsal::replay::{Playlist, Reach, Server};
 const RATE_MAX: f64 = 50_000.0;
 
 /// Reads the logs and tries their requests. `None` without logs, or if the run was stopped meanwhile.
-pub(super) async fn prepare(
-    scenario: &Scenario,
-    leader: &Node,
-    root_token: &str,
-    progress: Arc<dyn Progress>,
-    stop: Stop,
-) -> Result<Option<Playlist>, RunError> {
+pub(super) async fn prepare(run: &Run<'_>, leader: &Node, token: &str) -> Result<Option<Playlist>, RunError> {
+    let (scenario, progress, stop) = (&run.request.scenario, run.progress.clone(), run.stop.clone());
     let Some(TrafficSource { files, speed }) = scenario.deployment.traffic.clone() else { return Ok(None) };
     let usual = scenario.warm_up.0 + steady_for(scenario) + faults_for(scenario).unwrap_or_default();
     let usual = usual + scenario.recovery.hold.0;
     let reach = Reach { usual: usual.mul_f64(speed), longest: longest(scenario).max(usual).mul_f64(speed) };
-    let server = Server::new(&leader.endpoint, root_token).map_err(setup_failed)?.waiting_for_quotas();
+    let server = Server::new(&leader.endpoint, token).map_err(setup_failed)?.waiting_for_quotas();
     let runtime = tokio::runtime::Handle::current();
     // Its future cannot move between threads, and that of a run must.
     let preparing = tokio::task::spawn_blocking(move || {
-        runtime.block_on(async {
-            tokio::select! {
-                prepared = Playlist::prepare(&server, &files, reach, progress.as_ref()) => prepared.map(Some),
-                () = stop.asked() => Ok(None),
-            }
-        })
+        runtime.block_on(stop.race(Playlist::prepare(&server, &files, reach, progress.as_ref()))).transpose()
     });
     let prepared = preparing.await.unwrap_or_else(|error| Err(error.into()));
     prepared.map_err(|why| RunError::SetUp(format!("--audit-log: {why}")))

@@ -1,6 +1,7 @@
 //! The phases of a run, in order.
 
 use super::BackendChoice;
+use super::backend_limits::first_lacking;
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{finish_rehearsal, with_kms_of_copy};
 use super::replicas::Replicas;
@@ -12,7 +13,6 @@ use super::{
     Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill, upgrade_advice,
 };
 use crate::client_path::pod_command;
-use crate::fault::of_step;
 use crate::observe::RunFiles;
 use crate::site::Account;
 use std::sync::{Arc, OnceLock};
@@ -180,24 +180,16 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
         fill::complete(run, &up.0).await.map(|()| up)
     };
     tokio::pin!(bring_up);
-    let brought_up = tokio::select! {
-        result = &mut bring_up => Some(result),
-        () = stop.asked() => {
-            // A request that is cut off could still create something after the cleanup.
-            if testbed.is_attached() {
-                let _ = tokio::time::timeout(UNFINISHED_WITHIN, bring_up).await;
-            }
-            None
+    let Some(brought_up) = stop.race(&mut bring_up).await else {
+        // A request that is cut off could still create something after the cleanup.
+        if testbed.is_attached() {
+            let _ = tokio::time::timeout(UNFINISHED_WITHIN, bring_up).await;
         }
+        return Ok(());
     };
-    match brought_up {
-        None => Ok(()),
-        Some(Err(error)) => Err(error),
-        Some(Ok((access, database))) => {
-            upgrade_advice::disable_migration(scenario, &info.server, testbed, &access.root_token).await?;
-            with_kms_of_copy(testbed, stop, run.run_load(access, database)).await
-        }
-    }
+    let (access, database) = brought_up?;
+    upgrade_advice::disable_migration(run, &info.server, &access.root_token).await?;
+    with_kms_of_copy(testbed, stop, run.run_load(access, database)).await
 }
 
 fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), RunError> {
@@ -237,15 +229,8 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
         );
         return Err(RunError::Unsupported { backend: cluster.backend(), what });
     }
-    for step in scenario.possible_steps() {
-        for ability in of_step(&step).needs() {
-            if let Some(why) = cluster.lacks(ability) {
-                let what = format!("`{}` needs to {}: {why}", step.fault, ability.name());
-                return Err(RunError::Unsupported { backend: cluster.backend(), what });
-            }
-        }
-    }
-    Ok(())
+    let lacking = first_lacking(scenario, |ability| cluster.lacks(ability));
+    lacking.map_or(Ok(()), |what| Err(RunError::Unsupported { backend: cluster.backend(), what }))
 }
 
 fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(), RunError> {

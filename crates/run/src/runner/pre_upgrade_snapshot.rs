@@ -22,9 +22,8 @@ const TAKEN_WITHIN: Duration = Duration::from_secs(60 * 60);
 
 /// Takes the snapshot, checks it and saves it. If any of that fails, the run stops.
 pub(super) async fn snapshot_first(faults: &FaultContext, folder: &RunFolder, stop: &Stop) {
-    tokio::select! {
-        _ = poll_for(LED_WITHIN, || faults.view.leader()) => {}
-        () = stop.asked() => return,
+    if stop.race(poll_for(LED_WITHIN, || faults.view.leader())).await.is_none() {
+        return;
     }
     let event = match take(faults, folder).await {
         Ok(taken) => taken,
@@ -45,8 +44,7 @@ pub(super) fn file(folder: &RunFolder) -> Result<std::path::PathBuf> {
 /// Never holds the whole snapshot in memory.
 async fn take(faults: &FaultContext, folder: &RunFolder) -> Result<SnapshotFirst> {
     let began = Instant::now();
-    let token = &faults.access.root_token;
-    let (node, operator) = operator_of_leader(faults.cluster.nodes(), &faults.view, token).await?;
+    let (node, operator) = operator_of_leader(faults).await?;
     let mut file = folder.create_snapshot(NAME)?;
     operator.get_file(SNAPSHOT, &mut file, TAKEN_WITHIN).await?;
     let looked = blocking(move || {

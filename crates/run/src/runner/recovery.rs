@@ -7,7 +7,6 @@ use crate::fault::FaultContext;
 use crate::observe;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
-use vaultquake_cluster::backend::ClusterView;
 use vaultquake_load::LoadEngine;
 use vaultquake_model::{ObjectiveId, SUCCESSES_MIN, Scenario};
 
@@ -16,12 +15,7 @@ const RECOVERY_AFTER_STOP: Duration = Duration::from_secs(10);
 
 /// Waits for full redundancy. Also after the load: autopilot can report a healthy follower as behind for a moment, and the run
 /// must not end with that. Returns whether the cluster has it.
-pub(super) async fn record_redundancy(
-    scenario: &Scenario,
-    faults: &FaultContext,
-    view: &ClusterView,
-    stop: &Stop,
-) -> bool {
+pub(super) async fn record_redundancy(scenario: &Scenario, faults: &FaultContext, stop: &Stop) -> bool {
     let began = Instant::now();
     let nodes = faults.cluster.nodes();
     let dead = match scenario.expects(ObjectiveId::RecoveryRedundancy.name()) {
@@ -35,7 +29,7 @@ pub(super) async fn record_redundancy(
             return false;
         }
         let left = within.saturating_sub(began.elapsed()).min(Duration::from_secs(5));
-        if let Some(leader) = view.leader()
+        if let Some(leader) = faults.view.leader()
             && let Ok(client) = Client::new(&nodes[leader].endpoint)
             && wait_until_whole(faults, &client, dead, left).await.is_ok()
         {
@@ -70,8 +64,5 @@ pub(super) async fn hold(scenario: &Scenario, faults: &FaultContext, engine: &Lo
 /// Waits for the watches of tokens and leases. Each one ends within a limited time.
 pub(super) async fn join_watchers(faults: &FaultContext, stop: &Stop) {
     let mut background = std::mem::take(&mut *faults.background.lock().unwrap());
-    tokio::select! {
-        () = observe::tell_of_panics(&mut background, &faults.journal) => {}
-        () = stop.asked() => {}
-    }
+    stop.race(observe::tell_of_panics(&mut background, &faults.journal)).await;
 }

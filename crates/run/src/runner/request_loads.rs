@@ -1,6 +1,7 @@
 //! Prepares the loads of the workload `request` and of its presets: what they may do on an attached cluster, their setup,
 //! and one trial, so that a request that cannot succeed stops the run with the server's reason.
 
+use super::actions::names;
 use super::run_error::setup_failed;
 use super::{RunError, Testbed};
 use crate::action::{Names, Redactor, creations, request_refusal, setup_actions};
@@ -22,10 +23,6 @@ const TRIAL_WITHIN: Duration = Duration::from_secs(30);
 /// They must live as long as the load.
 pub(super) type Presets = BTreeMap<Workload, Preset>;
 
-fn names(scenario: &Scenario, testbed: &Testbed) -> Names {
-    Names { mount: testbed.kv_mount(&scenario.blueprint), prefix: testbed.prefix.clone(), tenant: None }
-}
-
 /// Refuses what this backend cannot run, or what would harm an attached cluster.
 pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunError> {
     let backend = testbed.cluster.backend();
@@ -42,7 +39,7 @@ pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunErr
     } else {
         let mut requests =
             scenario.requests().filter(|_| testbed.is_attached()).flat_map(|(_, first)| first.with_effects());
-        requests.find_map(|request| request_refusal(request, &names(scenario, testbed)))
+        requests.find_map(|request| request_refusal(request, &names(scenario, testbed, None)))
     };
     refusal.map_or(Ok(()), |what| Err(RunError::Unsupported { backend, what }))
 }
@@ -55,7 +52,7 @@ pub(super) async fn prepare(
     access: &Credentials,
     engine: &LoadEngine,
 ) -> Result<Presets, RunError> {
-    let (names, mut presets, mut written) = (names(scenario, testbed), Presets::new(), Vec::new());
+    let (names, mut presets, mut written) = (names(scenario, testbed, None), Presets::new(), Vec::new());
     let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
     let load_client = LoadClient::new(&leader.endpoint).map_err(setup_failed)?;
     let load_client = load_client.waiting_for_quotas();

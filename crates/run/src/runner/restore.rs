@@ -3,19 +3,21 @@
 
 use super::collect_evidence::NODE_AGREEMENT;
 use super::replicas::Replicas;
+use super::run_context::Run;
 use super::run_error::setup_failed;
-use super::{BackendChoice, RunError, Stop, Testbed};
+use super::{BackendChoice, RunError, Testbed};
+use crate::fault::FaultContext;
 use crate::observe::{self, Listed, ReadSource};
 use crate::snapshot;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
-use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
+use vaultquake_cluster::backend::{Credentials, Node};
 use vaultquake_cluster::bootstrap::{Quiet, unseal, wait_for_redundancy};
 use vaultquake_cluster::machine::{FileLock, poll_for, random_run_id};
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::record::{Journal, RunFolder};
-use vaultquake_model::{Event, RestoreInto, Scenario, Server};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Event, RestoreInto, Scenario, bail};
 
 /// After a restore the server seals itself. It is unsealed with the keys of the snapshot and then elects
 /// itself.
@@ -24,37 +26,22 @@ const ASK_EVERY: Duration = Duration::from_millis(100);
 const LEADER_WITHIN: Duration = Duration::from_secs(15);
 
 /// Returns the active node, and an operator's client of it.
-pub(super) async fn operator_of_leader<'n>(
-    nodes: &'n [Node],
-    view: &ClusterView,
-    operator_token: &str,
-) -> Result<(&'n Node, Client)> {
+pub(super) async fn operator_of_leader(faults: &FaultContext) -> Result<(&Node, Client)> {
     // A busy machine may delay the polls, so a missing leader is waited for.
-    let leader = poll_for(LEADER_WITHIN, || view.leader()).await;
-    let node = &nodes[leader.ok_or("no node is the leader")?];
-    let client = Client::new(&node.endpoint)?;
-    Ok((node, client.with_token(operator_token)))
+    let leader = poll_for(LEADER_WITHIN, || faults.view.leader()).await;
+    let node = &faults.cluster.nodes()[leader.ok_or("no node is the leader")?];
+    Ok((node, Client::new(&node.endpoint)?.with_token(&faults.access.root_token)))
 }
 
 /// Takes the snapshot for `snapshot-equal`. Returns `None` if that failed; the journal has the reason.
-pub(super) async fn take_snapshot(
-    nodes: &[Node],
-    view: &ClusterView,
-    operator_token: &str,
-    folder: &RunFolder,
-    journal: &Journal,
-) -> Option<Vec<u8>> {
+pub(super) async fn take_snapshot(faults: &FaultContext, folder: &RunFolder) -> Option<Vec<u8>> {
+    let journal = &faults.journal;
     let take = async {
-        let (node, operator) = operator_of_leader(nodes, view, operator_token).await?;
+        let (node, operator) = operator_of_leader(faults).await?;
         let asked_ms = journal.now_ms();
         let (response, snapshot) = snapshot::save(&operator, folder, "under-load").await?;
         if !response.is_success() {
-            return Err(format!(
-                "{} answered {} to a snapshot: {}",
-                node.id,
-                response.status,
-                response.errors()
-            ));
+            bail!("{} answered {} to a snapshot: {}", node.id, response.status, response.errors());
         }
         let node = node.id.clone();
         journal.write(Event::SnapshotTaken { node, asked_ms, bytes: snapshot.len() as u64 });
@@ -64,58 +51,53 @@ pub(super) async fn take_snapshot(
 }
 
 pub(super) struct Restoring<'a> {
-    pub backend: &'a BackendChoice,
-    pub server: &'a Server,
-    pub scenario: &'a Scenario,
-    pub folder: &'a RunFolder,
+    pub run: &'a Run<'a>,
     /// The keys of the first cluster. After the restore they unseal the new one.
     pub access: &'a Credentials,
     pub keys: &'a Keyspace,
     pub written: &'a [u32],
-    pub journal: &'a Journal,
-    pub stop: &'a Stop,
 }
 
 impl Restoring<'_> {
     /// Starts a cluster, restores the snapshot into it, reads every key and ends the cluster. Errors are
     /// written to the journal.
     pub async fn run(&self, snapshot: Vec<u8>) -> Result<(), RunError> {
-        if let BackendChoice::Attach { .. } = self.backend {
+        let Run { request, folder, stop, .. } = *self.run;
+        if let BackendChoice::Attach { .. } = request.backend {
             let reason = "an attached cluster has no separate server to restore the snapshot to, and its own \
                           data is never overwritten";
-            self.journal.write(Event::SnapshotFailed { reason: reason.into() });
+            self.run.journal.write(Event::SnapshotFailed { reason: reason.into() });
             return Ok(());
         }
-        let place = RunFolder::make(self.folder.private().join("restored")).map_err(setup_failed)?;
+        let place = RunFolder::make(folder.private().join("restored")).map_err(setup_failed)?;
         let _lock = FileLock::try_acquire(&place.lock()).map_err(setup_failed)?;
         let run_id = random_run_id();
-        let backend = self.backend.after_upgrades();
+        let backend = request.backend.after_upgrades();
         let testbed =
-            Testbed::prepare(&backend, self.server, &self.scenario_for_restore(), &place, &run_id).await?;
-        let restored = tokio::select! {
-            restored = self.restore(&testbed, snapshot) => restored,
-            () = self.stop.asked() => Err("the run was stopped".into()),
-        };
+            Testbed::prepare(&backend, &request.server, &self.scenario_for_restore(), &place, &run_id)
+                .await?;
+        let restored = stop.race(self.restore(&testbed, snapshot)).await;
+        let restored = restored.unwrap_or_else(|| Err("the run was stopped".into()));
         testbed.tear_down().await?;
         let differ = restored.is_ok()
-            && Replicas::Restored.compare(testbed.cluster.as_ref(), self.journal, &Quiet, self.stop).await;
+            && Replicas::Restored.compare(testbed.cluster.as_ref(), self.run.journal, &Quiet, stop).await;
         match restored {
             // After a problem the folder is kept, like the nodes' own data.
             Ok(()) if differ => {}
             Ok(()) => std::fs::remove_dir_all(place.root())
                 .map_err(|error| RunError::SetUp(format!("{}: {error}", place.root().display())))?,
-            Err(reason) => self.journal.write(Event::SnapshotFailed { reason: reason.into() }),
+            Err(reason) => self.run.journal.write(Event::SnapshotFailed { reason: reason.into() }),
         }
         Ok(())
     }
 
     /// The same deployment with fast elections, because their time is not measured here.
     fn scenario_for_restore(&self) -> Scenario {
-        let mut scenario = self.scenario.clone();
+        let mut scenario = self.run.request.scenario.clone();
         if scenario.recovery.restore_into == RestoreInto::One {
             scenario.blueprint.nodes = 1;
         }
-        if let BackendChoice::Copied { .. } = self.backend {
+        if let BackendChoice::Copied { .. } = self.run.request.backend {
             // After the restore, a server asks for as many keys as before it.
             let (seal, threshold) = (&mut scenario.blueprint.seal, self.access.threshold as u8);
             (seal.shares, seal.threshold) = (threshold, threshold);
@@ -140,13 +122,13 @@ impl Restoring<'_> {
         let load_client = LoadClient::new(&node.endpoint)?.waiting_for_quotas();
         let token = &self.access.root_token;
         let holder = ReadSource { node: &node.id, wire: &load_client };
-        observe::read_restored(self.keys, self.written, holder, token, self.journal).await?;
-        self.journal.write(Event::RestoredAll { keys: self.written.len() as u32, took_ms });
-        if self.scenario.expects(NODE_AGREEMENT) && testbed.cluster.nodes().len() > 1 {
+        observe::read_restored(self.keys, self.written, holder, token, self.run.journal).await?;
+        self.run.journal.write(Event::RestoredAll { keys: self.written.len() as u32, took_ms });
+        if self.run.request.scenario.expects(NODE_AGREEMENT) && testbed.cluster.nodes().len() > 1 {
             // Writes that came after the snapshot are missing in the restored lists, so the lists are not
             // checked.
             let (nodes, listed) = (testbed.cluster.nodes(), Listed::new());
-            let compared = observe::compare_nodes(nodes, token, &listed, self.journal).await;
+            let compared = observe::compare_nodes(nodes, token, &listed, self.run.journal).await;
             compared.context("the restored nodes could not be compared")?;
         }
         Ok(())
@@ -173,15 +155,15 @@ impl Restoring<'_> {
         let operator = client.with_token(&self.access.root_token);
         wait_until("the restored store is served", SERVES_WITHIN, ASK_EVERY, || async {
             for node in testbed.cluster.nodes() {
-                let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
-                let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
+                let client = Client::new(&node.endpoint)?;
+                let status = client.get("sys/seal-status").await?;
                 if status.body["sealed"] == true {
                     let opened = unseal(&client, self.access, SERVES_WITHIN).await;
                     opened.map_err(|error| error.to_string())?;
                 }
             }
-            operator.get("auth/token/lookup-self").await.map(drop).map_err(|error| error.to_string())?;
-            let leader = client.get("sys/leader").await.map_err(|error| error.to_string())?;
+            operator.get("auth/token/lookup-self").await?;
+            let leader = client.get("sys/leader").await?;
             let named = leader.body["leader_address"].as_str().is_some_and(|address| !address.is_empty());
             if named { Ok(()) } else { Err("its cluster has no leader yet".to_owned()) }
         })

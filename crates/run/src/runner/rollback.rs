@@ -40,10 +40,7 @@ pub(super) async fn walk(run: &Run<'_>, before: &BeforeUpgrade) -> Result<()> {
         }
         walk.take(RollbackMethod::Snapshot, "the snapshot").await;
     };
-    tokio::select! {
-        () = Box::pin(walking) => {}
-        () = run.stop.asked() => {}
-    }
+    run.stop.race(walking).await;
     cluster.shut_down().await;
     for (log, end) in logs {
         fs::write(log.with_extension("way-back.log"), read_part(&log, end, None)?)?;

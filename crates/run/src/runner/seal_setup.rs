@@ -9,7 +9,7 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::sync::Arc;
 use vaultquake_cluster::backend::{NewSeal, SealStanza};
-use vaultquake_cluster::services::{SealKms, SealKmsError};
+use vaultquake_cluster::services::SealKms;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Scenario, SealKind, Server};
 
@@ -20,18 +20,6 @@ pub struct SealSetup {
 }
 
 impl SealSetup {
-    /// Starts what the scenario's seal needs. `server` runs on this backend, and `binary` is its program on
-    /// this machine.
-    pub async fn start(
-        scenario: &Scenario,
-        backend: &'static str,
-        server: &Server,
-        binary: Option<&Path>,
-        folder: &RunFolder,
-    ) -> Result<Self, RunError> {
-        Self::of_kind(scenario.blueprint.seal.kind, backend, server, binary, &folder.private()).await
-    }
-
     /// Starts the seals that the scenario migrates to, for nodes that are processes.
     pub async fn start_new_seals(
         scenario: &Scenario,
@@ -44,14 +32,15 @@ impl SealSetup {
             let Some(kind) = SealKind::of_target(name) else { continue };
             let folder = private.join(format!("new-{}", name.name()));
             std::fs::create_dir_all(&folder).map_err(setup_failed)?;
-            let setup = Self::of_kind(kind, "process", server, Some(binary), &folder).await?;
+            let setup = Self::start(kind, "process", server, Some(binary), &folder).await?;
             let Some(stanza) = setup.stanza.clone() else { continue };
             seals.push(NewSeal { name, stanza, kms: Box::new(setup.open_at(Ipv4Addr::LOCALHOST)?) });
         }
         Ok(seals)
     }
 
-    async fn of_kind(
+    /// Starts what such a seal needs. `server` runs on this backend, and `binary` is its program on this machine.
+    pub async fn start(
         kind: SealKind,
         backend: &'static str,
         server: &Server,
@@ -77,7 +66,7 @@ impl SealSetup {
                 let cannot =
                     |error: std::io::Error| RunError::SetUp(format!("cannot find the run folder: {error}"));
                 let private = std::path::absolute(private).map_err(cannot)?;
-                Ok(Self::with(SealKms::transit_of(server, binary, &private).await.map_err(to_run_error)?))
+                Ok(Self::with(SealKms::transit_of(server, binary, &private).await.map_err(setup_failed)?))
             }
             SealKind::AwsKms if server.lacks_cloud_seals() => {
                 let what = format!(
@@ -87,7 +76,7 @@ impl SealSetup {
                 );
                 Err(RunError::Unsupported { backend, what })
             }
-            SealKind::AwsKms => Ok(Self::with(SealKms::aws(private).await.map_err(to_run_error)?)),
+            SealKind::AwsKms => Ok(Self::with(SealKms::aws(private).await.map_err(setup_failed)?)),
         }
     }
 
@@ -98,7 +87,7 @@ impl SealSetup {
     /// Makes the KMS available to the nodes, which reach this machine at `host`.
     pub fn open_at(self, host: Ipv4Addr) -> Result<Option<Arc<SealKms>>, RunError> {
         let Some(kms) = self.kms else { return Ok(None) };
-        kms.open_at(host).map_err(to_run_error)?;
+        kms.open_at(host).map_err(setup_failed)?;
         Ok(Some(Arc::new(kms)))
     }
 }
@@ -117,8 +106,4 @@ pub fn keep_in(folder: &RunFolder, canary: &str) -> KeepKeys {
 /// For the copy of a cluster that is in use. Its keys stay in memory.
 pub fn in_memory_key_store() -> KeepKeys {
     Box::new(|_| Ok(()))
-}
-
-fn to_run_error(error: SealKmsError) -> RunError {
-    RunError::SetUp(error.to_string())
 }

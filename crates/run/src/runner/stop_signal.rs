@@ -14,15 +14,9 @@ pub enum StopReason {
 }
 
 /// Cheap to clone. The first reason is kept.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Stop {
     sender: watch::Sender<Option<StopReason>>,
-}
-
-impl Default for Stop {
-    fn default() -> Self {
-        Self { sender: watch::channel(None).0 }
-    }
 }
 
 impl Stop {
@@ -50,9 +44,18 @@ impl Stop {
 
     /// Waits for `duration`. Returns `false` if a stop came first.
     pub async fn wait(&self, duration: Duration) -> bool {
-        tokio::select! {
-            () = tokio::time::sleep(duration) => true,
-            () = self.asked() => false,
+        self.race(tokio::time::sleep(duration)).await.is_some()
+    }
+
+    /// The result of `work`, or `None` if a stop comes first.
+    pub(super) fn race<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Option<T>> {
+        // An `async fn` would hold the large future twice.
+        let work = Box::pin(work);
+        async move {
+            tokio::select! {
+                done = work => Some(done),
+                () = self.asked() => None,
+            }
         }
     }
 }

@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
+use vaultquake_cluster::backend::attach::proxies_of;
 use vaultquake_cluster::backend::docker::{DockerCluster, LinkOptions};
 use vaultquake_cluster::backend::{Cluster, Credentials};
 use vaultquake_cluster::bootstrap::{self, BootstrapError, CreatedResource, Formed, SavedState};
@@ -124,7 +125,9 @@ impl Testbed {
                 })
             }
             BackendChoice::Docker { image, program, upgrade_to, here } => {
-                let seal = SealSetup::start(scenario, "docker", server, here.as_deref(), folder).await?;
+                let kind = scenario.blueprint.seal.kind;
+                let seal =
+                    SealSetup::start(kind, "docker", server, here.as_deref(), &folder.private()).await?;
                 let upgrade_to =
                     upgrade_to.as_ref().map(|(image, program)| (image.as_str(), program.as_str()));
                 Self::of_containers(((image, program), upgrade_to), seal, scenario, folder, &tuning, run_id)
@@ -210,7 +213,8 @@ impl Testbed {
         copied: Option<&Arc<CopiedCluster>>,
         account: &Account,
     ) -> Result<Self, RunError> {
-        let seal = SealSetup::start(scenario, "process", server, Some(binary), folder).await?;
+        let kind = scenario.blueprint.seal.kind;
+        let seal = SealSetup::start(kind, "process", server, Some(binary), &folder.private()).await?;
         let collector = reserve_collector(&scenario.blueprint)?;
         let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
         let storage = storage_setup::start(scenario, server, &private).await?;
@@ -424,7 +428,7 @@ impl Testbed {
     }
 
     pub fn may_move(&self) -> bool {
-        self.attached.as_deref().is_some_and(Attached::may_move)
+        self.attached.as_deref().is_some_and(|attached| attached.file.allow_move)
     }
 
     /// The CA by which clients trust the nodes, and the files by which nodes recognise a client.
@@ -445,7 +449,7 @@ impl Testbed {
 
     /// The proxies that lead to an attached cluster. There are none to a cluster that Vaultquake started.
     pub fn proxies(&self) -> vaultquake_client::ProxySettings {
-        self.attached.as_deref().map(Attached::proxies).unwrap_or_default()
+        self.attached.as_deref().map(|attached| proxies_of(&attached.file)).unwrap_or_default()
     }
 
     /// The mount of the load's secrets.
@@ -455,7 +459,7 @@ impl Testbed {
 
     /// Lists what the run may create on an attached cluster, so that it is removed afterwards.
     pub fn about_to_make(&self, made: &CreatedResource) -> Result<(), RecordError> {
-        self.attached.as_deref().map_or(Ok(()), |attached| attached.about_to_make(made))
+        self.attached.as_deref().map_or(Ok(()), |attached| attached.made.append(made))
     }
 
     /// Whether things that the run creates would outlive it.

@@ -16,7 +16,7 @@ use super::seal_setup::{in_memory_key_store, keep_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
 use super::token_renewal::{check_token_lives, keep_alive};
-use super::{BackendChoice, RunError, Stop, StopReason, actions, alerts, logged_traffic, membership};
+use super::{BackendChoice, RunError, StopReason, actions, alerts, logged_traffic, membership};
 use crate::action::ActionContext;
 use crate::client_path::{RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, DamageChecks, FaultContext, KeepKeys};
@@ -29,7 +29,7 @@ use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::services::Database;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::error::Result;
-use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Scenario, Step, Versions};
+use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Step, Versions};
 use vaultquake_rehearsal::replay::Playlist;
 
 /// How long a cluster may be without a leader before the load.
@@ -75,7 +75,7 @@ impl Run<'_> {
         };
         super::disk_setup::sync(cluster.as_ref()).await?;
         let (nodes, load_clients) = with_hang_limits(cluster.nodes())?;
-        let alerts = alerts::watch(request, testbed, &view, folder, &access.root_token, journal).await?;
+        let alerts = alerts::watch(self, &view, &access.root_token).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
         if let Some(kms) = &testbed.kms {
             kms.issue_announced_token().await.map_err(setup_failed)?;
@@ -88,7 +88,7 @@ impl Run<'_> {
         let guard = tokio::spawn(watching);
         let (tenants, ttl) = (access.tenants.clone(), scenario.blueprint.approle.token_ttl.0);
         let renewal = tokio::spawn(keep_alive(cluster.clone(), view.clone(), tenants, ttl, journal.clone()));
-        let acting = actions::acting(scenario, testbed, faults.clone(), plan.programs.clone(), folder);
+        let acting = actions::acting(self, faults.clone(), plan.programs.clone());
 
         let phases = Box::pin(async {
             self.warm_up_and_steady(&mut load).await;
@@ -133,10 +133,10 @@ impl Run<'_> {
         if let Some(housekeeping) = housekeeping {
             let _ = self.removed.set(housekeeping.finish(journal).await);
         }
-        match snapshot {
-            Some(snapshot) => self.restore(snapshot, &faults, &engine).await,
-            None => Ok(()),
-        }
+        let Some(snapshot) = snapshot else { return Ok(()) };
+        testbed.end_nodes().await?;
+        let (access, written) = (&faults.keys(), &engine.written_keys());
+        Restoring { run: self, access, keys: &engine.keys, written }.run(snapshot).await
     }
 
     /// Returns the timeline as it will run.
@@ -226,7 +226,7 @@ impl Run<'_> {
         database: Option<Arc<Database>>,
         canary: String,
     ) -> Result<Option<Prepared>, RunError> {
-        let Self { request, folder, journal, history, testbed, stop, .. } = *self;
+        let Self { request, journal, history, testbed, stop, .. } = *self;
         let (scenario, cluster) = (&request.scenario, &testbed.cluster);
         let load_clients = cluster.nodes().iter().map(|node| LoadClient::new(&node.endpoint).map(Arc::new));
         let load_clients: Vec<_> = load_clients
@@ -240,10 +240,7 @@ impl Run<'_> {
         let keys = Arc::new(keys.with_operator(&access.root_token));
         let engine = LoadEngine::new(view.clone(), keys, journal.clone(), load_clients, history.sender());
         let housekeeping = Housekeeping::start(self, &engine)?;
-        let unwritten = tokio::select! {
-            unwritten = engine.seed_keys(LED_WITHIN) => unwritten,
-            () = stop.asked() => return Ok(None),
-        };
+        let Some(unwritten) = stop.race(engine.seed_keys(LED_WITHIN)).await else { return Ok(None) };
         if unwritten > 0 {
             let cause =
                 if view.has_quota() { ": a quota refuses requests (status 429); raise it" } else { "" };
@@ -252,26 +249,22 @@ impl Run<'_> {
             )));
         }
 
-        let path = tokio::select! {
-            path = self.start_client_path(view, access, &engine.keys, database.as_deref()) => path?,
-            () = stop.asked() => return Ok(None),
-        };
+        let starting = self.start_client_path(view, access, &engine.keys, database.as_deref());
+        let Some(path) = stop.race(starting).await.transpose()? else { return Ok(None) };
         let mut plan = LoadPlan {
             loads: scenario.load.clone(),
             seed: request.seed,
             warm_up: scenario.warm_up.0,
             ramp_objective_us: ramp_objective_us(scenario),
             mounts,
-            database: database.and_then(|database| database_plan(scenario, testbed, database, access)),
-            programs: program_plan(scenario, testbed, folder, &path)?,
+            database: database.and_then(|database| database_plan(self, database, &access.root_token)),
+            programs: program_plan(self, &path)?,
             services: service_clients(cluster.as_ref(), &path)?,
         };
         // On a busy machine there may be a new leader.
         let leader = wait_for_leader(view).await?;
-        let unmade = tokio::select! {
-            unmade = engine.seed_ciphertexts_and_certs(&plan, leader) => unmade,
-            () = stop.asked() => return Ok(None),
-        };
+        let seeding = engine.seed_ciphertexts_and_certs(&plan, leader);
+        let Some(unmade) = stop.race(seeding).await else { return Ok(None) };
         if unmade > 0 {
             let what = format!("{unmade} ciphertexts or certificates could not be created before the load");
             return Err(RunError::SetUp(what));
@@ -331,10 +324,9 @@ impl Run<'_> {
         engine: &LoadEngine,
         plan: &mut LoadPlan,
     ) -> Result<(Presets, Option<Playlist>), RunError> {
-        let Self { request, folder, testbed, progress, stop, .. } = *self;
+        let Self { request, folder, testbed, .. } = *self;
         let (scenario, token) = (&request.scenario, &access.root_token);
-        let mut playlist =
-            logged_traffic::prepare(scenario, leader, token, progress.clone(), stop.clone()).await?;
+        let mut playlist = logged_traffic::prepare(self, leader, token).await?;
         if let Some((playlist, source)) = playlist.as_mut().zip(scenario.deployment.traffic.as_ref()) {
             logged_traffic::add_loads(playlist, source.speed, plan, engine, folder)?;
         }
@@ -381,7 +373,11 @@ impl Run<'_> {
         stop.wait(scenario.warm_up.0).await;
         if !stop.is_asked() {
             self.phase(Phase::Steady, Some(steady_for(scenario)));
-            steady(scenario, load, stop).await;
+            if scenario.load.iter().any(is_ramp) {
+                stop.race(load.ramp_ended()).await;
+            } else {
+                stop.wait(scenario.steady.0).await;
+            }
         }
     }
 
@@ -438,50 +434,27 @@ impl Run<'_> {
         engine: &Arc<LoadEngine>,
         acting: &ActionContext,
     ) -> Option<Vec<u8>> {
-        let Self { request, folder, journal, testbed, stop, .. } = *self;
+        let Self { request, folder, stop, .. } = *self;
         let (scenario, view) = (&request.scenario, &faults.view);
         self.phase(Phase::Recovery, Some(scenario.recovery.hold.0));
         // Until the last lease of a storm is gone, followers are sometimes behind.
         if scenario.timeline.iter().any(|step| step.fault == FaultKind::Storm) {
             join_watchers(faults, stop).await;
         }
-        let has_recovered = record_redundancy(scenario, faults, view, stop).await;
+        let has_recovered = record_redundancy(scenario, faults, stop).await;
         actions::ask(acting, &scenario.own_expectations, false, stop).await;
         let mut snapshot = None;
         if scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
-            let token = &faults.access.root_token;
-            snapshot = take_snapshot(testbed.cluster.nodes(), view, token, folder, journal).await;
+            snapshot = take_snapshot(faults, folder).await;
         }
         hold(scenario, faults, engine, stop).await;
         // Others wait for the place of a run that has missed its limit anyway.
         if has_recovered || !view.is_crowded() {
-            record_redundancy(scenario, faults, view, stop).await;
+            record_redundancy(scenario, faults, stop).await;
         }
         join_watchers(faults, stop).await;
         actions::ask(acting, &scenario.own_expectations, true, stop).await;
         snapshot
-    }
-
-    async fn restore(
-        &self,
-        snapshot: Vec<u8>,
-        faults: &FaultContext,
-        engine: &LoadEngine,
-    ) -> Result<(), RunError> {
-        let Self { request, folder, journal, testbed, stop, .. } = *self;
-        testbed.end_nodes().await?;
-        let restoring = Restoring {
-            server: &request.server,
-            backend: &request.backend,
-            scenario: &request.scenario,
-            folder,
-            access: &faults.keys(),
-            keys: &engine.keys,
-            written: &engine.written_keys(),
-            journal,
-            stop,
-        };
-        restoring.run(snapshot).await
     }
 }
 
@@ -491,15 +464,4 @@ async fn wait_for_leader(view: &ClusterView) -> Result<usize, RunError> {
             std::future::ready(view.leader().ok_or_else(|| "no node claims to be the leader".to_owned()))
         });
     Ok(leader.await?)
-}
-
-async fn steady(scenario: &Scenario, load: &mut RunningLoad, stop: &Stop) {
-    if scenario.load.iter().any(is_ramp) {
-        tokio::select! {
-            () = load.ramp_ended() => {}
-            () = stop.asked() => {}
-        }
-    } else {
-        stop.wait(scenario.steady.0).await;
-    }
 }

@@ -1,7 +1,8 @@
 //! HashiCorp's advice for upgrades of Vault by hand: no step-down, and in Enterprise no automated upgrade migration.
 
+use super::RunError;
 use super::attached_survey::AUTOPILOT_CONFIGURATION;
-use super::{RunError, Testbed};
+use super::run_context::Run;
 use crate::watchdog::active_node;
 use serde_json::json;
 use std::time::Duration;
@@ -42,14 +43,9 @@ fn disables_migration(scenario: &Scenario, from: &Server, is_attached: bool) -> 
     scenario.replaces_versions() && !is_attached && enterprise_edition(&from.version).is_some()
 }
 
-pub(super) async fn disable_migration(
-    scenario: &Scenario,
-    from: &Server,
-    testbed: &Testbed,
-    token: &str,
-) -> Result<(), RunError> {
-    if disables_migration(scenario, from, testbed.is_attached()) {
-        let leader = active_node(testbed.cluster.nodes(), LEADER_WITHIN).await?;
+pub(super) async fn disable_migration(run: &Run<'_>, from: &Server, token: &str) -> Result<(), RunError> {
+    if disables_migration(&run.request.scenario, from, run.testbed.is_attached()) {
+        let leader = active_node(run.testbed.cluster.nodes(), LEADER_WITHIN).await?;
         let operator = Client::new(&leader.endpoint)?.with_token(token);
         operator.post(AUTOPILOT_CONFIGURATION, json!({ "disable_upgrade_migration": true })).await?;
     }

@@ -8,7 +8,7 @@ use std::path::Path;
 use vaultquake_cluster::backend::node_config;
 use vaultquake_input::Hcl;
 use vaultquake_input::client_path::{Directive, Sections, is_in, users_file};
-use vaultquake_model::{BalancerKind, ConfigFile, FileDifference, Placement, Scenario};
+use vaultquake_model::{ConfigFile, FileDifference, Placement, Scenario};
 
 struct Statement {
     lines: RangeInclusive<usize>,
@@ -42,11 +42,8 @@ pub fn rewritten_differences(scenario: &Scenario, private: &Path) -> Vec<FileDif
         }
     }
     for balancer in path.balancers.iter().filter(|balancer| users_file(&balancer.kind).is_some()) {
-        let (config, split): (_, fn(&str) -> _) = match &balancer.kind {
-            BalancerKind::HaproxyConfig { config, .. } => (config, of_haproxy),
-            BalancerKind::NginxConfig { config, .. } => (config, of_nginx),
-            _ => continue,
-        };
+        let Some((config, _)) = balancer.kind.file() else { continue };
+        let split = if balancer.kind.is_nginx() { of_nginx } else { of_haproxy };
         found.extend(compare(
             std::slice::from_ref(config),
             &read("clients", &balancer.id, "balancer.conf"),

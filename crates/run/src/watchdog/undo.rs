@@ -67,12 +67,29 @@ impl AttachRecord {
 
 /// Heals and removes everything that is left according to the folder. `say` gets each step as it is done.
 pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> CleanupReport {
-    let mut undone = CleanupReport::default();
-    if let Err(problem) = try_undo(folder, &mut undone, say).await {
-        say(&problem.to_string());
-        undone.trouble.push(problem.into());
+    let mut log = UndoLog { report: CleanupReport::default(), say };
+    if let Err(problem) = try_undo(folder, &mut log).await {
+        log.failed(problem.into());
     }
-    undone
+    log.report
+}
+
+/// Says each result at once, and keeps it for the report.
+struct UndoLog<'s> {
+    report: CleanupReport,
+    say: &'s mut (dyn FnMut(&str) + Send),
+}
+
+impl UndoLog<'_> {
+    fn did(&mut self, what: String) {
+        (self.say)(&what);
+        self.report.did.push(what);
+    }
+
+    fn failed(&mut self, problem: String) {
+        (self.say)(&problem);
+        self.report.trouble.push(problem);
+    }
 }
 
 /// The faults that may not be healed and the objects that may exist, by the files of the run. Queries no node.
@@ -84,11 +101,7 @@ pub fn possible_leftovers(folder: &RunFolder) -> Vec<String> {
     faults.chain(made.iter().map(|made| made.name().to_owned())).collect()
 }
 
-async fn try_undo(
-    folder: &RunFolder,
-    undone: &mut CleanupReport,
-    say: &mut (dyn FnMut(&str) + Send),
-) -> Result<()> {
+async fn try_undo(folder: &RunFolder, log: &mut UndoLog<'_>) -> Result<()> {
     let private = folder.private();
     let open = open_intents(&intents_file(&private))?;
     let made: Vec<CreatedResource> = ResourceLog::read(&made_file(&private))?;
@@ -99,7 +112,7 @@ async fn try_undo(
     // A running hook of the dead harness could take the node down again after the heal, so it is ended first.
     for left in open.iter().filter(|left| !left.act_ended) {
         if left.hook.is_some_and(HookProcess::end) {
-            say(&format!(
+            (log.say)(&format!(
                 "ended the `{}` hook of {}, which was still running",
                 left.intent.fault.name(),
                 left.intent.node
@@ -117,14 +130,14 @@ async fn try_undo(
     }
     let answering = vaultquake_cluster::backend::attach::read_cluster_ids(cluster.nodes()).await;
     if !open.is_empty() && answering.iter().all(|(_, id)| id.is_none()) {
-        say("no node reports its cluster id: using the id that the run recorded");
+        (log.say)("no node reports its cluster id: using the id that the run recorded");
     }
-    heal_all(&cluster, open, undone, say).await;
+    heal_all(&cluster, open, log).await;
     if made.is_empty() {
         return Ok(());
     }
-    remove_created(&cluster, &made, undone, say).await?;
-    if undone.trouble.is_empty() {
+    remove_created(&cluster, &made, log).await?;
+    if log.report.trouble.is_empty() {
         // The list is no longer needed. It is renamed, so that there is a record of it.
         let (from, to) = (made_file(&private), private.join("made.removed.jsonl"));
         std::fs::rename(&from, to).explain(|error| format!("cannot rename {}: {error}", from.display()))?;
@@ -132,38 +145,27 @@ async fn try_undo(
     Ok(())
 }
 
-async fn heal_all(
-    cluster: &AttachCluster,
-    open: Vec<OpenIntent>,
-    undone: &mut CleanupReport,
-    say: &mut (dyn FnMut(&str) + Send),
-) {
+async fn heal_all(cluster: &AttachCluster, open: Vec<OpenIntent>, log: &mut UndoLog<'_>) {
     // Starting and resuming a node need no keys, and unsealing needs no token. So an unreadable file must not
     // keep nodes down.
     let keys = cluster.unseal_keys();
     for left in open {
         let node = left.intent.node.clone();
-        let did = match heal(cluster, &left, &keys).await {
-            Ok(how) => format!("healed {} of {node}: {how}", left.intent.fault.name()),
+        let fault = left.intent.fault.name();
+        match heal(cluster, &left, &keys).await {
+            Ok(how) => log.did(format!("healed {fault} of {node}: {how}")),
             Err(error) => {
-                let fault = left.intent.fault.name();
                 let by_hand = manual_steps(cluster, &node).await;
-                let problem = format!("{fault} of {node} could not be healed: {error}{by_hand}");
-                say(&problem);
-                undone.trouble.push(problem);
-                continue;
+                log.failed(format!("{fault} of {node} could not be healed: {error}{by_hand}"));
             }
-        };
-        say(&did);
-        undone.did.push(did);
+        }
     }
 }
 
 async fn remove_created(
     cluster: &AttachCluster,
     made: &[CreatedResource],
-    undone: &mut CleanupReport,
-    say: &mut (dyn FnMut(&str) + Send),
+    log: &mut UndoLog<'_>,
 ) -> Result<()> {
     let access = cluster.access()?;
     let (mut removed, mut errors) = (Vec::new(), Vec::new());
@@ -184,14 +186,9 @@ async fn remove_created(
     }
     if !removed.is_empty() {
         let names: Vec<_> = removed.iter().map(CreatedResource::name).collect();
-        let did = format!("removed {}", names.join(", "));
-        say(&did);
-        undone.did.push(did);
+        log.did(format!("removed {}", names.join(", ")));
     }
-    for problem in errors {
-        say(&problem);
-        undone.trouble.push(problem);
-    }
+    errors.into_iter().for_each(|problem| log.failed(problem));
     Ok(())
 }
 

@@ -18,7 +18,7 @@ use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::poll_until;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{ActionEnded, Event, Role, SettingsRead, SettingsStep, WrongSetting, bail};
+use vaultquake_model::{Event, Role, SettingsRead, SettingsStep, WrongSetting, bail};
 
 /// Until a restarted node serves again, also on a slow machine.
 const COMPLETE_WITHIN: Duration = Duration::from_secs(30);
@@ -42,24 +42,8 @@ impl ActionContext {
     }
 
     /// Does one step. `node` receives the writes.
-    pub(super) async fn do_settings(
-        &self,
-        step: SettingsStep,
-        within: Duration,
-        node: &Node,
-        token: &str,
-    ) -> ActionEnded {
-        match self.settings_step(step, within, node, token).await {
-            Ok(text) => ActionEnded { status: Some(200), said: vec![text], ..ActionEnded::default() },
-            Err(why) => ActionEnded {
-                unanswered: Some(self.unsecret.clean(&why.to_string())),
-                ..ActionEnded::default()
-            },
-        }
-    }
-
     /// Returns what was done. The error says why a write got no response.
-    async fn settings_step(
+    pub(super) async fn do_settings(
         &self,
         step: SettingsStep,
         within: Duration,

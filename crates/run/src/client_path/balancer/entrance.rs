@@ -8,7 +8,6 @@ use reqwest::Method;
 use serde_json::json;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
-use tokio::io::AsyncWriteExt;
 use vaultquake_client::{Client, DefaultHeaders, Endpoint, TlsMaterial};
 use vaultquake_cluster::hosts::{Host, Relay};
 use vaultquake_configcheck::Address;
@@ -147,7 +146,7 @@ impl Entrance {
         Ok(Self {
             url: format!("{scheme}://{authority}"),
             endpoint,
-            relay: relay(listener, from.clone(), to, bind.expects_proxy)?,
+            relay: Relay::via(listener, from.clone(), to, bind.expects_proxy)?,
             assumptions: met.map(|(_, done)| FileDifference::decisive(done, "whether yours do")).collect(),
             network: None,
             from: from.clone(),
@@ -158,7 +157,7 @@ impl Entrance {
     /// The names of a host resolve to its first address, and the balancer may listen only on another.
     pub fn serve_by_name(&self, front: &Host) -> Result<Option<Relay>> {
         let listener = front.listen(SocketAddr::new(front.address, self.to.port())).ok();
-        listener.map(|listener| relay(listener, self.from.clone(), self.to, false)).transpose()
+        Ok(listener.map(|listener| Relay::via(listener, self.from.clone(), self.to, false)).transpose()?)
     }
 
     /// Writes and reads a secret, on as many connections as there are nodes.
@@ -192,19 +191,4 @@ impl Entrance {
         }
         Ok(())
     }
-}
-
-fn relay(listener: TcpListener, from: Arc<Host>, to: SocketAddr, sends_proxy: bool) -> Result<Relay> {
-    Ok(Relay::new(listener, move || {
-        let from = from.clone();
-        async move {
-            let mut stream = from.connect(to).await?;
-            if sends_proxy {
-                let own = stream.local_addr()?;
-                let header = format!("PROXY TCP4 {} {} {} {}\r\n", own.ip(), to.ip(), own.port(), to.port());
-                stream.write_all(header.as_bytes()).await?;
-            }
-            Ok(stream)
-        }
-    })?)
 }

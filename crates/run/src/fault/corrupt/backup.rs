@@ -1,7 +1,7 @@
 //! Snapshots as backups: whether that of a damaged leader has the damage, and whether a damaged one is restored.
 
 use super::injection::Injection;
-use crate::fault::leadership::{is_leader, operator};
+use crate::fault::leadership::is_leader;
 use crate::fault::{Applied, FaultContext};
 use crate::snapshot::SNAPSHOT;
 use flate2::read::GzDecoder;
@@ -20,7 +20,7 @@ const PIECE_BYTES: u64 = 256 << 10;
 
 /// A snapshot with valid checksums, in a file without a name in the node's private folder.
 async fn take(context: &FaultContext, leader: &NodeId) -> Result<File> {
-    let client = operator(context, leader)?;
+    let client = context.operator(leader)?;
     let mut file = tempfile::tempfile_in(context.store(leader)?.data.join(".."))?;
     client.get_file(SNAPSHOT, &mut file, WITHIN).await?;
     if !is_leader(&client).await? {
@@ -59,14 +59,14 @@ fn contains(mut stream: impl Read, wanted: &[u8]) -> io::Result<bool> {
 /// The restore is forced, as after a disaster, because that has the fewest checks.
 pub(super) async fn restore_damaged(context: &FaultContext, injection: &Injection) -> Result<Applied> {
     let Injection { node, secret, corruption, .. } = injection;
-    let client = operator(context, node)?;
+    let client = context.operator(node)?;
     let file = secret.with_other_value(&client, take(context, node)).await?;
     let length = file.metadata()?.len();
     // The entries are in the middle of the archive.
     let (offset, evidence) = injection.damage(&file, length / 4..length / 4 * 3)?;
     let defect =
         defect(&file).await?.ok_or_else(|| format!("the {evidence}, but its contents are the same"))?;
-    injection.record(context, node, DamageEvent::Injected { corruption: *corruption, offset, digest: None });
+    injection.record(node, DamageEvent::Injected { corruption: *corruption, offset, digest: None });
     let at_ms = context.journal.now_ms();
     let symptoms =
         match client.post_file("sys/storage/raft/snapshot-force", file, WITHIN, Box::new(|_| {})).await {
@@ -80,12 +80,8 @@ pub(super) async fn restore_damaged(context: &FaultContext, injection: &Injectio
             }
             Err(error) => Err(error.into()),
         };
-    injection.record_probe(
-        context,
-        node,
-        DamageProbe::Monitoring,
-        symptoms.map(|symptoms| DamageEvent::Monitored { symptoms }),
-    );
+    let monitored = symptoms.map(|symptoms| DamageEvent::Monitored { symptoms });
+    injection.record_probe(node, DamageProbe::Monitoring, monitored);
     Ok(Applied { at_ms, evidence: format!("the {evidence} ({defect}); {node} was asked to restore it") })
 }
 

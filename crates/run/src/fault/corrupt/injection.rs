@@ -1,12 +1,13 @@
 //! One damaged file: how it is damaged, and how what follows gets into the journal.
 
 use super::secret::TestSecret;
-use crate::fault::{FaultContext, symptoms};
+use crate::fault::symptoms;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use vaultquake_model::error::Result;
+use vaultquake_model::record::Journal;
 use vaultquake_model::{Corruption, Damage, DamageEvent, DamageProbe, NodeId};
 
 /// A file system loses whole blocks.
@@ -20,6 +21,7 @@ pub(super) struct Injection {
     pub secret: TestSecret,
     /// The length of the node's log before the damage.
     pub log_start: u64,
+    pub journal: Journal,
 }
 
 impl Injection {
@@ -45,19 +47,12 @@ impl Injection {
         file.sync_all().map(|()| (offset, evidence))
     }
 
-    pub fn record(&self, context: &FaultContext, node: &NodeId, event: DamageEvent) {
-        symptoms::record(context, &self.fault, node, event);
+    pub fn record(&self, node: &NodeId, event: DamageEvent) {
+        symptoms::record(&self.journal, &self.fault, node, event);
     }
 
-    pub fn record_probe(
-        &self,
-        context: &FaultContext,
-        node: &NodeId,
-        probe: DamageProbe,
-        result: Result<DamageEvent>,
-    ) {
+    pub fn record_probe(&self, node: &NodeId, probe: DamageProbe, result: Result<DamageEvent>) {
         self.record(
-            context,
             node,
             result.unwrap_or_else(|error| DamageEvent::Skipped { probe, reason: error.into() }),
         );

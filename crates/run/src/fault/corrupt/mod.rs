@@ -72,6 +72,7 @@ impl Corrupt {
             seed: self.seed,
             secret,
             log_start,
+            journal: context.journal.clone(),
         };
         if self.corruption.file == StoreFile::Snapshot {
             let applied = backup::restore_damaged(context, &injection).await?;
@@ -90,26 +91,26 @@ impl Corrupt {
             && let Ok(event @ DamageEvent::Read { is_leader: false, .. }) =
                 read(context, injection, node).await
         {
-            injection.record(context, node, event);
+            injection.record(node, event);
         }
         if let Err(error) = leadership::transfer(context, std::slice::from_ref(node)).await {
             for probe in [DamageProbe::Read, DamageProbe::Backup, DamageProbe::Replication] {
-                injection.record(context, node, DamageEvent::Skipped { probe, reason: error.to_string() });
+                injection.record(node, DamageEvent::Skipped { probe, reason: error.to_string() });
             }
             return None;
         }
         if self.checks.read {
-            injection.record_probe(context, node, DamageProbe::Read, read(context, injection, node).await);
+            injection.record_probe(node, DamageProbe::Read, read(context, injection, node).await);
         }
         if !self.checks.spread {
             return None;
         }
-        injection.record_probe(context, node, DamageProbe::Backup, backup::inspect(context, injection).await);
+        injection.record_probe(node, DamageProbe::Backup, backup::inspect(context, injection).await);
         // The first of the others stays intact. A leader that steps down prefers it.
         let follower = context.view.running().into_iter().rfind(|other| other != node)?;
         let replicated = repair::replicate(context, injection, &follower).await;
         let is_intact = matches!(replicated, Ok(DamageEvent::Replicated { is_intact: true }));
-        injection.record_probe(context, &follower, DamageProbe::Replication, replicated);
+        injection.record_probe(&follower, DamageProbe::Replication, replicated);
         (!is_intact).then_some(follower)
     }
 
@@ -117,15 +118,10 @@ impl Corrupt {
         let node = &injection.node;
         if self.corruption.file == StoreFile::Snapshot {
             let leader = &leadership::leader(context).await?.id;
-            injection.record_probe(
-                context,
-                leader,
-                DamageProbe::Read,
-                read(context, injection, leader).await,
-            );
+            injection.record_probe(leader, DamageProbe::Read, read(context, injection, leader).await);
             return Ok(format!("the snapshot is deleted, and {leader} leads"));
         }
-        injection.record_probe(context, node, DamageProbe::Monitoring, observe(context, injection).await);
+        injection.record_probe(node, DamageProbe::Monitoring, observe(context, injection).await);
         let mut damaged = vec![node.clone()];
         if (self.checks.read || self.checks.spread) && context.cluster.ended(node).await.is_none() {
             damaged.extend(self.probe(context, injection).await);

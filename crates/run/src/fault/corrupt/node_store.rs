@@ -35,7 +35,7 @@ pub(super) async fn stop_and_damage(context: &FaultContext, injection: &Injectio
         (Damage::Truncate, Err(error)) if error.kind() == ErrorKind::InvalidData => (None, "cannot be read"),
         _ => bail!("{node}: {evidence}, but that has missed the test secret"),
     };
-    injection.record(context, node, DamageEvent::Injected { corruption: *corruption, offset, digest });
+    injection.record(node, DamageEvent::Injected { corruption: *corruption, offset, digest });
     Ok(Applied { at_ms, evidence: format!("{node}: {evidence}, and the test secret in it {proof}") })
 }
 

@@ -2,7 +2,7 @@
 //! a damaged one it shows whether the damage spreads.
 
 use super::injection::Injection;
-use crate::fault::leadership::{is_leader, operator, transfer};
+use crate::fault::leadership::{is_leader, transfer};
 use crate::fault::lose_nodes::{leader_among, remove_peer, replace};
 use crate::fault::{FaultContext, FaultError};
 use std::time::Instant;
@@ -27,14 +27,11 @@ pub(super) async fn repair(
         let began = Instant::now();
         let rejoined = rejoin(context, injection, node).await?;
         evidence.push(rejoined.inspect_err(|error| {
-            injection.record(context, node, DamageEvent::RepairFailed { error: error.to_string() })
+            injection.record(node, DamageEvent::RepairFailed { error: error.to_string() })
         })?);
         let is_intact = injection.secret.is_intact_on(context, node).await?;
-        injection.record(
-            context,
-            node,
-            DamageEvent::Repaired { is_intact, took_ms: began.elapsed().as_secs_f64() * 1e3 },
-        );
+        let took_ms = began.elapsed().as_secs_f64() * 1e3;
+        injection.record(node, DamageEvent::Repaired { is_intact, took_ms });
         if !is_intact {
             bail!("{node} has joined again, but lacks the intact test secret");
         }
@@ -74,7 +71,7 @@ async fn rejoin(
     injection: &Injection,
     id: &NodeId,
 ) -> Result<Result<String, FaultError>> {
-    let node = &context.cluster.nodes()[context.index(id)?];
+    let node = context.node(id)?;
     // A damaged server may have ended already, or may have had to be killed.
     if let Err(error) = context.cluster.signal(id, Signal::Stop).await
         && context.cluster.ended(id).await.is_none()
@@ -83,13 +80,13 @@ async fn rejoin(
     }
     let others: Vec<_> = context.running_nodes().into_iter().filter(|other| other.id != *id).collect();
     let leader = leader_among(context, &others).await?;
-    let operator = operator(context, &leader.id)?;
+    let operator = context.operator(&leader.id)?;
     let removed = match remove_peer(&operator, id).await {
         Ok(removed) => removed,
         refused => return Ok(refused),
     };
     context.store(id)?.wipe().await.explain(|error| format!("cannot wipe the store of {id}: {error}"))?;
-    injection.record(context, id, DamageEvent::Wiped);
+    injection.record(id, DamageEvent::Wiped);
     context.start(id).await?;
     Ok(replace(context, node, leader, &operator).await.map(|joined| format!("{removed}; {joined}")))
 }

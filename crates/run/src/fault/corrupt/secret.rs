@@ -1,7 +1,7 @@
 //! The secret that is damaged. It is in a KV mount of version 1, whose storage keys are not encrypted.
 
 use crate::fault::FaultContext;
-use crate::fault::leadership::{is_leader, operator};
+use crate::fault::leadership::is_leader;
 use crate::store::{self, Located};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -39,7 +39,7 @@ async fn committed_index(leader: &Client) -> Result<u64> {
 
 impl TestSecret {
     pub async fn create(context: &FaultContext, name: &str, leader: &NodeId) -> Result<Self> {
-        let (client, mount) = (operator(context, leader)?, format!("{}{MOUNT}", context.prefix));
+        let (client, mount) = (context.operator(leader)?, format!("{}{MOUNT}", context.prefix));
         let uuid = wait_until("the test secret has a mount", WITHIN, EVERY, || async {
             if let Some(uuid) =
                 client.get("sys/mounts").await?.body["data"][format!("{mount}/")]["uuid"].as_str()
@@ -92,7 +92,7 @@ impl TestSecret {
     /// Returns whether the node leads, and its response. That counts only if the node has the same role and serves the
     /// control secret, both before and after it.
     pub async fn read(&self, context: &FaultContext, node: &NodeId) -> Result<(bool, SecretRead)> {
-        let client = operator(context, node)?;
+        let client = context.operator(node)?;
         let role = || async { client.get(&self.control).await.and(is_leader(&client).await) };
         let read = wait_until("the node serves an undamaged secret", WITHIN, EVERY, || async {
             let leads = role().await?;

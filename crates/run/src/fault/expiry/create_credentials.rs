@@ -33,7 +33,8 @@ const TRIED_TTL: &str = "60s";
 
 /// Creates credentials through the leader, with an operator's token or without one.
 pub(super) struct Issuer<'a> {
-    context: &'a FaultContext,
+    pub context: &'a FaultContext,
+    pub fault: &'a str,
     /// A client of the leader, without a token.
     pub client: Client,
     pub operator: Client,
@@ -46,12 +47,12 @@ struct RoleAccess {
 }
 
 impl<'a> Issuer<'a> {
-    pub fn new(context: &'a FaultContext) -> Result<Self, FaultError> {
+    pub fn new(context: &'a FaultContext, fault: &'a str) -> Result<Self, FaultError> {
         let leader =
-            context.view.leader().ok_or_else(|| FaultError::NotApplicable("no node is the leader".into()))?;
-        let client = context.client(context.view.id(leader))?;
+            context.leader_id().ok_or_else(|| FaultError::NotApplicable("no node is the leader".into()))?;
+        let client = context.client(leader)?;
         let operator = client.with_token(&context.access.root_token);
-        Ok(Self { context, client, operator })
+        Ok(Self { context, fault, client, operator })
     }
 
     async fn role(&self, name: &str, settings: Value) -> Result<RoleAccess, FaultError> {
@@ -89,10 +90,6 @@ impl<'a> Issuer<'a> {
     }
 }
 
-pub(super) fn revocation_of_lease(lease_id: &str, operator_token: &str) -> ProbeRequest {
-    ProbeRequest::revocation("sys/leases/revoke", json!({ "lease_id": lease_id }), operator_token)
-}
-
 fn ms(span: Duration) -> String {
     format!("{}ms", span.as_millis())
 }
@@ -100,7 +97,7 @@ fn ms(span: Duration) -> String {
 impl Expire {
     /// Creates the credential and starts to watch it.
     pub(super) async fn mint(&self, context: &FaultContext, id: &str) -> Result<Applied, FaultError> {
-        let mint = Issuer::new(context)?;
+        let mint = Issuer::new(context, id)?;
         let subject = format!("{id}-{}", self.credential);
         let asked_ms = context.journal.now_ms();
         let (question, made_ms) = match self.credential {
@@ -139,7 +136,7 @@ impl Expire {
                 let acts = CredentialClient::new(context, id, &subject, question)?;
                 context.background.lock().unwrap().spawn(acts.use_up(uses, self.ttl.0));
             }
-            _ => self.watch(context, id, &subject, question)?,
+            _ => self.watch(&mint, &subject, question)?,
         }
         let evidence = format!(
             "{} made in {:.0} ms by AppRole with a TTL of {}",
@@ -194,13 +191,7 @@ impl Expire {
         Ok(())
     }
 
-    fn watch(
-        &self,
-        context: &FaultContext,
-        fault: &str,
-        subject: &str,
-        question: ProbeRequest,
-    ) -> Result<(), FaultError> {
+    fn watch(&self, mint: &Issuer, subject: &str, question: ProbeRequest) -> Result<(), FaultError> {
         let (every, lives) = match self.credential {
             Credential::SecretId => (LOG_IN_EVERY, self.ttl.0),
             Credential::RenewedToken => (ASK_EVERY, self.ttl.0 * RENEWED_TIMES),
@@ -209,8 +200,8 @@ impl Expire {
             _ => (ASK_EVERY, self.ttl.0),
         };
         let at_most = lives + WATCH_AFTER;
-        let control = Arc::default();
-        Watch { fault, subject, question, every, at_least: lives, at_most, control }.start(context)
+        let (fault, control) = (mint.fault, Arc::default());
+        Watch { fault, subject, question, every, at_least: lives, at_most, control }.start(mint.context)
     }
 
     /// Logs in and finds the lease of the login. Also returns when the login was answered.

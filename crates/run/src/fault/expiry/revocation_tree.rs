@@ -1,7 +1,7 @@
 //! Creates credentials and revokes one through each node. For each node there is a lease, or a token with a
 //! child and an orphan.
 
-use super::create_credentials::{Issuer, revocation_of_lease};
+use super::create_credentials::Issuer;
 use super::operations::CredentialClient;
 use super::poll_until_expired::{Watch, WatchControl};
 use super::probe::ProbeRequest;
@@ -39,12 +39,12 @@ impl Revoke {
         context: &FaultContext,
         id: &str,
     ) -> Result<Applied, FaultError> {
-        let mint = Issuer::new(context)?;
+        let mint = Issuer::new(context, id)?;
         for (index, node) in context.running_nodes().into_iter().enumerate() {
-            let name = |what: &str| format!("{id}-{}-{what}", node.id);
+            let family = format!("{id}-{}", node.id);
             match self.credential {
-                Credential::Lease => self.lease(context, id, &mint, &name("lease"), index).await?,
-                _ => self.tokens(context, id, &mint, name, index).await?,
+                Credential::Lease => self.lease(&mint, &format!("{family}-lease"), index).await?,
+                _ => self.tokens(&mint, &family, index).await?,
             }
         }
         let evidence =
@@ -52,27 +52,21 @@ impl Revoke {
         Ok(Applied { at_ms: context.journal.now_ms(), evidence })
     }
 
-    async fn tokens(
-        &self,
-        context: &FaultContext,
-        id: &str,
-        mint: &Issuer<'_>,
-        name: impl Fn(&str) -> String,
-        index: usize,
-    ) -> Result<(), FaultError> {
+    async fn tokens(&self, mint: &Issuer<'_>, family: &str, index: usize) -> Result<(), FaultError> {
+        let Issuer { context, fault, .. } = *mint;
         // Only a token with root rights can create an orphan. These tokens live for a few seconds.
         let parent = token(&mint.operator, false).await?;
         let of_parent = mint.client.with_token(&parent.value);
         let (child, orphan) = (token(&of_parent, false).await?, token(&of_parent, true).await?);
-        let parent_name = name("token");
+        let parent_name = format!("{family}-token");
         let with_parent = || EndRule::RevokedWith(parent_name.clone());
         let control = WatchControl::awaiting_revocation();
         for (subject, token, end) in [
             (parent_name.clone(), &parent, with_parent()),
-            (name("child"), &child, with_parent()),
-            (name("orphan"), &orphan, EndRule::Survives(parent_name.clone())),
+            (format!("{family}-child"), &child, with_parent()),
+            (format!("{family}-orphan"), &orphan, EndRule::Survives(parent_name.clone())),
         ] {
-            self.watch(context, id, &subject, ProbeRequest::token(&token.value), end, &control)?;
+            self.watch(context, fault, &subject, ProbeRequest::token(&token.value), end, &control)?;
         }
         let root = &context.access.root_token;
         let revocation = if self.credential == Credential::Accessor {
@@ -81,7 +75,7 @@ impl Revoke {
         } else {
             ProbeRequest::revocation("auth/token/revoke", json!({ "token": parent.value }), root)
         };
-        let acts = CredentialClient::new(context, id, &parent_name, revocation)?;
+        let acts = CredentialClient::new(context, fault, &parent_name, revocation)?;
         let left = mint.operator.clone();
         context.background.lock().unwrap().spawn(async move {
             tokio::time::sleep(REVOKE_AFTER).await;
@@ -96,21 +90,16 @@ impl Revoke {
         Ok(())
     }
 
-    async fn lease(
-        &self,
-        context: &FaultContext,
-        id: &str,
-        mint: &Issuer<'_>,
-        subject: &str,
-        index: usize,
-    ) -> Result<(), FaultError> {
+    async fn lease(&self, mint: &Issuer<'_>, subject: &str, index: usize) -> Result<(), FaultError> {
+        let Issuer { context, fault, .. } = *mint;
         let expire = Expire { credential: Credential::Lease, ttl: TTL };
         let (lease_id, _) = expire.lease(mint, subject).await?;
         let root = &context.access.root_token;
         let end = EndRule::RevokedWith(subject.to_owned());
         let control = WatchControl::awaiting_revocation();
-        self.watch(context, id, subject, ProbeRequest::lease(&lease_id, root), end, &control)?;
-        let acts = CredentialClient::new(context, id, subject, revocation_of_lease(&lease_id, root))?;
+        self.watch(context, fault, subject, ProbeRequest::lease(&lease_id, root), end, &control)?;
+        let revocation = ProbeRequest::revocation("sys/leases/revoke", json!({ "lease_id": lease_id }), root);
+        let acts = CredentialClient::new(context, fault, subject, revocation)?;
         context.background.lock().unwrap().spawn(async move {
             tokio::time::sleep(REVOKE_AFTER).await;
             acts.revoke(index).await;

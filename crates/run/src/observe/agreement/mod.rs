@@ -79,7 +79,8 @@ pub async fn compare_nodes(
     }
     let compared = paths.len() as u32;
     let asked_ms = journal.now_ms();
-    let mut asked: Vec<TimedResponses> = paths.into_iter().map(TimedResponses::new).collect();
+    let mut asked: Vec<TimedResponses> =
+        paths.into_iter().map(|path| TimedResponses { path, rounds: Vec::new() }).collect();
     let (mut late, mut short_lists) = (Vec::new(), Vec::new());
     for attempt in 0..=AGAIN {
         let paths: Vec<&str> = asked.iter().map(|asked| asked.path.as_str()).collect();
@@ -124,10 +125,6 @@ struct TimedResponses {
 }
 
 impl TimedResponses {
-    fn new(path: String) -> Self {
-        Self { path, rounds: Vec::new() }
-    }
-
     fn is_agreed(&self) -> bool {
         let Some((_, replies)) = self.rounds.last() else { return true };
         replies.iter().all(|one| one == &replies[0] && one.status > 0)

@@ -159,10 +159,7 @@ fn for_each_line(path: &Path, is_cancelled: &dyn Fn() -> bool, mut f: impl FnMut
         if read == 0 || is_cancelled() {
             return Ok(());
         }
-        if line.last() == Some(&b'\n') {
-            line.pop();
-        }
-        f(&line);
+        f(line.strip_suffix(b"\n").unwrap_or(&line));
     }
 }
 
@@ -234,12 +231,8 @@ impl Join {
         let of_entry =
             if self.has_values { AuditMatchKey::of_entry_of_values } else { AuditMatchKey::of_entry };
         let asked = of_entry(mount, &entry.request.path, &entry.request.operation);
-        let Some((asked, of_path)) = asked.and_then(|asked| {
-            let of_path = self.by_path.get_mut(&asked)?;
-            Some((asked, of_path))
-        }) else {
-            return;
-        };
+        let Some(asked) = asked else { return };
+        let Some(of_path) = self.by_path.get_mut(&asked) else { return };
         let (_, has_request, has_answer) =
             of_path.unsettled.entry(Box::from(&*entry.request.id)).or_insert((self.now_us, false, false));
         *has_request |= is_request;

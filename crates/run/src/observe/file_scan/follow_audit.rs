@@ -159,19 +159,11 @@ impl AuditFollower {
         read.unread.clone_from(&self.unread);
         for Device { counted, files, error, .. } in &self.devices {
             let (node, file) = (counted.node.clone(), &counted.file);
-            match error {
-                Some(error) => {
-                    read.unread.push(Unread { node, reason: format!("{file}: {error}"), absent: false })
-                }
-                None if files.is_empty() => {
-                    read.unread.push(Unread {
-                        node,
-                        reason: format!("{file}: there is no {file}"),
-                        absent: true,
-                    });
-                }
-                None => {}
-            }
+            let reason = match error {
+                Some(error) => Some(format!("{file}: {error}")),
+                None => files.is_empty().then(|| format!("{file}: there is no {file}")),
+            };
+            read.unread.extend(reason.map(|reason| Unread { node, reason, absent: error.is_none() }));
             read.files.extend((!files.is_empty()).then(|| counted.clone()));
         }
         read

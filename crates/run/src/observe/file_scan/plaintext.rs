@@ -113,18 +113,17 @@ impl<'a> Searching<'a> {
     /// The index of a place, which is added if it is new.
     fn index_of(&mut self, kind: PlaceKind, node: Option<&NodeId>) -> usize {
         let places = &mut self.found.places;
-        places.iter().position(|place| place.kind == kind && place.node.as_ref() == node).unwrap_or_else(
-            || {
-                places.push(SearchedPlace {
-                    kind,
-                    node: node.cloned(),
-                    files: 0,
-                    bytes: 0,
-                    control_found: false,
-                });
-                places.len() - 1
-            },
-        )
+        let known = places.iter().position(|place| place.kind == kind && place.node.as_ref() == node);
+        known.unwrap_or_else(|| {
+            places.push(SearchedPlace {
+                kind,
+                node: node.cloned(),
+                files: 0,
+                bytes: 0,
+                control_found: false,
+            });
+            places.len() - 1
+        })
     }
 
     fn file(&mut self, kind: PlaceKind, node: Option<&NodeId>, path: &Path) -> io::Result<()> {

@@ -98,10 +98,7 @@ pub(super) async fn save_store(run: &Run<'_>) -> Result<(), RunError> {
     let scenario = of_one_node(&request.scenario);
     let alone =
         Testbed::prepare(&request.backend, &request.server, &scenario, &place, &random_run_id()).await?;
-    let filled = tokio::select! {
-        filled = fill_and_save(run, &alone, &fill, saved) => filled,
-        () = stop.asked() => Ok(()),
-    };
+    let filled = stop.race(fill_and_save(run, &alone, &fill, saved)).await.unwrap_or(Ok(()));
     alone.tear_down().await?;
     filled.map_err(|error| failed(&format!("{error}; its log is in {}", place.logs().display())))?;
     std::fs::remove_dir_all(place.root()).map_err(|error| failed(&error))

@@ -282,11 +282,11 @@ impl Timeline {
         };
         self.request(id, step, nodes.clone());
         let _starting_pods = (!step.fault.is_non_disruptive()).then(|| self.pods.during(id));
-        let leader_before = self.faults.view.leader().map(|index| self.faults.view.id(index).clone());
+        let leader_before = self.faults.leader_id();
         let requested = Instant::now();
         // The probe starts before the fault. After a clean stop the leader hands over long before the
         // evidence is complete.
-        let probe = self.probe_failover(step, &nodes, leader_before.as_ref());
+        let probe = self.probe_failover(step, &nodes, leader_before);
         let may_break_off = step.fault.is_of_credentials() || step.fault.is_of_members();
         let hit = self.inject(fault.as_ref(), id, &nodes, may_break_off).await;
         drop(held_request);
@@ -319,10 +319,7 @@ impl Timeline {
             whole = self.heal(fault.as_ref(), id, &hit).await || self.heal_by_restart(step, id, &hit).await;
         }
         if let Some(probe) = probe.filter(|_| !self.faults.needs_person()) {
-            tokio::select! {
-                () = probe.acknowledged(PROBE_FOR) => {}
-                () = self.stop.asked() => {}
-            }
+            self.stop.race(probe.acknowledged(PROBE_FOR)).await;
         }
         whole
     }

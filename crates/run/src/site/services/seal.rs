@@ -3,8 +3,8 @@
 use super::aws_key::AwsKey;
 use super::consumer::Consumer;
 use crate::site::config::{NodeConfig, Stanza, address};
-use sha2::{Digest, Sha256};
 use std::sync::Arc;
+use vaultquake_cluster::machine::Sha256;
 use vaultquake_cluster::services::SealKms;
 use vaultquake_configcheck::STAND_IN_SECRET;
 use vaultquake_input::{Attribute, Hcl};
@@ -108,7 +108,7 @@ pub fn provide_static_keys(node: &Consumer, config: &mut NodeConfig) -> Result<(
         let id =
             config.environment.get(&format!("{variable}_ID")).cloned().or(seal.text(&format!("{option}_id")));
         let (id, in_file) = (id.unwrap_or_default(), seal.text(option));
-        let key = digest(&id);
+        let key = Sha256::of(&id);
         let in_variable = config.environment.contains_key(&variable).then(|| format!("env://{variable}"));
         let Some(source) = in_variable.or(in_file) else { continue };
         node.assumptions.compare(&format!("source of the static key `{id}`"), &source);
@@ -126,9 +126,4 @@ pub fn provide_static_keys(node: &Consumer, config: &mut NodeConfig) -> Result<(
         })?;
     }
     Ok(())
-}
-
-/// 32 bytes in hexadecimal.
-pub fn digest(text: &str) -> String {
-    Sha256::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -3,10 +3,11 @@
 
 use super::assumptions::Assumptions;
 use super::aws_key::AwsKey;
-use super::seal::{STAND_IN_KMS, digest};
+use super::seal::STAND_IN_KMS;
 use crate::site::config::{NodeConfig, Stanza};
 use std::collections::BTreeMap;
 use std::ops::Range;
+use vaultquake_cluster::machine::Sha256;
 use vaultquake_cluster::services::aws_key_identity;
 use vaultquake_input::{Attribute, Form};
 use vaultquake_model::error::Result;
@@ -113,5 +114,5 @@ fn key_name(assumptions: &Assumptions, seal: &Stanza, config: &NodeConfig) -> St
         assumptions.decisive(done, "whether your servers find their key");
     }
     assumptions.compare("seal's access to its KMS", &format!("{others:?}"));
-    digest(&format!("{} {identity:?}", seal.kind))[..12].to_owned()
+    Sha256::of(format!("{} {identity:?}", seal.kind))[..12].to_owned()
 }
