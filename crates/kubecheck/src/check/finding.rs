@@ -31,15 +31,27 @@ pub struct Checked {
 }
 
 impl Checked {
+    pub(super) fn cannot_see(&mut self, what: impl Into<String>) {
+        self.unknown.push(what.into());
+    }
+
+    pub(super) fn error(&mut self, code: Code, of: impl IntoSubject, what: impl ToString) -> &mut Finding {
+        self.add(Severity::Error, code, of, what)
+    }
+
+    pub(super) fn warn(&mut self, code: Code, of: impl IntoSubject, what: impl ToString) -> &mut Finding {
+        self.add(Severity::Warning, code, of, what)
+    }
+
     pub(super) fn add(
         &mut self,
         severity: Severity,
         code: Code,
         object: impl IntoSubject,
-        what: impl Into<String>,
+        what: impl ToString,
     ) -> &mut Finding {
         let (index, object) = (self.findings.len(), Some(object.into_subject()));
-        self.findings.push(Finding { object, ..Finding::new(severity, code, what.into()) });
+        self.findings.push(Finding { object, ..Finding::new(severity, code, what.to_string()) });
         &mut self.findings[index]
     }
 }

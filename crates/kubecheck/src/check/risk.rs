@@ -3,8 +3,7 @@
 use super::finding::{Change, Code, Edit, Finding, Fix, Severity};
 use super::rules::is_ready_when_sealed;
 use super::server::{Election, Server};
-use crate::resources::{items, number, selects};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use crate::resources::{items, number};
 use vaultquake_configcheck::{Event, Harm};
 
 /// At this limit a server stands still for 80 ms of every 100 ms under load.
@@ -145,14 +144,13 @@ fn harm(server: &Server, usage: Usage, found: &Finding) -> Option<Harm> {
 
 fn prefers_other_nodes(server: &Server) -> bool {
     let pod = server.pod_spec();
-    let is_of_servers = |selector: &Option<LabelSelector>| {
-        selector.as_ref().is_some_and(|selector| selects(selector, server.pod_labels()))
-    };
     let apart = pod.affinity.iter().filter_map(|affinity| affinity.pod_anti_affinity.as_ref());
     let mut preferred =
         apart.flat_map(|rules| items(&rules.preferred_during_scheduling_ignored_during_execution));
-    preferred.any(|rule| is_of_servers(&rule.pod_affinity_term.label_selector))
-        || items(&pod.topology_spread_constraints).iter().any(|rule| is_of_servers(&rule.label_selector))
+    preferred.any(|rule| server.is_selected_by(&rule.pod_affinity_term.label_selector))
+        || items(&pod.topology_spread_constraints)
+            .iter()
+            .any(|rule| server.is_selected_by(&rule.label_selector))
 }
 
 fn field(code: Code) -> &'static str {

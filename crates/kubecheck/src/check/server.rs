@@ -5,13 +5,14 @@ use super::process::Process;
 use super::process::environment::is_hidden;
 use super::process::mounts::{File, is_claimed};
 use crate::installation::{Installation, active_selector};
-use crate::resources::items;
+use crate::resources::{items, selects};
 use k8s_openapi::Resource;
 use k8s_openapi::api::core::v1::{ConfigMap, Service};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
-use vaultquake_configcheck::{Address, Config, Release, Stanza, Surroundings};
+use vaultquake_configcheck::{Address, Config, Place, Release, Stanza, Surroundings};
 use vaultquake_input::{ConfigFile, ConfigText, Hcl};
 
 /// The key of the ConfigMap in which the charts put the configuration of the values.
@@ -198,6 +199,15 @@ impl<'s> Server<'s> {
             _ => "server.ha.config",
         };
         Fix::default().and(Change::Configure { key: key.to_owned(), edit })
+    }
+
+    /// An edit in words, of one line of the configuration.
+    pub fn edit_at(&self, at: Place, text: String) -> Fix {
+        self.configure(at.path, Edit::Described { line: Some(at.line), text })
+    }
+
+    pub fn is_selected_by(&self, selector: &Option<LabelSelector>) -> bool {
+        selector.as_ref().is_some_and(|selector| selects(selector, self.pod_labels()))
     }
 
     /// Whether all objects of a kind were read. If not, `what` is noted as unknown. Without the kinds that every chart makes and

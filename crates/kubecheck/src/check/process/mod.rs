@@ -110,14 +110,11 @@ impl<'r> Process<'r> {
             self.installation.spec.template.metadata.iter().flat_map(|it| it.annotations.iter().flatten());
         let is_injected = annotations.into_iter().any(|(key, _)| key.contains("inject"));
         let mut mounts = items(&self.installation.container.volume_mounts).iter();
+        let has_mount =
+            mounts.any(|mount| absolute(&self.installation, &mount.mount_path).starts_with(&folder));
         match self.content(path) {
             Content::Missing => true,
-            Content::InImage
-                if mounts.any(|it| absolute(&self.installation, &it.mount_path).starts_with(&folder)) =>
-            {
-                false
-            }
-            Content::InImage => is_official && !(is_of_system || is_injected || self.does_more),
+            Content::InImage => is_official && !(has_mount || is_of_system || is_injected || self.does_more),
             _ => false,
         }
     }
@@ -300,11 +297,9 @@ impl<'r> Process<'r> {
     }
 
     fn read(&mut self, file: File) {
-        if !self
-            .files
-            .iter()
-            .any(|it| (&it.object, &it.key, &it.text) == (&file.object, &file.key, &file.text))
-        {
+        let is_same =
+            |read: &File| read.object == file.object && read.key == file.key && read.text == file.text;
+        if !self.files.iter().any(is_same) {
             self.files.push(file);
         }
     }

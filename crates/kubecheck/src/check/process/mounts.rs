@@ -89,15 +89,10 @@ pub fn content(installation: &Installation, path: &str) -> Content {
             continue;
         };
         for (key, text) in data {
-            let path = chosen
-                .iter()
-                .find(|it| it.key == key)
-                .map(|it| &it.path)
-                .or(chosen.is_empty().then_some(&key));
-            files.extend(
-                path.map(PathBuf::from)
-                    .map(|path| (path, File { kind, object: object.to_owned(), key, text })),
-            );
+            let item = chosen.iter().find(|item| item.key == key);
+            if let Some(path) = item.map(|item| &item.path).or(chosen.is_empty().then_some(&key)) {
+                files.insert(PathBuf::from(path), File { kind, object: object.to_owned(), key, text });
+            }
         }
     }
     if let Some(file) = files.remove(&inside) {

@@ -1,6 +1,6 @@
 //! What clients of the services will notice.
 
-use crate::check::finding::{Checked, Code, Edit, Fix, Severity};
+use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::{Election, Server};
 use crate::installation::{active_selector, is_headless, selector_of};
 use crate::resources::{items, name};
@@ -14,7 +14,7 @@ use vaultquake_model::Product;
 pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
     let mut published = server.services();
     if server.has_read::<Service>("what clients of the services get", checked) && published.is_empty() {
-        checked.unknown.push("how clients reach the servers, because no service selects them".to_owned());
+        checked.cannot_see("how clients reach the servers, because no service selects them");
     }
     // Servers find each other through the headless service, before they are ready. A client of one pod has no other.
     published.retain(|service| {
@@ -41,8 +41,7 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
             group.iter().find(|service| active_selector(service).is_some_and(|(_, value)| value == "true"));
         let finding = match of_leader.filter(|_| may_label) {
             Some(service) => checked
-                .add(
-                    Severity::Error,
+                .error(
                     Code::NotReadyAddresses,
                     *service,
                     "After the loss of the leader's node, clients are still sent to its dead pod",
@@ -52,8 +51,7 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
                      one; about half of the writes then fail, for as long as the node is away",
                 ),
             None => checked
-                .add(
-                    Severity::Warning,
+                .warn(
                     Code::NotReadyAddresses,
                     group[0],
                     format!("Clients of {names} are sent to sealed and dead pods"),
@@ -90,21 +88,15 @@ pub fn listeners(server: &Server, checked: &mut Checked) {
     let Some((service, port)) = closed else { return };
     if server.pod_spec().containers.len() > 1 {
         return checked
-            .unknown
-            .push(format!("whether a sidecar listens on port {port}, as the server does not"));
+            .cannot_see(format!("whether a sidecar listens on port {port}, as the server does not"));
     }
     let text =
         format!("let a listener have `address = \"[::]:{port}\"`, or correct the targetPort of the service");
     checked
-        .add(
-            Severity::Error,
-            Code::NoListener,
-            service,
-            format!("Every client of the service {} is refused", name(service)),
-        )
+        .error(Code::NoListener, service, format!("Every client of the service {} is refused", name(service)))
         .why("no listener is on its port, or only on loopback, which is the default of `address`")
         .seen(format!("{} leads to port {port} of the pods", name(service)))
-        .fix(server.configure(any.at.path, Edit::Described { line: Some(any.at.line), text }));
+        .fix(server.edit_at(any.at, text));
 }
 
 pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {

@@ -16,14 +16,14 @@ pub fn files(server: &Server, checked: &mut Checked) {
     for unseen in process.unseen.iter().filter(|_| is_read) {
         match process.files.is_empty() {
             true => checked.not_checked.push(format!("the server's configuration: {unseen}")),
-            false => checked
-                .unknown
-                .push(format!("a part of the configuration, which may add to or replace the rest: {unseen}")),
+            false => checked.cannot_see(format!(
+                "a part of the configuration, which may add to or replace the rest: {unseen}"
+            )),
         }
     }
     for path in &process.missing {
         checked
-            .add(Severity::Error, Code::FileNotMounted, server.set, "The server does not start")
+            .error(Code::FileNotMounted, server.set, "The server does not start")
             .why("it ends if a path after `-config` does not exist")
             .seen(format!("no volume has a file at {path}"))
             .fix(Fix::by_hand(
@@ -39,7 +39,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
         let volume = json!({ "name": "start-files", "emptyDir": {} });
         let mount = json!({ "name": "start-files", "mountPath": path.parent() });
         checked
-            .add(Severity::Error, Code::ReadOnlyRoot, server.set, "The server does not start")
+            .error(Code::ReadOnlyRoot, server.set, "The server does not start")
             .why("its start command writes a file, and the root of the container is read-only")
             .seen(format!("readOnlyRootFilesystem: true, and no volume at {}", path.display()))
             .fix(
@@ -56,7 +56,7 @@ pub fn rules_of_check(server: &Server, checked: &mut Checked) {
         return;
     }
     if parsed.is_release_guessed {
-        checked.unknown.push(format!(
+        checked.cannot_see(format!(
             "the server's version, which the image's tag does not tell; {} is assumed",
             parsed.release
         ));
@@ -154,8 +154,7 @@ pub fn placeholders(server: &Server, checked: &mut Checked) {
             continue;
         };
         checked
-            .add(
-                Severity::Error,
+            .error(
                 Code::PlaceholderLeft,
                 server.holder_of(setting.at.path),
                 format!("The server takes the word {word} for an address"),
@@ -175,8 +174,7 @@ pub fn mlock(server: &Server, checked: &mut Checked) {
         && server.lacks_variable("DISABLE_MLOCK");
     if let (Some(setting), false, true) = (setting, may_lock, is_decided) {
         checked
-            .add(
-                Severity::Warning,
+            .warn(
                 Code::MlockDenied,
                 server.holder_of(setting.at.path),
                 "Vault does not start on a node that limits locked memory, as most do",
@@ -196,7 +194,7 @@ pub fn licence(server: &Server, checked: &mut Checked) {
         && ["LICENSE", "LICENSE_PATH"].iter().all(|it| server.lacks_variable(it));
     if server.parsed.release.is_enterprise && has_none && server.is_config_complete() {
         checked
-            .add(Severity::Error, Code::NoLicence, server.set, "Vault Enterprise does not start")
+            .error(Code::NoLicence, server.set, "Vault Enterprise does not start")
             .why("it needs a licence")
             .seen("none of `license_path`, VAULT_LICENSE and VAULT_LICENSE_PATH is set")
             .fix(Fix::by_hand("name the Secret with your licence in server.enterpriseLicense"));
@@ -213,15 +211,14 @@ pub fn seal(server: &Server, checked: &mut Checked) {
     let helper = helpers.iter().find(|(_, text)| text.contains("unseal"));
     match (server.unseals_itself(), helper) {
         (Some(true), _) => {}
-        (_, Some((helper, _))) => checked.unknown.push(format!("whether {helper} unseals the servers")),
-        (None, _) => checked
-            .unknown
-            .push("whether the servers unseal themselves: a seal may be in what cannot be seen".into()),
+        (_, Some((helper, _))) => checked.cannot_see(format!("whether {helper} unseals the servers")),
+        (None, _) => {
+            checked.cannot_see("whether the servers unseal themselves: a seal may be in what cannot be seen")
+        }
         (Some(false), None) => {
             let text = "add a `seal` stanza, such as one for the KMS of your cloud".to_owned();
             checked
-                .add(
-                    Severity::Warning,
+                .warn(
                     Code::UnsealedByHand,
                     server.holder_of(server.main_file()),
                     "After every restart of a pod, somebody has to unseal it",

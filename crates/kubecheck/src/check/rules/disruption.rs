@@ -1,10 +1,10 @@
 //! What drains, evictions and updates will do.
 
 use super::probes::is_ready_when_sealed;
-use crate::check::finding::{Checked, Code, Fix, Severity};
+use crate::check::finding::{Checked, Code, Fix};
 use crate::check::server::{Election, Server};
 use crate::installation::Product;
-use crate::resources::{is_ready, items, label, name, selects};
+use crate::resources::{is_ready, items, label, name};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
@@ -44,7 +44,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
     };
     let budgets = server.near(&server.resources.budgets).filter_map(|budget| {
         let spec = budget.spec.as_ref()?;
-        selects(spec.selector.as_ref()?, server.pod_labels()).then_some((budget, spec))
+        server.is_selected_by(&spec.selector).then_some((budget, spec))
     });
     let budgets: Vec<_> = budgets.collect();
     let (budget, spec) = match budgets[..] {
@@ -52,8 +52,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
         [] if pods < 2 => return,
         [] => {
             return checked
-                .add(
-                    Severity::Error,
+                .error(
                     Code::NoBudget,
                     server.set,
                     format!("Nodes that are drained together can take {lost} away"),
@@ -64,12 +63,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
         }
         [(first, _), (second, _), ..] => {
             return checked
-                .add(
-                    Severity::Warning,
-                    Code::SeveralBudgets,
-                    second,
-                    "No node with one of these pods can be drained",
-                )
+                .warn(Code::SeveralBudgets, second, "No node with one of these pods can be drained")
                 .why("Kubernetes refuses to evict a pod that has more than one budget")
                 .seen(format!("the PodDisruptionBudgets {} and {} select them", name(first), name(second)))
                 .fix(Fix::by_hand("keep one of them"));
@@ -82,27 +76,16 @@ pub fn budget(server: &Server, checked: &mut Checked) {
             name(budget)
         )),
     };
-    let limit = spec
-        .max_unavailable
-        .as_ref()
-        .map(|it| ("maxUnavailable", it))
-        .or(spec.min_available.as_ref().map(|it| ("minAvailable", it)));
-    let Some(((key, limit), away)) = limit.zip(allowed(spec, pods)) else { return };
+    let key = if spec.max_unavailable.is_some() { "maxUnavailable" } else { "minAvailable" };
+    let limit = spec.max_unavailable.as_ref().or(spec.min_available.as_ref());
+    let Some(away) = allowed(spec, pods) else { return };
     let finding = match away {
-        0 => checked
-            .add(
-                Severity::Warning,
-                Code::BudgetOfNone,
-                budget,
-                "No node with one of these pods can be drained",
-            )
-            .why(
-                "the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the \
-                 pod by hand",
-            ),
+        0 => checked.warn(Code::BudgetOfNone, budget, "No node with one of these pods can be drained").why(
+            "the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the \
+             pod by hand",
+        ),
         _ if away > can_miss => checked
-            .add(
-                Severity::Error,
+            .error(
                 Code::BudgetTooLarge,
                 budget,
                 format!("Drains may take {away} of {pods} servers away, and {lost} with them"),
@@ -120,8 +103,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
         server.pod_names().iter().find(|pod| server.resources.is_live && server.pod(pod).is_none())
     {
         checked
-            .add(
-                Severity::Error,
+            .error(
                 Code::NotReady,
                 server.set,
                 format!("Only {} of {} pods exist", pods.len(), server.replicas()),
@@ -138,15 +120,8 @@ pub fn pods(server: &Server, checked: &mut Checked) {
             .into_iter()
             .find(|it| label(pod, it.sealed_label()).is_some());
         let is_sealed = product.is_some_and(|product| label(pod, product.sealed_label()) == Some("true"));
-        let unseal = server.kubectl(&[
-            "exec",
-            "-it",
-            name,
-            "--",
-            product.unwrap_or(server.product).binary(),
-            "operator",
-            "unseal",
-        ]);
+        let program = product.unwrap_or(server.product).binary();
+        let unseal = server.kubectl(&["exec", "-it", name, "--", program, "operator", "unseal"]);
         let is_running = items(&status.container_statuses)
             .iter()
             .all(|it| it.state.as_ref().is_none_or(|it| it.running.is_some()));
@@ -159,30 +134,20 @@ pub fn pods(server: &Server, checked: &mut Checked) {
                 ),
             };
             checked
-                .add(
-                    Severity::Error,
-                    Code::NotReady,
-                    pod,
-                    format!("{name} serves nobody, and the cluster has less reserve"),
-                )
+                .error(Code::NotReady, pod, format!("{name} serves nobody, and the cluster has less reserve"))
                 .why("a budget counts it as away, so the next drain hangs until it is ready")
                 .seen(seen)
                 .fix(Fix::by_hand(fix));
         } else if is_sealed {
             checked
-                .add(
-                    Severity::Error,
-                    Code::SealedButReady,
-                    pod,
-                    format!("{name} is sealed, and counts as ready"),
-                )
+                .error(Code::SealedButReady, pod, format!("{name} is sealed, and counts as ready"))
                 .why("clients are sent to it, and the budget lets a drain take a second server away")
                 .seen(format!("{name} has labelled itself as sealed"))
                 .fix(Fix::by_hand(unseal));
         } else if product.is_none()
             && server.container.readiness_probe.as_ref().is_none_or(|it| server.status_address(it).is_none())
         {
-            checked.unknown.push("whether a pod is sealed now: they have no label that tells".to_owned());
+            checked.cannot_see("whether a pod is sealed now: they have no label that tells");
         }
     }
 }
@@ -211,8 +176,7 @@ pub fn update_strategy(server: &Server, checked: &mut Checked) {
         _ => "Kubernetes goes on when a pod is ready, without regard to who leads",
     };
     checked
-        .add(
-            Severity::Warning,
+        .warn(
             Code::RollingUpdate,
             server.set,
             "An update replaces the pods too fast, and the leader at any moment",
@@ -237,12 +201,7 @@ pub fn old_revisions(server: &Server, checked: &mut Checked) {
     let old: Vec<&str> = old.into_iter().map(name).collect();
     let Some(first) = old.first() else { return };
     checked
-        .add(
-            Severity::Warning,
-            Code::OldRevision,
-            server.set,
-            "The next drain or crash is an upgrade as well",
-        )
+        .warn(Code::OldRevision, server.set, "The next drain or crash is an upgrade as well")
         .why(
             "these pods still run what the StatefulSet was before its last change, and come back with what \
              it is now",
@@ -266,7 +225,7 @@ pub fn grace(server: &Server, checked: &mut Checked) {
         return;
     };
     checked
-        .add(Severity::Error, Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
+        .error(Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
         .why(
             "the pod's time to end is over before the server gets the signal to stop, so every planned \
              restart is a crash",

@@ -1,6 +1,6 @@
 //! The injector and its webhook, without which the pods of applications get no Agent.
 
-use crate::check::finding::{Checked, Code, Fix, Severity};
+use crate::check::finding::{Checked, Code, Fix};
 use crate::check::server::Server;
 use crate::installation::selector_of;
 use crate::resources::{Labels, has_labels, items, labels_in, named, selects};
@@ -31,8 +31,7 @@ pub fn availability(server: &Server, checked: &mut Checked) {
         replicas(injector, spec.replicas.unwrap_or(1), lacks_budget, refuses, checked);
         if webhook.is_some_and(|it| refuses == Some(true) && admits(it, labels)) {
             checked
-                .add(
-                    Severity::Error,
+                .error(
                     Code::WebhookBlocksInjector,
                     injector,
                     "Once all injectors are gone, no pod of the whole cluster can be created",
@@ -68,7 +67,7 @@ fn replicas(
     };
     let budget = if lacks_budget { "no disruption budget" } else { "a disruption budget" };
     let pods = vaultquake_model::counted(count.unsigned_abs().into(), "replica");
-    let finding = checked.add(Severity::Warning, Code::InjectorNotRedundant, injector, what);
+    let finding = checked.warn(Code::InjectorNotRedundant, injector, what);
     if count == 1 && refuses == Some(true) {
         finding.harm = Harm::Outage;
     }

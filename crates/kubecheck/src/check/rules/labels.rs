@@ -43,15 +43,13 @@ pub fn registration(server: &Server, checked: &mut Checked) {
     if stanza.is_some_and(|stanza| stanza.is("kubernetes")) {
         let Some(seen) = missing_right(server, checked) else { return };
         return checked
-            .add(Severity::Error, Code::RegistrationForbidden, first, what)
+            .error(Code::RegistrationForbidden, first, what)
             .why("a server needs the rights to get and patch its own pod")
             .seen(seen)
             .fix(Fix::set("server.serviceAccount.serviceDiscovery.enabled", true));
     }
     if !server.is_config_complete() {
-        return checked
-            .unknown
-            .push(format!("whether the servers label their pods, which {names} depend on"));
+        return checked.cannot_see(format!("whether the servers label their pods, which {names} depend on"));
     }
     let without_services = "set server.service.active.enabled and server.service.standby.enabled to false, \
                             and send clients and the ingress to the service of all servers";
@@ -81,7 +79,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
         }
     };
     checked
-        .add(Severity::Error, Code::NoRegistration, first, what)
+        .error(Code::NoRegistration, first, what)
         .why("they select a label that only the server itself writes, and only if it is configured to")
         .seen("the configuration has no `service_registration \"kubernetes\"`")
         .fix(fix);
@@ -115,12 +113,7 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
         return false;
     };
     checked
-        .add(
-            Severity::Error,
-            Code::RegistrationFails,
-            server.holder_of(stanza.at.path),
-            "The server does not start",
-        )
+        .error(Code::RegistrationFails, server.holder_of(stanza.at.path), "The server does not start")
         .why("it ends if it cannot set up its `service_registration`")
         .seen(seen)
         .fix(fix);
@@ -175,8 +168,7 @@ fn missing_right(server: &Server, checked: &mut Checked) -> Option<String> {
     let is_made_here = named(server.near(&resources.service_accounts), account).is_some();
     if !resources.is_live && (has_unseen_role || !is_made_here) {
         checked
-            .unknown
-            .push(format!("{what}: the rights of the service account {account} are not in the file"));
+            .cannot_see(format!("{what}: the rights of the service account {account} are not in the file"));
         return None;
     }
     let place = if resources.is_live { "" } else { " in the file" };

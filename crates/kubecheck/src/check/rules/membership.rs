@@ -1,6 +1,6 @@
 //! Whether the servers can form a cluster that survives the loss of one.
 
-use crate::check::finding::{Change, Checked, Code, Edit, Fix, Severity};
+use crate::check::finding::{Change, Checked, Code, Fix};
 use crate::check::process::Process;
 use crate::check::process::environment::is_hidden;
 use crate::check::server::{Election, Parsed, Server};
@@ -19,8 +19,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
         let text =
             "set `ha_enabled = \"true\"` if this storage has that option, or add an `ha_storage`".to_owned();
         return checked
-            .add(
-                Severity::Error,
+            .error(
                 Code::NoLeaderElection,
                 server.holder_of(storage.at.path),
                 "Every server is active, and they disagree about the data",
@@ -29,7 +28,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
             .seen(format!("{seen}, and the storage in {}", storage.at))
             .fix(
                 server
-                    .configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text })
+                    .edit_at(storage.at, text)
                     .advise("until then, run one replica, after a backup of what each has stored"),
             );
     }
@@ -42,7 +41,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
     };
     if replicas >= enough {
         if election == Election::Unknown && replicas == 2 {
-            checked.unknown.push("whether two servers are enough, which depends on the storage".to_owned());
+            checked.cannot_see("whether two servers are enough, which depends on the storage");
         }
         return;
     }
@@ -61,7 +60,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
         _ => Fix::by_hand("more servers need a storage that elects a leader, such as Raft").advise(NEW_STORE),
     };
     checked
-        .add(Severity::Error, Code::TooFewReplicas, server.set, "Every restart of a pod is an outage")
+        .error(Code::TooFewReplicas, server.set, "Every restart of a pod is an outage")
         .why(why)
         .seen(seen)
         .fix(fix);
@@ -88,7 +87,7 @@ pub fn identity(server: &Server, checked: &mut Checked) {
         (of(server.process, &server.config), of(&second, &Parsed::new(server, &second).config()));
     let mut report = |seen: String, fix: Fix| {
         checked
-            .add(Severity::Error, Code::SameIdentity, server.set, "The servers cannot form a cluster")
+            .error(Code::SameIdentity, server.set, "The servers cannot form a cluster")
             .why("Raft takes servers with the same id or address for one")
             .seen(seen)
             .fix(fix);
@@ -149,15 +148,14 @@ pub fn joins(server: &Server, checked: &mut Checked) {
     };
     if stray.contains(&None) {
         let namespace = server.namespace();
-        return checked.unknown.push(format!(
+        return checked.cannot_see(format!(
             "whether a new pod joins: no `retry_join` names a server in the namespace {namespace}"
         ));
     }
     let own = format!("{}.{}", server.pod_names()[0], server.headless_service());
     let text = format!("name the pods of this release in each `leader_api_addr`, such as {own}");
     checked
-        .add(
-            Severity::Warning,
+        .warn(
             Code::JoinNamesNoPod,
             server.holder_of(first.at.path),
             "A new pod, or one that has lost its volume, never joins",
@@ -167,7 +165,7 @@ pub fn joins(server: &Server, checked: &mut Checked) {
              the release",
         )
         .seen(format!("{}, and the first pod is {own} in the namespace {}", first.at, server.namespace()))
-        .fix(server.configure(first.at.path, Edit::Described { line: Some(first.at.line), text }));
+        .fix(server.edit_at(first.at, text));
 }
 
 /// Whether a listener is at the address that each server tells the others. Any other host than its pod may map ports.
@@ -201,15 +199,10 @@ pub fn cluster_listener(server: &Server, checked: &mut Checked) {
     let (Some(last), false) = (listeners.last(), listeners.iter().any(|it| may_be_open(it))) else { return };
     let text = format!("let a listener have `cluster_address = \"[::]:{port}\"`");
     checked
-        .add(
-            Severity::Error,
-            Code::NoListener,
-            server.holder_of(last.at.path),
-            "The servers cannot form a cluster",
-        )
+        .error(Code::NoListener, server.holder_of(last.at.path), "The servers cannot form a cluster")
         .why("no listener is on the port of Raft, or only on loopback")
         .seen(format!("{}, and the servers tell each other port {port}", last.at))
-        .fix(server.configure(last.at.path, Edit::Described { line: Some(last.at.line), text }));
+        .fix(server.edit_at(last.at, text));
 }
 
 /// Only the ports of network policies are judged, not their peers.
@@ -248,8 +241,7 @@ pub fn cluster_port(server: &Server, checked: &mut Checked) {
         false => Fix::by_hand(format!("allow this ingress to the servers: {item}")),
     };
     checked
-        .add(
-            Severity::Error,
+        .error(
             Code::ClusterPortDenied,
             *policy,
             "The servers cannot reach each other, if the network plugin enforces policies",

@@ -16,7 +16,7 @@ mod upkeep;
 
 pub use probes::{equivalent_request, is_ready_when_sealed};
 
-use super::finding::{Checked, Code, Fix, Severity};
+use super::finding::{Checked, Code, Fix};
 use super::server::Server;
 
 const ALL: [fn(&Server, &mut Checked); 38] = [
@@ -66,7 +66,7 @@ pub fn apply(server: &Server, checked: &mut Checked) {
     }
     // Nothing else that is true of a server is true of this one.
     checked
-        .add(Severity::Error, Code::DevMode, server.set, "Every restart of the server loses all data")
+        .error(Code::DevMode, server.set, "Every restart of the server loses all data")
         .why("in development mode it keeps its data in memory")
         .seen("the start command has `-dev`")
         .fix(

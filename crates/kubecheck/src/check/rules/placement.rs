@@ -2,11 +2,10 @@
 
 use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::{Election, Server};
-use crate::resources::{fulfils, items, labels, name, named, node_of, selects};
+use crate::resources::{fulfils, items, labels, name, named, node_of};
 use k8s_openapi::api::core::v1::{
     Node, NodeSelectorTerm, PersistentVolume, PersistentVolumeClaim, PodAffinityTerm,
 };
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::json;
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -22,16 +21,14 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
         .get_or_insert_default()
         .required_during_scheduling_ignored_during_execution
         .get_or_insert_default();
-    let is_of_servers = |selector: &Option<LabelSelector>| {
-        selector.as_ref().is_some_and(|it| selects(it, server.pod_labels()))
-    };
     let is_of_namespace = |rule: &PodAffinityTerm| {
         let named = items(&rule.namespaces);
         named.is_empty()
             || rule.namespace_selector.is_some()
             || server.set.metadata.namespace.as_ref().is_none_or(|own| named.contains(own))
     };
-    let by_rule = required.iter().any(|rule| is_of_servers(&rule.label_selector) && is_of_namespace(rule));
+    let by_rule =
+        required.iter().any(|rule| server.is_selected_by(&rule.label_selector) && is_of_namespace(rule));
     let mut spread = items(&spec.topology_spread_constraints).iter();
     let most_on_a_node = match server.election() {
         Election::Raft => ((server.replicas() - 1) / 2).max(1),
@@ -39,7 +36,7 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
     };
     let by_spread = spread.any(|rule| {
         rule.when_unsatisfiable != "ScheduleAnyway"
-            && is_of_servers(&rule.label_selector)
+            && server.is_selected_by(&rule.label_selector)
             && u64::try_from(rule.max_skew).is_ok_and(|skew| skew <= most_on_a_node)
     });
     let nodes: Vec<&str> = server.pods().into_iter().filter_map(node_of).collect();
@@ -111,17 +108,12 @@ pub fn volumes(server: &Server, checked: &mut Checked) {
     });
     let mut bound: Vec<_> = bound.collect();
     if bound.is_empty() {
-        return checked.unknown.push(format!("{WHAT}, which only a running cluster shows"));
+        return checked.cannot_see(format!("{WHAT}, which only a running cluster shows"));
     }
     bound.retain(|(_, volume)| is_stuck(volume, &resources.nodes));
     if !bound.is_empty() {
         checked
-            .add(
-                Severity::Warning,
-                Code::VolumeCannotFollow,
-                server.set,
-                "A pod whose node is lost cannot start elsewhere",
-            )
+            .warn(Code::VolumeCannotFollow, server.set, "A pod whose node is lost cannot start elsewhere")
             .why(
                 "its volume exists on that node only, so the server is away until the node is back or \
                  somebody deletes the claim",

@@ -1,6 +1,7 @@
 //! Whether the Pod Security Standard that the namespace enforces admits the next pod of a server.
 
-use crate::check::finding::{Checked, Code, Fix, Severity};
+use super::quotas::REFUSED;
+use crate::check::finding::{Checked, Code, Fix};
 use crate::check::server::Server;
 use crate::resources::{items, label, named};
 use k8s_openapi::api::core::v1::{Container, Namespace, PodSpec, SeccompProfile, Volume};
@@ -117,20 +118,17 @@ pub fn level(server: &Server, checked: &mut Checked) {
     let only =
         namespaces.first().filter(|_| namespaces.len() == 1 && server.set.metadata.namespace.is_none());
     let Some(namespace) = named(namespaces, server.namespace()).or(only) else {
-        let refuses = |is_restricted: &bool| {
-            !Standard { is_restricted: *is_restricted, minor: u32::MAX }
-                .violations(server.pod_spec())
-                .is_empty()
+        let admits = |is_restricted| {
+            Standard { is_restricted, minor: u32::MAX }.violations(server.pod_spec()).is_empty()
         };
-        let level = [false, true]
-            .into_iter()
-            .find(refuses)
-            .map(|is_restricted| if is_restricted { "restricted" } else { "baseline" });
-        let hint =
-            level.map(|level| format!("; Pod Security `{level}` would refuse them")).unwrap_or_default();
-        return checked
-            .unknown
-            .push(format!("whether the namespace admits the pods, because it is not in the file{hint}"));
+        let hint = match (admits(false), admits(true)) {
+            (false, _) => "; Pod Security `baseline` would refuse them",
+            (_, false) => "; Pod Security `restricted` would refuse them",
+            _ => "",
+        };
+        return checked.cannot_see(format!(
+            "whether the namespace admits the pods, because it is not in the file{hint}"
+        ));
     };
     let Some(level @ ("baseline" | "restricted")) = label(namespace, "pod-security.kubernetes.io/enforce")
     else {
@@ -142,12 +140,7 @@ pub fn level(server: &Server, checked: &mut Checked) {
     let violations = standard.violations(server.pod_spec());
     if !violations.is_empty() {
         checked
-            .add(
-                Severity::Error,
-                Code::PodSecurity,
-                server.set,
-                "The next pod of a server is refused, so one that is evicted or deleted does not come back",
-            )
+            .error(Code::PodSecurity, server.set, REFUSED)
             .why(format!("the namespace enforces Pod Security `{level}`, which only new pods have to meet"))
             .seen(Vec::from_iter(violations).join(", "))
             .fix(harden(server, standard));

@@ -113,11 +113,8 @@ fn health_path(query: &[&str]) -> String {
 /// Of a parameter that is repeated, the first counts. One that cannot be parsed gives 400.
 fn status_code(query: &[&str], state: State) -> u16 {
     let value = |name: &str| {
-        query
-            .iter()
-            .map(|it| it.split_once('=').unwrap_or((it, "")))
-            .find(|(key, _)| *key == name)
-            .map(|(_, it)| it)
+        let mut pairs = query.iter().map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+        pairs.find_map(|(key, value)| (key == name).then_some(value))
     };
     let flag = |name: &str| match value(name) {
         Some("1" | "t" | "T" | "true" | "True" | "TRUE") => Some(true),
@@ -182,8 +179,7 @@ fn stall(server: &Server, probe: &Probe, test: &Test, checked: &mut Checked) {
     let needs_answer = probe.http_get.is_some() || matches!(test, Test::Status);
     if needs_answer && stall_s < STALL_MIN_S {
         checked
-            .add(
-                Severity::Warning,
+            .warn(
                 Code::LivenessTooTight,
                 server.set,
                 format!("A stall of about {stall_s} s restarts a server"),
@@ -241,8 +237,7 @@ fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut C
         (Some(_), _) => return test,
         (None, _) => {
             checked
-                .unknown
-                .push(format!("when the {name} passes: it is neither sys/health nor a plain `status`"));
+                .cannot_see(format!("when the {name} passes: it is neither sys/health nor a plain `status`"));
             return None;
         }
     };
@@ -252,7 +247,7 @@ fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut C
         "Every server is restarted again and again"
     };
     checked
-        .add(Severity::Error, Code::ProbeNeverPasses, server.set, effect)
+        .error(Code::ProbeNeverPasses, server.set, effect)
         .why("the probe fails even for the leader")
         .seen(seen)
         .fix(Fix::by_hand(advice));
@@ -265,16 +260,9 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         let Some(test) = understood(server, name, probe, checked) else { continue };
         let standbys = standby_states(server);
         // The standby comes first also for a single server, which may get company.
-        let path = test.fixed(
-            &[
-                &[State::Standby][..],
-                &standbys,
-                &[State::Sealed, State::Uninitialised],
-                without_leader(server).as_slice(),
-            ]
-            .concat(),
-            &[],
-        );
+        let mut alive = [&[State::Standby][..], &standbys, &[State::Sealed, State::Uninitialised]].concat();
+        alive.extend(without_leader(server));
+        let path = test.fixed(&alive, &[]);
         let fix = match (name, &test) {
             ("livenessProbe", Test::Health(_)) => Fix::set("server.livenessProbe.path", path),
             ("livenessProbe", _) => Fix::set("server.livenessProbe.path", path)
@@ -337,8 +325,7 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
     const NAME: &str = "readinessProbe";
     let Some(probe) = &server.container.readiness_probe else {
         return checked
-            .add(
-                Severity::Error,
+            .error(
                 Code::NoReadiness,
                 server.set,
                 "Clients are sent to sealed servers, and drains do not wait for anybody",
@@ -378,8 +365,7 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
     if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
         let who = if state == State::Standby { "standbys" } else { "performance standbys" };
         checked
-            .add(
-                Severity::Warning,
+            .warn(
                 Code::StandbyNotReady,
                 server.set,
                 format!("The {who} never become ready, so drains and updates hang"),

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{Container, LimitRange, LimitRangeItem, PodSpec,
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use std::collections::BTreeMap;
 
-const REFUSED: &str =
+pub const REFUSED: &str =
     "The next pod of a server is refused, so one that is evicted or deleted does not come back";
 const RESOURCES: [&str; 3] = ["cpu", "memory", "ephemeral-storage"];
 
@@ -44,10 +44,6 @@ enum Side {
 }
 
 impl Side {
-    fn name(self) -> &'static str {
-        if self == Self::Limits { "limits" } else { "requests" }
-    }
-
     /// What a container has once the defaults are filled in. A limit without a request is a request too.
     fn amount(self, server: &Server, container: &Container, resource: &str) -> Option<u128> {
         let own = container.resources.clone().unwrap_or_default();
@@ -128,7 +124,7 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                     continue;
                 };
                 checked
-                    .add(Severity::Error, Code::LimitRange, range, REFUSED)
+                    .error(Code::LimitRange, range, REFUSED)
                     .why(format!("for {resource}, the LimitRange {} makes {who} need {rule}", name(range)))
                     .seen(format!("its request is {}, and its limit {}", show(request), show(limit)))
                     .fix(Fix::by_hand(format!("change {resource} in {place}, or the LimitRange")));
@@ -156,7 +152,7 @@ fn applying<'s>(server: &Server<'s>, checked: &mut Checked) -> Vec<&'s ResourceQ
                 ("PriorityClass", "In", classes) => class.is_some_and(|class| classes.contains(class)),
                 ("PriorityClass", "Exists", _) => class.is_some(),
                 _ => {
-                    checked.unknown.push(format!(
+                    checked.cannot_see(format!(
                         "whether the scope of the ResourceQuota {} includes the servers",
                         name(*quota)
                     ));
@@ -199,18 +195,11 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
             let others =
                 quota.status.as_ref().and_then(|it| in_map(&it.used, key)).unwrap_or(0).saturating_sub(own);
             let needed = of(server.pod_spec()).saturating_mul(server.replicas().into());
+            let field = format!("{}.{resource}", if side == Side::Limits { "limits" } else { "requests" });
             let (seen, advice) = match lacking {
-                Some(container) => (
-                    format!(
-                        "the container {} has no {}.{resource}, and gets no default",
-                        container.name,
-                        side.name()
-                    ),
-                    format!(
-                        "set {}.{resource} in {} to what it needs",
-                        side.name(),
-                        where_to_set(server, &container.name)
-                    ),
+                Some(Container { name, .. }) => (
+                    format!("the container {name} has no {field}, and gets no default"),
+                    format!("set {field} in {} to what it needs", where_to_set(server, name)),
                 ),
                 None if needed > 0 && needed.saturating_add(others) > hard => (
                     format!(
@@ -224,7 +213,7 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
                 None => continue,
             };
             checked
-                .add(Severity::Error, Code::Quota, quota, REFUSED)
+                .error(Code::Quota, quota, REFUSED)
                 .why(format!(
                     "the ResourceQuota {} limits {key}, which only new pods have to meet",
                     name(quota)
@@ -241,7 +230,7 @@ pub fn memory_limit(server: &Server, checked: &mut Checked) {
     let limit = server.container.resources.as_ref().and_then(|own| in_map(&own.limits, "memory"));
     let Some(limit) = limit.filter(|limit| (1..=TOO_SMALL).contains(limit)) else { return };
     checked
-        .add(Severity::Warning, Code::SmallMemoryLimit, server.set, "A busy server can be killed")
+        .warn(Code::SmallMemoryLimit, server.set, "A busy server can be killed")
         .why("its memory limit leaves it almost no room")
         .seen(format!("the container {} is limited to {}", server.container_name(), shown("memory", limit)))
         .fix(Fix::by_hand(
@@ -253,8 +242,7 @@ pub fn resources(server: &Server, checked: &mut Checked) {
     let (container, name) = (server.container, server.container_name());
     if Side::Requests.amount(server, container, "memory").is_none() {
         checked
-            .add(
-                Severity::Warning,
+            .warn(
                 Code::NoMemoryRequest,
                 server.set,
                 "When a node runs out of memory, the server is among the first to be ended",

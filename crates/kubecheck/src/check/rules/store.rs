@@ -1,6 +1,6 @@
 //! Where the data of a server that stores it itself really lies.
 
-use crate::check::finding::{Checked, Code, Edit, Fix, Severity};
+use crate::check::finding::{Checked, Code, Fix};
 use crate::check::process::environment::is_hidden;
 use crate::check::process::mounts::{Mounted, absolute, is_claimed, mounted};
 use crate::check::server::Server;
@@ -17,7 +17,7 @@ pub fn location(server: &Server, checked: &mut Checked) {
     let by_variable = server.process.variable("RAFT_PATH").filter(|_| storage.is("raft")).map(str::to_owned);
     let Some(path) = by_variable.or_else(|| storage.get("path")?.text()).filter(|path| !is_hidden(path))
     else {
-        return checked.unknown.push("where the store lies, because its path cannot be seen".to_owned());
+        return checked.cannot_see("where the store lies, because its path cannot be seen");
     };
     let path = absolute(server, &path).display().to_string();
     let seen = match mounted(server, &path) {
@@ -33,8 +33,7 @@ pub fn location(server: &Server, checked: &mut Checked) {
         Some(place) => return on_lasting_volume(server, storage, &path, &place, checked),
     };
     checked
-        .add(
-            Severity::Error,
+        .error(
             Code::NoVolume,
             server.set,
             "A server cannot keep its data: it does not start, or loses it with its pod",
@@ -54,7 +53,7 @@ pub fn default_consul(server: &Server, checked: &mut Checked) {
     if address.is_some_and(|it| server.process.environment.get("HOST_IP") == Some(&it.host)) {
         let what = "whether every node has the agent of Consul that the storage needs; for Raft, set \
                     server.ha.raft.enabled before the first start";
-        checked.unknown.push(what.to_owned());
+        checked.cannot_see(what);
     }
 }
 
@@ -96,7 +95,7 @@ fn retention(server: &Server, checked: &mut Checked) {
     let key = |field: &str| format!("server.persistentVolumeClaimRetentionPolicy.{field}");
     let fix = Fix::set(&key(field), "Retain");
     checked
-        .add(Severity::Warning, Code::VolumesDeleted, server.set, format!("{event} deletes the store"))
+        .warn(Code::VolumesDeleted, server.set, format!("{event} deletes the store"))
         .why(format!("the claims of its volumes are deleted together with {owner}"))
         .seen(format!("persistentVolumeClaimRetentionPolicy has {field}: Delete"))
         .fix(deleting[1..].iter().fold(fix, |fix, (other, ..)| fix.and_set(&key(other), "Retain")));
@@ -110,22 +109,16 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
         if server.product == Product::Vault && storage.is("raft") && is_below && !is_prepared {
             let text = format!("for a new cluster, set `path` to {}", place.mount.mount_path);
             checked
-                .add(
-                    Severity::Error,
+                .error(
                     Code::StoreFolderMissing,
                     server.holder_of(storage.at.path),
                     "A server with a new volume does not start",
                 )
                 .why("Vault does not make the folder of its store")
                 .seen(format!("the store is at {path}, and the volume at {}", place.mount.mount_path))
-                .fix(
-                    server
-                        .configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text })
-                        .advise(
-                            "with data, keep the path, and make the folder in one of \
-                             server.extraInitContainers",
-                        ),
-                );
+                .fix(server.edit_at(storage.at, text).advise(
+                    "with data, keep the path, and make the folder in one of server.extraInitContainers",
+                ));
         }
         return;
     };
@@ -135,8 +128,7 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
     ));
     if volume.host_path.is_some() {
         checked
-            .add(
-                Severity::Warning,
+            .warn(
                 Code::VolumeCannotFollow,
                 server.set,
                 "A pod that starts on another node does not find its data",
@@ -145,13 +137,13 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
             .seen(format!("{path} is on the hostPath volume {}", volume.name))
             .fix(fix.advise(SAVE_FIRST));
     } else if volume.persistent_volume_claim.is_none() && volume.nfs.is_none() {
-        checked.unknown.push(format!("whether the volume {} outlives its pod", volume.name));
+        checked.cannot_see(format!("whether the volume {} outlives its pod", volume.name));
     } else if server.replicas() > 1
         && place.mount.sub_path_expr.is_none()
         && !path.contains(&server.pod_names()[0])
     {
         checked
-            .add(Severity::Error, Code::SharedVolume, server.set, "All servers use the same store")
+            .error(Code::SharedVolume, server.set, "All servers use the same store")
             .why(
                 "each needs its own: Raft locks its files against a second server, and other storage is \
                  corrupted by one",

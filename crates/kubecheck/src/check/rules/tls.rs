@@ -58,12 +58,8 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
              and server.ha.apiAddr"
         )),
     };
-    let finding = checked.add(
-        severity,
-        Code::TlsMismatch,
-        server.set,
-        format!("Requests fail for {}", wrong.join(", ")),
-    );
+    let what = format!("Requests fail for {}", wrong.join(", "));
+    let finding = checked.add(severity, Code::TlsMismatch, server.set, what);
     finding.harm = harm;
     finding
         .why(
@@ -84,7 +80,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
     let mut report = |what: &str, missing: Vec<String>| {
         if !missing.is_empty() {
             checked
-                .add(Severity::Error, Code::FileNotMounted, server.set, what)
+                .error(Code::FileNotMounted, server.set, what)
                 .why("a file of TLS is on none of the container's volumes")
                 .seen(missing.join(", "))
                 .fix(Fix::by_hand(

@@ -1,6 +1,6 @@
 //! What works at first and fails months later, because nothing tells the server to reopen its files.
 
-use crate::check::finding::{Checked, Code, Fix, Severity};
+use crate::check::finding::{Checked, Code, Fix};
 use crate::check::process::mounts::{is_claimed, mounted};
 use crate::check::server::Server;
 use crate::resources::items;
@@ -55,8 +55,7 @@ pub fn certificates(server: &Server, checked: &mut Checked) {
     let (seen, advice): (Vec<_>, Vec<_>) =
         causes.into_iter().filter(|it| it.0).map(|it| (it.1, it.2)).unzip();
     checked
-        .add(
-            Severity::Warning,
+        .warn(
             Code::CertificateNotReloaded,
             server.set,
             "A renewed certificate is never served, so clients fail when the old one expires",
@@ -81,12 +80,10 @@ pub fn audit_volume(server: &Server, checked: &mut Checked) {
     let Some(mount) = mounts.find(|it| has_size(&it.name) && !is_shared(&it.name)) else { return };
     if server.process.does_more {
         return checked
-            .unknown
-            .push(format!("whether the start command rotates the files in {}", mount.mount_path));
+            .cannot_see(format!("whether the start command rotates the files in {}", mount.mount_path));
     }
     checked
-        .add(
-            Severity::Warning,
+        .warn(
             Code::AuditNotRotated,
             server.set,
             "The audit volume fills up, and then the server refuses requests",
@@ -108,8 +105,7 @@ pub fn image_capability(server: &Server, checked: &mut Checked) {
         || context.is_some_and(|it| it.privileged == Some(true));
     if image.ends_with("hashicorp/vault:2.0.1") && !may_lock {
         checked
-            .add(
-                Severity::Error,
+            .error(
                 Code::ImageNeedsCapability,
                 server.set,
                 "The server does not start: `operation not permitted`",
