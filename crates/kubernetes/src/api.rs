@@ -7,8 +7,8 @@ use k8s_openapi::serde::Serialize;
 use k8s_openapi::serde::de::DeserializeOwned;
 use kube::Resource;
 use kube::api::{
-    Api, ApiResource, AttachParams, AttachedProcess, DeleteParams, DynamicObject, ListParams, Patch,
-    PatchParams, PostParams,
+    Api, ApiResource, AttachParams, AttachedProcess, DeleteParams, DynamicObject, ListParams, LogParams,
+    Patch, PatchParams, PostParams,
 };
 use kube::client::UpgradeConnectionError;
 use kube::config::{KubeConfigOptions, Kubeconfig};
@@ -30,6 +30,8 @@ pub enum KubeError {
     #[error("{what}: {why}")]
     Failed { what: String, why: String },
 }
+
+type Result<T, E = KubeError> = std::result::Result<T, E>;
 
 impl KubeError {
     pub fn failed(what: &str, why: impl ToString) -> Self {
@@ -78,7 +80,11 @@ pub struct Handle<K> {
     namespace: Option<String>,
 }
 
-impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> Handle<K> {
+/// A kind of object that the API reads and writes.
+pub trait Kind: Resource + Clone + Debug + Serialize + DeserializeOwned {}
+impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> Kind for K {}
+
+impl<K: Kind> Handle<K> {
     /// For subresources and options, together with [`KubeApi::request`].
     pub fn raw(&self) -> &Api<K> {
         &self.api
@@ -91,12 +97,12 @@ impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> Handle<K> {
         format!("{verb} {}{name}{place}", self.plural)
     }
 
-    pub async fn get(&self, name: &str) -> Result<K, KubeError> {
+    pub async fn get(&self, name: &str) -> Result<K> {
         KubeApi::request(&self.what("get", Some(name)), self.api.get(name)).await
     }
 
     /// The object, or `None` if there is none.
-    pub async fn find(&self, name: &str) -> Result<Option<K>, KubeError> {
+    pub async fn find(&self, name: &str) -> Result<Option<K>> {
         match self.get(name).await {
             Err(error) if error.is_missing() => Ok(None),
             other => other.map(Some),
@@ -104,33 +110,33 @@ impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> Handle<K> {
     }
 
     /// An empty selector selects all objects.
-    pub async fn list(&self, label_selector: &str) -> Result<Vec<K>, KubeError> {
+    pub async fn list(&self, label_selector: &str) -> Result<Vec<K>> {
         let label_selector = (!label_selector.is_empty()).then(|| label_selector.to_owned());
         self.list_with(&ListParams { label_selector, ..ListParams::default() }).await
     }
 
-    pub async fn list_with(&self, params: &ListParams) -> Result<Vec<K>, KubeError> {
+    pub async fn list_with(&self, params: &ListParams) -> Result<Vec<K>> {
         Ok(KubeApi::request(&self.what("list", None), self.api.list(params)).await?.items)
     }
 
-    pub async fn create(&self, object: &K) -> Result<K, KubeError> {
+    pub async fn create(&self, object: &K) -> Result<K> {
         let what = self.what("create", object.meta().name.as_deref());
         KubeApi::request(&what, self.api.create(&PostParams::default(), object)).await
     }
 
     /// A JSON merge patch (RFC 7396).
-    pub async fn merge(&self, name: &str, change: &Value) -> Result<K, KubeError> {
+    pub async fn merge(&self, name: &str, change: &Value) -> Result<K> {
         let (params, patch) = (PatchParams::default(), Patch::Merge(change));
         KubeApi::request(&self.what("patch", Some(name)), self.api.patch(name, &params, &patch)).await
     }
 
     /// An object that is gone already is no error.
-    pub async fn delete(&self, name: &str) -> Result<(), KubeError> {
+    pub async fn delete(&self, name: &str) -> Result<()> {
         self.delete_with(name, &DeleteParams::default()).await
     }
 
     /// Deletes with a grace period or preconditions. An object that is gone already is no error.
-    pub async fn delete_with(&self, name: &str, params: &DeleteParams) -> Result<(), KubeError> {
+    pub async fn delete_with(&self, name: &str, params: &DeleteParams) -> Result<()> {
         match KubeApi::request(&self.what("delete", Some(name)), self.api.delete(name, params)).await {
             Err(error) if !error.is_missing() => Err(error),
             _ => Ok(()),
@@ -157,7 +163,7 @@ fn take_proxy(kubeconfig: &mut Kubeconfig, context: &str) -> Option<String> {
 impl KubeApi {
     /// Reads the kubeconfig of this user. Without a context this program must be in a pod, and uses the pod's service
     /// account.
-    pub async fn open(context: Option<&str>, namespace: &str) -> Result<Self, KubeError> {
+    pub async fn open(context: Option<&str>, namespace: &str) -> Result<Self> {
         let mut of_kubeconfig = None;
         let mut config = match context {
             Some(context) => {
@@ -226,13 +232,16 @@ impl KubeApi {
     }
 
     /// Gives a request of the crate `kube` a time limit, and its error the name `what`.
-    pub async fn request<T>(
-        what: &str,
-        request: impl Future<Output = Result<T, kube::Error>>,
-    ) -> Result<T, KubeError> {
+    pub async fn request<T>(what: &str, request: impl Future<Output = Result<T, kube::Error>>) -> Result<T> {
         let late = |_| KubeError::failed(what, format!("no response within {} s", ANSWER_WITHIN.as_secs()));
         let response = tokio::time::timeout(ANSWER_WITHIN, request).await.map_err(late)?;
         response.map_err(|error| KubeError::from_client(what, error))
+    }
+
+    /// Reads the log of a container.
+    pub async fn log(&self, what: &str, pod: &str, container: &str, params: LogParams) -> Result<String> {
+        let params = LogParams { container: Some(container.to_owned()), ..params };
+        Self::request(what, self.namespaced::<Pod>().api.logs(pod, &params)).await
     }
 
     /// Runs a command in a container and waits for its end. `input` becomes its standard input, which stays open until it
@@ -244,14 +253,14 @@ impl KubeApi {
         command: &[&str],
         input: Option<&[u8]>,
         within: Duration,
-    ) -> Result<ExecOutput, KubeError> {
+    ) -> Result<ExecOutput> {
         let what = format!("a command in {pod}");
-        let running = self.run_to_the_end(pod, container, command, input, &what);
+        let running = async {
+            let process = self.start_in(pod, container, command, input.is_some(), &what).await?;
+            Self::wait_for_end(process, input).await.map_err(|why| KubeError::failed(&what, why))
+        };
         let done = tokio::time::timeout(within, running).await;
-        done.map_err(|_| KubeError::Failed {
-            what: what.clone(),
-            why: format!("not done within {} s", within.as_secs()),
-        })?
+        done.map_err(|_| KubeError::failed(&what, format!("not done within {} s", within.as_secs())))?
     }
 
     async fn start_in(
@@ -261,7 +270,7 @@ impl KubeApi {
         command: &[&str],
         has_input: bool,
         what: &str,
-    ) -> Result<AttachedProcess, KubeError> {
+    ) -> Result<AttachedProcess> {
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), &self.namespace);
         let params = AttachParams::default()
             .container(container)
@@ -280,7 +289,7 @@ impl KubeApi {
         command: &[&str],
         mut input: impl AsyncRead + Unpin,
         mut output: impl AsyncWrite + Unpin,
-    ) -> Result<(), KubeError> {
+    ) -> Result<()> {
         let what = format!("a command in {pod}");
         let mut process = self.start_in(pod, container, command, true, &what).await?;
         let streams = process.stdin().zip(process.stdout()).zip(process.stderr());
@@ -297,17 +306,8 @@ impl KubeApi {
         if errors.is_empty() { Ok(()) } else { Err(KubeError::failed(&what, errors.trim())) }
     }
 
-    async fn run_to_the_end(
-        &self,
-        pod: &str,
-        container: &str,
-        command: &[&str],
-        input: Option<&[u8]>,
-        what: &str,
-    ) -> Result<ExecOutput, KubeError> {
-        let failed = |why: String| KubeError::Failed { what: what.to_owned(), why };
-        let mut process = self.start_in(pod, container, command, input.is_some(), what).await?;
-        let (mut stdout, mut stderr) = (process.stdout(), process.stderr());
+    async fn wait_for_end(mut process: AttachedProcess, input: Option<&[u8]>) -> Result<ExecOutput, String> {
+        let (mut stdout, mut stderr) = process.stdout().zip(process.stderr()).expect("both were asked for");
         let status = process.take_status();
         let mut stdin = process.stdin();
         let write = async {
@@ -318,29 +318,16 @@ impl KubeApi {
             std::io::Result::Ok(())
         };
         let (mut out, mut err) = (Vec::new(), Vec::new());
-        let read_out = async {
-            if let Some(stdout) = &mut stdout {
-                stdout.read_to_end(&mut out).await?;
-            }
-            std::io::Result::Ok(())
-        };
-        let read_err = async {
-            if let Some(stderr) = &mut stderr {
-                stderr.read_to_end(&mut err).await?;
-            }
-            std::io::Result::Ok(())
-        };
-        let (wrote, read, read_too) = tokio::join!(write, read_out, read_err);
+        let (wrote, read, read_too) =
+            tokio::join!(write, stdout.read_to_end(&mut out), stderr.read_to_end(&mut err));
         let status = match status {
             Some(status) => status.await,
             None => None,
         };
         let stderr = String::from_utf8_lossy(&err).trim().to_owned();
         let Some(status) = status else {
-            let broken = [wrote, read, read_too].into_iter().find_map(Result::err);
-            return Err(failed(
-                broken.map_or("the connection ended early".to_owned(), |error| error.to_string()),
-            ));
+            let broken = wrote.and(read).and(read_too).err();
+            return Err(broken.map_or("the connection ended early".to_owned(), |error| error.to_string()));
         };
         let is_success = status.status.as_deref() == Some("Success");
         let failed = (!is_success).then(|| status.message.unwrap_or_else(|| "it failed".to_owned()));
@@ -348,11 +335,7 @@ impl KubeApi {
     }
 
     /// A connection to a port of a pod, through the API server.
-    pub async fn connect(
-        &self,
-        pod: &str,
-        port: u16,
-    ) -> Result<impl AsyncRead + AsyncWrite + Unpin + use<>, KubeError> {
+    pub async fn connect(&self, pod: &str, port: u16) -> Result<impl AsyncRead + AsyncWrite + Unpin + use<>> {
         let what = format!("port {port} of {pod}");
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), &self.namespace);
         let mut forwarder =

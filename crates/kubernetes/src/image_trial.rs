@@ -128,14 +128,8 @@ async fn output_of(api: &KubeApi, image: &Image, within: Duration) -> Result<Str
             .filter(|it| it.name == CONTAINER)
             .filter_map(|it| it.state.as_ref()?.terminated.as_ref());
         if ends.any(|end| end.exit_code == 0) {
-            let params = LogParams {
-                container: Some(CONTAINER.to_owned()),
-                limit_bytes: Some(LOG_BYTES),
-                ..LogParams::default()
-            };
-            return Ok(
-                KubeApi::request(&format!("get the log of {POD}"), pods.raw().logs(POD, &params)).await?
-            );
+            let params = LogParams { limit_bytes: Some(LOG_BYTES), ..LogParams::default() };
+            return Ok(api.log(&format!("get the log of {POD}"), POD, CONTAINER, params).await?);
         }
         // The kubelet has refused or evicted it, or it has less memory than a server.
         let is_ours = |why: &str| {

@@ -25,10 +25,7 @@ pub async fn refresh(api: &KubeApi, file: &Path) -> Result<(), KubeError> {
     }
     let next = file.with_extension(format!("{}.new", std::process::id()));
     let written = std::fs::write(&next, text).and_then(|()| std::fs::rename(&next, file));
-    written.map_err(|error| KubeError::Failed {
-        what: format!("cannot write {}", file.display()),
-        why: error.to_string(),
-    })
+    written.map_err(|error| KubeError::failed(&format!("cannot write {}", file.display()), error))
 }
 
 #[cfg(test)]

@@ -99,6 +99,10 @@ fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[String]) -> Po
     }
 }
 
+fn remove_application() -> PolicyRule {
+    rule("", &["secrets", "serviceaccounts"], &["get", "delete"], &[APPLICATION.to_owned()])
+}
+
 /// The rules of the pod within the namespace, and those for the whole cluster.
 fn rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
     let (mut inside, mut outside) = (Vec::new(), Vec::new());
@@ -143,12 +147,7 @@ fn rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
                 let names: Vec<String> = (1..=*count).map(application_pod).collect();
                 inside.push(rule("", &["limitranges", "resourcequotas"], &["list"], &[]));
                 inside.push(rule("", &["pods", "secrets", "serviceaccounts"], &["create"], &[]));
-                inside.push(rule(
-                    "",
-                    &["secrets", "serviceaccounts"],
-                    &["get", "delete"],
-                    &[APPLICATION.to_owned()],
-                ));
+                inside.push(remove_application());
                 inside.push(rule("", &["pods"], &["delete"], &names));
                 inside.push(rule("", &["pods/log"], &["get"], &names));
                 inside.push(rule("", &["pods/exec"], &["create", "get"], &names));
@@ -187,12 +186,7 @@ fn operator_rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules
             // For `kube clean`.
             ApiAction::RunApplications(count @ 1..) => {
                 ours.extend((1..=*count).map(application_pod));
-                of_faults.push(rule(
-                    "",
-                    &["secrets", "serviceaccounts"],
-                    &["get", "delete"],
-                    &[APPLICATION.to_owned()],
-                ));
+                of_faults.push(remove_application());
             }
             ApiAction::Cut => {
                 let names: Vec<String> = scope.pods.iter().flat_map(|pod| policy_names(pod)).collect();

@@ -1,11 +1,11 @@
 //! An application's pod as the Agent injector lays it out: an init container that waits for the first secret, a sidecar that
 //! keeps it current, and the application, which share a volume in memory. All three have the servers' image.
 
-use crate::hook::OURS;
+use crate::hook::{OURS, Owner, uid};
 use crate::rbac_role::{APPLICATION, application_pod};
 use crate::runner::admission::{MIB, Size, Wanted, fit, restrict};
 use k8s_openapi::api::core::v1::{EnvVar, Pod};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::json;
 use vaultquake_input::client_path::{SECRET_FILE, TOKEN_FILE};
 use vaultquake_kubecheck::installation::Installation;
@@ -29,13 +29,7 @@ const SIZE: Size = Size {
 };
 
 pub fn metadata(own_name: &str, runner: Option<&Pod>) -> ObjectMeta {
-    let owner = |runner: &Pod| OwnerReference {
-        api_version: "v1".into(),
-        kind: "Pod".into(),
-        name: name(runner).into(),
-        uid: runner.metadata.uid.clone().unwrap_or_default(),
-        ..OwnerReference::default()
-    };
+    let owner = |runner: &Pod| Owner { pod: name(runner).into(), uid: uid(runner).into() }.reference();
     // The user may have given the runner pod labels that admission demands.
     let mut labels = runner.map(labels).cloned().unwrap_or_default();
     labels.insert(OURS.into(), KIND.into());

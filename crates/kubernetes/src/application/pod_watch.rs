@@ -3,7 +3,7 @@
 use super::manifest::{APP, HAS_SECRET, INIT, SIDECAR, STARTED, read_files};
 use super::progress::{container, has_run, interference, last_end, time_of, why_pending, without_times};
 use super::removal::remove_pod;
-use crate::api::{Handle, KubeApi, KubeError};
+use crate::api::{KubeApi, KubeError};
 use crate::rbac_role::application_pod;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
@@ -23,7 +23,6 @@ const LOG_LINES: i64 = 400;
 
 pub struct PodWatch {
     api: KubeApi,
-    pods: Handle<Pod>,
     slot: u8,
     name: String,
     keeps_running: bool,
@@ -64,22 +63,13 @@ impl PodWatch {
         keeps_running: bool,
         reports: mpsc::UnboundedSender<PodReport>,
     ) -> Self {
-        let (pods, name, requested) = (api.namespaced(), application_pod(slot), Instant::now());
-        Self {
-            api: api.clone(),
-            pods,
-            slot,
-            name,
-            keeps_running,
-            reports,
-            requested,
-            seen: Default::default(),
-        }
+        let (api, name, requested) = (api.clone(), application_pod(slot), Instant::now());
+        Self { api, slot, name, keeps_running, reports, requested, seen: Default::default() }
     }
 
     /// If `removed` is only dropped, nobody waits for a last report.
     pub async fn run(self, pod: Pod, removed: oneshot::Receiver<()>) {
-        let watched = match self.pods.create(&pod).await {
+        let watched = match self.api.namespaced::<Pod>().create(&pod).await {
             Err(error) if error.to_string().contains("cannot create resource") => Err(lacking_right(&error)),
             Err(error) => Err(format!("Kubernetes refused the pod: {error}")),
             Ok(_) => tokio::select! {
@@ -127,7 +117,7 @@ impl PodWatch {
     }
 
     async fn look(&self) -> Result<(), Failure> {
-        let pod = self.pods.find(&self.name).await?;
+        let pod = self.api.namespaced::<Pod>().find(&self.name).await?;
         let pod = pod.ok_or_else(|| Failure::Lost("somebody evicted or deleted the pod".to_owned()))?;
         if let Some(why) = interference(&pod) {
             return Err(Failure::Lost(why));
@@ -186,10 +176,9 @@ impl PodWatch {
         previous: bool,
         tail_lines: Option<i64>,
     ) -> Result<String, KubeError> {
-        let container = Some(container.to_owned());
-        let params = LogParams { container, previous, tail_lines, timestamps: true, ..LogParams::default() };
+        let params = LogParams { previous, tail_lines, timestamps: true, ..LogParams::default() };
         let what = format!("the log of the pod {}", self.name);
-        let log = KubeApi::request(&what, self.pods.raw().logs(&self.name, &params)).await?;
+        let log = self.api.log(&what, &self.name, container, params).await?;
         self.report(PodStatus::Log { text: without_times(&log) });
         Ok(log)
     }
@@ -207,8 +196,8 @@ impl PodWatch {
     /// Each look is a request, so a slow connection cannot pass off an old state as the present one. Ends with the connection.
     async fn read_files(&self) -> Result<(), Failure> {
         let params = AttachParams::default().container(APP).stdin(true).stderr(false);
-        let shell =
-            self.pods.raw().exec(&self.name, ["sh".to_owned(), "-c".to_owned(), read_files()], &params);
+        let pods = self.api.namespaced::<Pod>();
+        let shell = pods.raw().exec(&self.name, ["sh".to_owned(), "-c".to_owned(), read_files()], &params);
         let mut shell = KubeApi::request(&format!("a command in {}", self.name), shell).await?;
         let (mut input, output) = shell.stdin().zip(shell.stdout()).expect("both were requested");
         let mut lines = BufReader::new(output).lines();

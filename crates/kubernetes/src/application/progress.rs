@@ -1,5 +1,6 @@
 //! Reads from a pod's status and log how far it is, and tells what Kubernetes did to it from what the Agent did.
 
+use crate::runner::pod_state::phrase;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
 use vaultquake_kubecheck::resources::items;
@@ -27,10 +28,6 @@ pub fn last_end(container: &ContainerStatus) -> Option<&ContainerStateTerminated
 
 pub fn has_run(container: &ContainerStatus) -> bool {
     container.state.as_ref().is_some_and(|state| state.running.is_some()) || last_end(container).is_some()
-}
-
-fn phrase(reason: &Option<String>, message: &Option<String>) -> String {
-    [reason, message].into_iter().flatten().map(|part| part.trim()).collect::<Vec<_>>().join(": ")
 }
 
 /// Why nothing that happens in the pod from now on says anything about the servers.

@@ -2,10 +2,10 @@
 
 use super::manifest::KIND;
 use crate::api::{KubeApi, KubeError};
-use crate::hook::OURS;
+use crate::hook::{OURS, only};
 use crate::rbac_role::APPLICATION;
 use k8s_openapi::api::core::v1::{Pod, Secret, ServiceAccount};
-use kube::api::{DeleteParams, Preconditions};
+use kube::api::DeleteParams;
 use std::time::{Duration, Instant};
 use vaultquake_kubecheck::resources::{Object, label, name};
 
@@ -46,12 +46,7 @@ pub async fn remove_pod(api: &KubeApi, name: &str) -> Result<(), KubeError> {
         // Its node may be lost.
         let is_late = began.elapsed() > GONE_WITHIN;
         if is_late || pod.metadata.deletion_timestamp.is_none() {
-            let preconditions = Some(Preconditions { uid: pod.metadata.uid, resource_version: None });
-            let params = DeleteParams {
-                grace_period_seconds: is_late.then_some(0),
-                preconditions,
-                ..Default::default()
-            };
+            let params = DeleteParams { grace_period_seconds: is_late.then_some(0), ..only(&pod) };
             pods.delete_with(name, &params).await?;
         }
         if is_late {

@@ -86,15 +86,13 @@ pub async fn plan_drain(api: &KubeApi, node: &str, consent: DrainConsent<'_>) ->
         return Err(not_drained(node, "there is no such node; `kubectl get nodes` lists them"));
     };
     if found.spec.as_ref().is_some_and(|spec| spec.unschedulable == Some(true)) {
-        return Err(match found.annotations().contains_key(DRAINED) {
-            true => not_drained(
-                node,
-                format!(
-                    "a run has cordoned it; if it was killed, run `vaultquake kube clean --drain {node}`"
-                ),
+        let why = match found.annotations().contains_key(DRAINED) {
+            true => &format!(
+                "a run has cordoned it; if it was killed, run `vaultquake kube clean --drain {node}`"
             ),
-            false => not_drained(node, "somebody else has already cordoned it"),
-        });
+            false => "somebody else has already cordoned it",
+        };
+        return Err(not_drained(node, why));
     }
     pods_to_evict(api, node, consent).await
 }

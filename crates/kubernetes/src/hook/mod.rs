@@ -147,7 +147,7 @@ async fn peers(api: &KubeApi, pod: &Pod) -> Result<Vec<String>, KubeError> {
     Ok(same.map(name).filter(|other| *other != name(pod)).map(str::to_owned).collect())
 }
 
-fn uid(object: &impl Object) -> &str {
+pub(crate) fn uid(object: &impl Object) -> &str {
     object.metadata().uid.as_deref().unwrap_or_default()
 }
 
@@ -210,15 +210,10 @@ fn to_server(signal: &str) -> String {
 async fn signal(api: &KubeApi, pod_name: &str, signal: &str) -> Result<String, KubeError> {
     let pod = pod(api, pod_name).await?;
     let (container, script) = (&container_of(&pod)?.name, to_server(signal));
-    let ran = api.run_in(pod_name, container, &["sh", "-c", &script], None, COMMAND_WITHIN).await;
-    match ran {
-        Ok(ran) if ran.failed.is_some() => {
-            let why = if ran.stderr.is_empty() { ran.failed.unwrap_or_default() } else { ran.stderr };
-            Err(KubeError::failed(&format!("cannot signal the server of {pod_name}"), why))
-        }
-        Ok(_) => Ok(format!("SIG{signal} in pod {}", uid(&pod))),
-        Err(error) => Err(error),
-    }
+    let ran = api.run_in(pod_name, container, &["sh", "-c", &script], None, COMMAND_WITHIN).await?;
+    let Some(failure) = ran.failed else { return Ok(format!("SIG{signal} in pod {}", uid(&pod))) };
+    let why = if ran.stderr.is_empty() { failure } else { ran.stderr };
+    Err(KubeError::failed(&format!("cannot signal the server of {pod_name}"), why))
 }
 
 async fn kill(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {

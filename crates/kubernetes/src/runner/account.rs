@@ -1,17 +1,14 @@
 //! The service account of the runner pods, with its role. They belong to the first pod, so Kubernetes removes them with it.
 
-use crate::api::{Handle, KubeApi, KubeError};
+use crate::api::{Handle, Kind, KubeApi, KubeError};
 use crate::hook::OURS;
 use crate::rbac_role::{ACCOUNT, ApiAction, Scope, pod_rights};
 use k8s_openapi::api::core::v1::ServiceAccount;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use k8s_openapi::serde::Serialize;
-use k8s_openapi::serde::de::DeserializeOwned;
-use kube::{Resource, ResourceExt};
+use kube::ResourceExt;
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::fmt::Debug;
 use vaultquake_kubecheck::resources::label;
 
 /// An account that this run has created.
@@ -66,10 +63,7 @@ impl Account {
     }
 }
 
-async fn remove_own<K>(objects: &Handle<K>) -> Result<(), KubeError>
-where
-    K: Resource + Clone + Debug + Serialize + DeserializeOwned,
-{
+async fn remove_own<K: Kind>(objects: &Handle<K>) -> Result<(), KubeError> {
     match objects.find(ACCOUNT).await?.is_some_and(|there| there.labels().contains_key(OURS)) {
         true => objects.delete(ACCOUNT).await,
         false => Ok(()),
@@ -78,10 +72,7 @@ where
 
 /// Creates an object, in the place of one from an earlier run. That cannot be used again: it may have other rights, and Kubernetes
 /// may be about to remove it with that run's pod.
-async fn replace<K>(objects: &Handle<K>, mut object: K) -> Result<(), KubeError>
-where
-    K: Resource + Clone + Debug + Serialize + DeserializeOwned,
-{
+async fn replace<K: Kind>(objects: &Handle<K>, mut object: K) -> Result<(), KubeError> {
     object.labels_mut().insert(OURS.to_owned(), "runner".to_owned());
     match objects.create(&object).await {
         Err(error) if error.is_code(409) => {

@@ -1,16 +1,13 @@
 //! Removes what killed runs left in a namespace. It is found by its label, so nothing of others is touched.
 
 use super::Runner;
-use crate::api::{Handle, KubeApi, KubeError};
+use crate::api::{Handle, Kind, KubeApi, KubeError};
 use crate::hook::{OURS, chaos_mesh};
 use crate::rbac_role::RUNNER;
 use k8s_openapi::api::core::v1::{Pod, ServiceAccount};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
-use k8s_openapi::serde::Serialize;
-use k8s_openapi::serde::de::DeserializeOwned;
-use kube::{Resource, ResourceExt};
-use std::fmt::Debug;
+use kube::ResourceExt;
 
 /// Returns what it removed. Refuses while a run is active in a pod there.
 pub async fn clean(api: &KubeApi) -> Result<Vec<String>, KubeError> {
@@ -40,10 +37,7 @@ pub async fn remove_cuts(api: &KubeApi) -> Result<Vec<String>, KubeError> {
     Ok(removed)
 }
 
-async fn remove_ours<K>(objects: &Handle<K>, kind: &str) -> Result<Vec<String>, KubeError>
-where
-    K: Resource + Clone + Debug + Serialize + DeserializeOwned,
-{
+async fn remove_ours<K: Kind>(objects: &Handle<K>, kind: &str) -> Result<Vec<String>, KubeError> {
     let mut removed = Vec::new();
     for name in ours(objects).await? {
         objects.delete(&name).await?;
@@ -53,10 +47,7 @@ where
 }
 
 /// The names of the objects that runs have created.
-pub(super) async fn ours<K>(objects: &Handle<K>) -> Result<Vec<String>, KubeError>
-where
-    K: Resource + Clone + Debug + Serialize + DeserializeOwned,
-{
+pub(super) async fn ours<K: Kind>(objects: &Handle<K>) -> Result<Vec<String>, KubeError> {
     let list = objects.list(&format!("{OURS} in (runner,fault)")).await?;
     Ok(list.iter().map(ResourceExt::name_any).collect())
 }

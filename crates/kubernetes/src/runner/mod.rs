@@ -24,10 +24,11 @@ pub use pod_patch::PodPatch;
 pub use program_bundle::{ProgramBundle, own_program};
 
 use crate::api::{Handle, KubeApi, KubeError};
+use crate::hook::only;
 use crate::rbac_role::{ApiAction, RUNNER as POD, Scope};
 use account::Account;
 use k8s_openapi::api::core::v1::{Event, Node, Pod};
-use kube::api::{DeleteParams, ListParams, LogParams, Preconditions};
+use kube::api::{ListParams, LogParams};
 use kube::{Resource, ResourceExt};
 use pod_state::{PodState, lacking_processor, state_of, way_out};
 use program_bundle::compress;
@@ -229,13 +230,8 @@ impl Runner {
 
     /// Adds the pod's log and the way out.
     async fn explain(&self, pod: &Pod, why: &str) -> String {
-        let last = LogParams {
-            container: Some(CONTAINER.into()),
-            tail_lines: Some(LOG_LINES),
-            ..LogParams::default()
-        };
-        let log =
-            KubeApi::request("the log", self.pods().raw().logs(&self.pod, &last)).await.unwrap_or_default();
+        let last = LogParams { tail_lines: Some(LOG_LINES), ..LogParams::default() };
+        let log = self.api.log("the log", &self.pod, CONTAINER, last).await.unwrap_or_default();
         let log: String =
             log.lines().map(|line| format!("\n  log: {}", line.replace(char::is_control, " "))).collect();
         let nodes = match node_of(pod) {
@@ -410,8 +406,7 @@ impl Runner {
         let began = Instant::now();
         let Some(pod) = self.pods().find(&self.pod).await? else { return Ok(()) };
         // Only this very pod, never that of the next run.
-        let same = Preconditions { uid: pod.uid(), resource_version: None };
-        let after = |seconds: u32| DeleteParams::default().grace_period(seconds).preconditions(same.clone());
+        let after = |seconds| only(&pod).grace_period(seconds);
         self.pods().delete_with(&self.pod, &after(1)).await?;
         while self.pods().find(&self.pod).await?.is_some_and(|now| now.uid() == pod.uid()) {
             if began.elapsed() > GONE_WITHIN {

@@ -41,11 +41,7 @@ impl PodPatch {
         let mut merged = json!(pod);
         merge(&mut merged, "", &Value::Object(self.0.clone()))?;
         manifests::tidy(&mut merged);
-        let mut changed: Pod = serde_path_to_error::deserialize(&merged).map_err(|error| {
-            let why = error.inner().to_string();
-            let expected = why.rsplit_once(", expected ").map_or("another value", |(_, expected)| expected);
-            format!("`{}` must be {expected}", error.path())
-        })?;
+        let mut changed: Pod = serde_path_to_error::deserialize(&merged).map_err(manifests::wrong_type)?;
         if let Some(path) = unknown_field(&merged, &json!(changed)) {
             bail!("a Pod has no field `{}`", path.trim_start_matches('.'));
         }

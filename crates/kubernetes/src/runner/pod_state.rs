@@ -1,6 +1,7 @@
 //! Why a pod does not run, in the words of Kubernetes, and the way out where there is a known one.
 
 use k8s_openapi::api::core::v1::{ContainerStatus, Event, Node, Pod};
+use std::collections::BTreeSet;
 use vaultquake_kubecheck::resources::{items, label};
 
 pub const ARCH: &str = "kubernetes.io/arch";
@@ -31,7 +32,7 @@ pub enum PodState {
     Failed(String),
 }
 
-fn phrase(reason: &Option<String>, message: &Option<String>) -> String {
+pub(crate) fn phrase(reason: &Option<String>, message: &Option<String>) -> String {
     let parts: Vec<&str> = [reason, message].into_iter().flatten().map(|part| part.trim()).collect();
     parts.join(": ")
 }
@@ -80,14 +81,12 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
 /// The sentence for a pod that asks for a processor that none of the nodes has. `nodes` is empty if they may not be read.
 pub fn lacking_processor(pod: &Pod, nodes: &[Node]) -> Option<String> {
     let wanted = pod.spec.as_ref()?.node_selector.as_ref()?.get(ARCH)?;
-    let mut present: Vec<&str> = nodes.iter().filter_map(|node| label(node, ARCH)).collect();
-    present.sort_unstable();
-    present.dedup();
-    let other = present.first().filter(|_| !present.contains(&wanted.as_str()))?;
+    let present = BTreeSet::from_iter(nodes.iter().filter_map(|node| label(node, ARCH)));
+    let other = *present.first().filter(|_| !present.contains(wanted.as_str()))?;
     Some(format!(
         "the pod runs a copy of this program and needs a node with the processor {wanted}, but the nodes \
          have {}: start the run from a machine with {other}, or add --load-from here",
-        present.join(" and ")
+        Vec::from_iter(present).join(" and ")
     ))
 }
 
