@@ -2,13 +2,14 @@
 //! pods have the same guard, watchdog and verdict as any other cluster that exists.
 
 use super::address_watcher::AddressWatcher;
-use super::connect::{KubeFailure, open, runtime, setup_failed};
+use super::connect::{open, runtime, setup_failed};
 use super::fault_preflight::check_faults;
 use super::preflight::{Obstacle, Verification};
 use super::preflight_plan::{check_connection_options, plan};
 use serde_json::{Value, json};
 use std::io;
 use std::path::{Path, PathBuf, absolute};
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::errln;
 use vaultquake_driver::load_scenarios::load_scenarios;
@@ -24,11 +25,11 @@ use vaultquake_kubernetes::pod_hosts_file::refresh;
 use vaultquake_kubernetes::rbac_role::further_runners;
 
 /// Refuses at once what the first fault would only find out.
-pub async fn check_features(api: &KubeApi, options: &KubeOptions) -> Result<(), KubeFailure> {
+pub async fn check_features(api: &KubeApi, options: &KubeOptions) -> Result<(), CommandError> {
     if options.features.chaos_mesh && !has_chaos_mesh(api).await.map_err(setup_failed)? {
         let why = "--chaos-mesh: this cluster has no Chaos Mesh; install it, or leave the option out to cut \
                    with network policies";
-        return Err((Exit::Usage, why.to_owned()));
+        return Err(usage(why));
     }
     Ok(())
 }
@@ -119,25 +120,16 @@ pub fn describe_cluster(
         let port = items(&service.ports).first()?.port;
         Some(json!({ "id": id, "api_addr": format!("{scheme}://{address}:{port}") }))
     });
-    let mut hooks = json!({ "use": "kubernetes", "namespace": layout.namespace() });
-    if let Some(context) = context {
-        hooks["context"] = context.into();
-    }
-    if !options.drain.is_empty() {
-        hooks["drain"] = options.drain.join(",").into();
-    }
-    if let Some(image) = &options.to_image {
-        hooks["image"] = image.as_str().into();
-    }
-    if options.delete_emptydir_data {
-        hooks["delete_emptydir_data"] = true.into();
-    }
-    if options.delete_volumes {
-        hooks["delete_volumes"] = true.into();
-    }
-    if options.features.chaos_mesh {
-        hooks["chaos_mesh"] = true.into();
-    }
+    let hooks = without_unset(json!({
+        "use": "kubernetes",
+        "namespace": layout.namespace(),
+        "context": context,
+        "drain": (!options.drain.is_empty()).then(|| options.drain.join(",")),
+        "image": options.to_image,
+        "delete_emptydir_data": options.delete_emptydir_data.then_some(true),
+        "delete_volumes": options.delete_volumes.then_some(true),
+        "chaos_mesh": options.features.chaos_mesh.then_some(true),
+    }));
     let relay = |pod: &String| format!("exec \"$VQ_PROGRAM\" kube-relay {pod}");
     let runners: Vec<String> = further_runners(options.features.runners()).iter().map(relay).collect();
     let mut file = json!({
@@ -147,30 +139,31 @@ pub fn describe_cluster(
         "allow_move": options.to_image.is_some(),
     });
     files.add_to(&mut file);
-    let optional = [("tls_server_name", &verification.shared_name), ("disposable", &options.disposable)];
-    for (key, value) in optional {
-        if let Some(value) = value {
-            file[key] = value.as_str().into();
-        }
+    file["tls_server_name"] = json!(verification.shared_name);
+    file["disposable"] = json!(options.disposable);
+    without_unset(file)
+}
+
+fn without_unset(mut object: Value) -> Value {
+    if let Value::Object(fields) = &mut object {
+        fields.retain(|_, value| !value.is_null());
     }
-    file
+    object
 }
 
 /// Runs the scenarios on this machine. Its load has to reach the pods directly.
-pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
+pub fn run_here(args: &RunOptions) -> Result<Exit, CommandError> {
     let options = &args.kube;
     check_connection_options(options)?;
-    let planned =
-        load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors.into()))?;
+    let planned = load_scenarios(&args.paths, args.tag.as_deref()).map_err(usage)?;
     check_out(&args.out).map_err(setup_failed)?;
     let folder = absolute(args.out.join("kubernetes")).map_err(setup_failed)?;
     std::fs::create_dir_all(&folder).map_err(setup_failed)?;
     let runtime = runtime()?;
-    let (api, file, remarks) = runtime.block_on(async {
+    let (api, cluster, addresses, remarks) = runtime.block_on(async {
         let api = open(&options.place).await?;
         let resources = live_resources::read(&api).await.map_err(setup_failed)?;
-        let layout = Installation::find(&resources, options.place.statefulset.as_deref())
-            .map_err(|why| (Exit::Usage, why.into()))?;
+        let layout = Installation::find(&resources, options.place.statefulset.as_deref()).map_err(usage)?;
         check_features(&api, options).await?;
         check_faults(&api, &layout, args, &planned).await?;
         let name = format!("{}-{}", layout.namespace(), layout.name());
@@ -195,15 +188,9 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
         for (hook, command) in options.host_commands() {
             std::fs::write(folder.join(hook), command).map_err(setup_failed)?;
         }
-        Ok::<_, KubeFailure>((api, (path, files.addresses), verification.remarks))
+        Ok::<_, CommandError>((api, Some(path), files.addresses, verification.remarks))
     })?;
-    let (cluster, addresses) = file;
     let _watcher = AddressWatcher::start(api, &addresses).map_err(setup_failed)?;
     let kube = KubeOptions { remarks, ..options.clone() };
-    Ok(run_scenarios::run(&RunOptions {
-        backend: Backend::Attach,
-        cluster: Some(cluster),
-        kube,
-        ..args.clone()
-    }))
+    Ok(run_scenarios::run(&RunOptions { backend: Backend::Attach, cluster, kube, ..args.clone() }))
 }

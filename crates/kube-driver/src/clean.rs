@@ -1,8 +1,9 @@
 //! `vaultquake kube clean`.
 
-use super::connect::{KubeFailure, open, runtime, setup_failed};
+use super::connect::{open, runtime, setup_failed};
+use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::frontend::outln;
 use vaultquake_driver::options::KubeLocation;
 use vaultquake_kubernetes::hook::uncordon;
 use vaultquake_kubernetes::{application, runner};
@@ -16,14 +17,11 @@ pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
             removed.iter().for_each(|what| outln!("{what}"));
             Exit::Pass
         }
-        Err((exit, why)) => {
-            errln!("vaultquake: {why}");
-            exit
-        }
+        Err(error) => error.report(),
     }
 }
 
-fn cleaned(place: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, KubeFailure> {
+fn cleaned(place: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, CommandError> {
     runtime()?.block_on(async {
         let api = open(place).await?;
         let mut removed = runner::clean(&api).await.map_err(setup_failed)?;

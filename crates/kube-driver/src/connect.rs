@@ -1,26 +1,28 @@
 //! Connects to the API of Kubernetes.
 
 use tokio::runtime::Runtime;
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::options::KubeLocation;
 use vaultquake_kubernetes::api::KubeApi;
 
-/// Why a command cannot go on, and its exit code.
-pub type KubeFailure = (Exit, String);
-
-pub fn runtime() -> Result<Runtime, KubeFailure> {
+pub fn runtime() -> Result<Runtime, CommandError> {
     vaultquake_driver::runtime::runtime().map_err(setup_failed)
 }
 
 /// Connects to the named cluster. Neither the context nor the namespace has a default.
-pub async fn open(place: &KubeLocation) -> Result<KubeApi, KubeFailure> {
+pub async fn open(place: &KubeLocation) -> Result<KubeApi, CommandError> {
     let named = |value: &Option<String>, what: &str| {
-        value.clone().ok_or_else(|| (Exit::Usage, format!("name the {what} with --{what} NAME")))
+        value.clone().ok_or_else(|| usage(format!("name the {what} with --{what} NAME")))
     };
     let (context, namespace) = (named(&place.context, "context")?, named(&place.namespace, "namespace")?);
-    KubeApi::open(Some(&context), &namespace).await.map_err(|error| (Exit::Trouble, error.to_string()))
+    KubeApi::open(Some(&context), &namespace).await.map_err(setup_failed)
 }
 
-pub fn setup_failed(error: impl std::fmt::Display) -> KubeFailure {
-    (Exit::Trouble, error.to_string())
+pub fn setup_failed(why: impl ToString) -> CommandError {
+    CommandError::setup(why)
+}
+
+pub fn interruption() -> CommandError {
+    CommandError { exit: Exit::Interrupted, ..usage("interrupted before the run began") }
 }

@@ -1,9 +1,9 @@
 //! Refuses drains and upgrades that would do harm or could not be done, before a run begins.
 
-use super::connect::{KubeFailure, setup_failed};
+use super::connect::{interruption, setup_failed};
 use std::collections::BTreeSet;
 use std::time::Duration;
-use vaultquake_driver::exit::Exit;
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::frontend::errln;
 use vaultquake_driver::load_scenarios::LoadedScenario;
 use vaultquake_driver::options::{KubeOptions, LoadFrom, RunOptions};
@@ -25,7 +25,7 @@ pub async fn check_faults(
     servers: &Installation<'_>,
     args: &RunOptions,
     planned: &[LoadedScenario],
-) -> Result<(), KubeFailure> {
+) -> Result<(), CommandError> {
     let steps: Vec<Step> = planned.iter().flat_map(|planned| planned.scenario.possible_steps()).collect();
     let drained: Vec<&Target> =
         steps.iter().filter(|step| step.fault == FaultKind::Drain).map(|step| &step.target).collect();
@@ -39,7 +39,7 @@ pub async fn check_faults(
     if args.kube.to_image.is_some() && steps.iter().any(|step| step.fault == FaultKind::Downgrade) {
         let why = "--to-image names the image of one version, and a `downgrade` needs another; leave the \
                    option out, so that only the tag changes";
-        return Err((Exit::Usage, why.to_owned()));
+        return Err(usage(why));
     }
     if steps.iter().any(|step| step.fault == FaultKind::Upgrade) {
         check_upgrade(api, servers, args, planned.len() > 1).await?;
@@ -48,9 +48,9 @@ pub async fn check_faults(
 }
 
 /// What Kubernetes refuses or fails to do is no mistake on the command line.
-fn refusal(error: KubeError) -> KubeFailure {
+fn refusal(error: KubeError) -> CommandError {
     match error {
-        KubeError::Failed { .. } => (Exit::Usage, error.to_string()),
+        KubeError::Failed { .. } => usage(error),
         _ => setup_failed(error),
     }
 }
@@ -60,14 +60,14 @@ async fn check_drains(
     servers: &Installation<'_>,
     options: &KubeOptions,
     targets: &[&Target],
-) -> Result<(), KubeFailure> {
+) -> Result<(), CommandError> {
     let uid = servers.set.metadata.uid.as_deref().unwrap_or_default();
     let consent = DrainConsent { servers: uid, emptydir_data: options.delete_emptydir_data };
     let mut plans = Vec::new();
     for node in &options.drain {
         plans.push((node, plan_drain(api, node, consent).await.map_err(refusal)?));
     }
-    all_are_named(&placed(servers), targets, &options.drain).map_err(|why| (Exit::Usage, why.into()))?;
+    all_are_named(&placed(servers), targets, &options.drain).map_err(usage)?;
     if options.load_from == LoadFrom::Pod {
         check_the_pod_may_drain(api, options).await?;
     }
@@ -122,7 +122,7 @@ fn all_are_named(servers: &[Placed], targets: &[&Target], named: &[String]) -> R
 }
 
 /// A run never gives itself rights beyond the namespace.
-async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result<(), KubeFailure> {
+async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result<(), CommandError> {
     match pod_may_drain(api, &options.drain).await {
         Ok(false) => {}
         Err(error) if !error.is_code(403) => return Err(setup_failed(error)),
@@ -132,13 +132,10 @@ async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result
     let nodes: String = options.drain.iter().map(|node| format!(" --node {node}")).collect();
     let (context, namespace) = (options.place.context.as_deref().unwrap_or_default(), &api.namespace);
     let context = vaultquake_driver::shell::shell_quote(context);
-    Err((
-        Exit::Usage,
-        format!(
-            "a drain reaches beyond the namespace. Allow it first:\n  vaultquake kube role SCENARIO \
-             --context {context} --namespace {namespace}{nodes} | kubectl --context {context} apply -f -"
-        ),
-    ))
+    Err(usage(format!(
+        "a drain reaches beyond the namespace. Allow it first:\n  vaultquake kube role SCENARIO \
+         --context {context} --namespace {namespace}{nodes} | kubectl --context {context} apply -f -"
+    )))
 }
 
 async fn check_upgrade(
@@ -146,8 +143,8 @@ async fn check_upgrade(
     servers: &Installation<'_>,
     args: &RunOptions,
     is_one_of_several: bool,
-) -> Result<(), KubeFailure> {
-    let to = version_for_hooks(args).map_err(|error| (Exit::Usage, error.why))?;
+) -> Result<(), CommandError> {
+    let to = version_for_hooks(args).map_err(|error| usage(error.why))?;
     let product = if to.is_vault() { Product::Vault } else { Product::OpenBao };
     let named = args.kube.to_image.as_deref();
     if named.is_none() && product != servers.product {
@@ -164,7 +161,7 @@ async fn check_upgrade(
             to.version,
             servers.product.name()
         );
-        return Err((Exit::Usage, why));
+        return Err(usage(why));
     }
     let image = image_of_upgrade(servers, named, &to.version).map_err(refusal)?;
     errln!("a pod pulls {image} and reports its version");
@@ -173,13 +170,11 @@ async fn check_upgrade(
         (format!("the StatefulSet {} is not changed", servers.name()), servers.image() != image.to_string());
     match image_trial::run(api, servers, &wanted, PULLED_WITHIN).await {
         Ok(reported) => errln!("it is {reported}"),
-        Err(TrialFailure::Interrupted) => {
-            return Err((Exit::Interrupted, "interrupted before the run began".to_owned()));
-        }
-        Err(TrialFailure::Unfit(why)) => return Err((Exit::Usage, format!("{unchanged}: {why}"))),
+        Err(TrialFailure::Interrupted) => return Err(interruption()),
+        Err(TrialFailure::Unfit(why)) => return Err(usage(format!("{unchanged}: {why}"))),
         Err(failure) if is_new => {
             let way_out = "if you know that the image is right, put it into the chart's values first";
-            return Err((Exit::Trouble, format!("{unchanged}, because {failure}; {way_out}")));
+            return Err(setup_failed(format!("{unchanged}, because {failure}; {way_out}")));
         }
         Err(failure) => errln!("the StatefulSet has this image already, and {failure}"),
     }

@@ -31,9 +31,7 @@ pub async fn recover(
     verification: &Verification,
 ) -> Vec<String> {
     let mut errors = Vec::new();
-    if let Err(error) = remove_cuts(api).await {
-        errors.push(error.to_string());
-    }
+    errors.extend(remove_cuts(api).await.err().map(|error| error.to_string()));
     if options.disposable.is_some() {
         for pod in layout.pod_names() {
             // A server that was not paused ignores it, and one that does not respond is reported below.
@@ -42,11 +40,8 @@ pub async fn recover(
     }
     if !options.drain.is_empty() {
         for pod in layout.pod_names() {
-            let nodes = options.drain.as_slice();
-            let order = Order { pod: &pod, nodes, ..Order::default() };
-            if let Err(error) = run(api, "heal-drain", &order).await {
-                errors.push(error.to_string());
-            }
+            let order = Order { pod: &pod, nodes: &options.drain, ..Order::default() };
+            errors.extend(run(api, "heal-drain", &order).await.err().map(|error| error.to_string()));
         }
     }
     if let Err(why) = open_and_clean(api, layout, options, verification, &mut errors).await {
@@ -97,8 +92,7 @@ async fn open_and_clean(
             continue;
         }
         let cluster = AttachCluster::attach(&file, scratch.path(), scratch.path(), None).await;
-        let keys = cluster.and_then(|cluster| cluster.unseal_keys());
-        let keys = keys?;
+        let keys = cluster.and_then(|cluster| cluster.unseal_keys())?;
         if let Err(error) = unseal(&client, &keys, UNSEALED_WITHIN).await {
             errors.push(format!("{} is still sealed: {error}", node.id));
         }

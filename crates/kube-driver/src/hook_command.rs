@@ -6,6 +6,7 @@ use super::node_hooks::host_hook;
 use std::env::var;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::options::KubeHookOptions;
@@ -24,7 +25,7 @@ pub fn hook(options: &KubeHookOptions) -> Exit {
     }
     let runtime = match runtime() {
         Ok(runtime) => runtime,
-        Err((exit, why)) => {
+        Err(CommandError { exit, why, .. }) => {
             errln!("{why}");
             return exit;
         }

@@ -26,31 +26,26 @@ pub use lint_deployment::check;
 pub use pod_entrypoint::{pack, preflight, relay, runner};
 pub use print_role::role;
 
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::errln;
 use vaultquake_driver::options::{LoadFrom, RunOptions};
 
 pub fn run(options: &RunOptions) -> Exit {
     let done = match options.kube.load_from {
-        _ if options.accept.is_some() => Err((
-            Exit::Usage,
-            "--accept does not work on Kubernetes; put a known-findings.yaml beside the scenario".to_owned(),
-        )),
+        _ if options.accept.is_some() => {
+            Err(usage("--accept does not work on Kubernetes; put a known-findings.yaml beside the scenario"))
+        }
         _ if !options.rules.is_empty() => {
-            Err((Exit::Usage, "--rules does not work on Kubernetes; use the backend `process`".to_owned()))
+            Err(usage("--rules does not work on Kubernetes; use the backend `process`"))
         }
         LoadFrom::Here if options.kube.features.runners() > 1 => {
-            Err((Exit::Usage, "--runners counts pods; remove it, or remove --load-from here".to_owned()))
+            Err(usage("--runners counts pods; remove it, or remove --load-from here"))
         }
-        LoadFrom::Here if options.kube.runner_patch.is_some() => Err((
-            Exit::Usage,
-            "--runner-patch changes a pod; remove it, or remove --load-from here".to_owned(),
-        )),
+        LoadFrom::Here if options.kube.runner_patch.is_some() => {
+            Err(usage("--runner-patch changes a pod; remove it, or remove --load-from here"))
+        }
         LoadFrom::Here => attach_file::run_here(options),
         LoadFrom::Pod => pod_launcher::in_pod(options),
     };
-    done.unwrap_or_else(|(exit, why)| {
-        errln!("vaultquake: {why}");
-        exit
-    })
+    done.unwrap_or_else(CommandError::report)
 }

@@ -1,18 +1,16 @@
 //! `vaultquake kube check` with access to a running cluster.
 
-use crate::connect::open;
+use crate::connect::{open, runtime};
 use vaultquake_driver::check_deployment;
-use vaultquake_driver::error::{CommandError, usage};
+use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::options::KubeCheckOptions;
-use vaultquake_driver::runtime::runtime;
 use vaultquake_kubernetes::live_resources;
 
 pub fn check(options: &KubeCheckOptions) -> Exit {
     check_deployment::check(options, &|| {
-        runtime().map_err(CommandError::setup)?.block_on(async {
-            let api =
-                open(&options.place).await.map_err(|(exit, why)| CommandError { exit, ..usage(why) })?;
+        runtime()?.block_on(async {
+            let api = open(&options.place).await?;
             live_resources::read_all(&api).await.map_err(CommandError::setup)
         })
     })

@@ -77,9 +77,8 @@ async fn ask(hook: &str, node: &str) -> Result<()> {
     let home = Path::new(HOME);
     let id = std::process::id().to_string();
     let (asked, response): (PathBuf, PathBuf) = (home.join(ASKS).join(&id), home.join(ANSWERS).join(&id));
-    let written = std::fs::create_dir_all(home.join(ASKS))
-        .and_then(|()| std::fs::write(&asked, format!("{hook} {node}")));
-    written?;
+    std::fs::create_dir_all(home.join(ASKS))?;
+    std::fs::write(&asked, format!("{hook} {node}"))?;
     let began = Instant::now();
     while began.elapsed() < done_within(hook) + Duration::from_secs(3) {
         if let Ok(error) = std::fs::read_to_string(&response) {

@@ -1,7 +1,7 @@
 //! The first process of the runner pod. It starts the run, and ends the pod once nobody needs it any more.
 
 use super::address_watcher::AddressWatcher;
-use super::connect::{KubeFailure, runtime, setup_failed};
+use super::connect::{runtime, setup_failed};
 use super::preflight::Preflight;
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_cluster::machine::{folder_archive, own_program};
+use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::remote_runner::on_standard_streams;
@@ -35,10 +36,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub fn pack(folder: &Path) -> Exit {
     match folder_archive::pack(folder, std::io::stdout().lock()) {
         Ok(()) => Exit::Pass,
-        Err(error) => {
-            errln!("vaultquake: {error}");
-            Exit::Trouble
-        }
+        Err(error) => setup_failed(error).report(),
     }
 }
 
@@ -57,7 +55,7 @@ pub fn preflight() -> Exit {
             outln!("{}", json!(found));
             Exit::Pass
         }
-        Err((exit, why)) => {
+        Err(CommandError { exit, why, .. }) => {
             errln!("{why}");
             exit
         }
@@ -72,7 +70,7 @@ pub fn relay(pod: &str) -> Exit {
          cluster.yaml"
     );
     on_standard_streams(async |input, output| {
-        let api = open().await.map_err(|(_, why)| why)?;
+        let api = open().await.map_err(|error| error.why)?;
         let talked = api.talk_with(pod, CONTAINER, &["sh", "-c", &script], input, output).await;
         talked.map_err(|error| match error.is_code(403) {
             true => Error::from(error).explain(|error| {
@@ -84,13 +82,13 @@ pub fn relay(pod: &str) -> Exit {
 }
 
 /// A further runner pod only keeps its addresses up to date, until Kubernetes removes it.
-fn stand_by(home: &Path) -> Result<Infallible, KubeFailure> {
+fn stand_by(home: &Path) -> Result<Infallible, CommandError> {
     let runtime = runtime()?;
     let _watcher = follow_addresses(&runtime, home)?;
     runtime.block_on(std::future::pending())
 }
 
-fn follow_addresses(runtime: &Runtime, home: &Path) -> Result<AddressWatcher, KubeFailure> {
+fn follow_addresses(runtime: &Runtime, home: &Path) -> Result<AddressWatcher, CommandError> {
     let addresses = home.join("addresses");
     let api = runtime.block_on(open())?;
     runtime.block_on(refresh(&api, &addresses)).map_err(setup_failed)?;
@@ -100,11 +98,10 @@ fn follow_addresses(runtime: &Runtime, home: &Path) -> Result<AddressWatcher, Ku
 pub fn runner() -> Exit {
     let home = Path::new(HOME);
     if std::env::var("VAULTQUAKE_POD").is_ok_and(|pod| pod != RUNNER) {
-        let Err((exit, why)) = stand_by(home);
-        errln!("vaultquake: {why}");
-        return exit;
+        let Err(error) = stand_by(home);
+        return error.report();
     }
-    let exit = supervise(home).unwrap_or_else(|(exit, why)| {
+    let exit = supervise(home).unwrap_or_else(|CommandError { exit, why, .. }| {
         let _ = fs::write(home.join("output"), format!("vaultquake: {why}\n"));
         exit
     });
@@ -113,19 +110,14 @@ pub fn runner() -> Exit {
     while !is_alone(home) {
         std::thread::sleep(POLL_INTERVAL);
     }
-    let deleted = runtime().map(|runtime| {
-        runtime.block_on(async {
-            let api = open().await?;
-            runner::delete_first_pod(&api).await.map_err(setup_failed)
-        })
-    });
-    if let Ok(Err((_, why))) | Err((_, why)) = deleted {
-        errln!("vaultquake: {why}");
+    let deletion = async { runner::delete_first_pod(&open().await?).await.map_err(setup_failed) };
+    if let Err(error) = runtime().and_then(|runtime| runtime.block_on(deletion)) {
+        error.report();
     }
     exit
 }
 
-async fn open() -> Result<KubeApi, KubeFailure> {
+async fn open() -> Result<KubeApi, CommandError> {
     KubeApi::open(None, &std::env::var("VAULTQUAKE_NAMESPACE").unwrap_or_default())
         .await
         .map_err(setup_failed)
@@ -137,7 +129,7 @@ fn is_alone(home: &Path) -> bool {
 }
 
 /// Runs the scenarios to their end, and waits until nothing is left to heal.
-fn supervise(home: &Path) -> Result<Exit, KubeFailure> {
+fn supervise(home: &Path) -> Result<Exit, CommandError> {
     let text = fs::read(home.join("arguments.json")).map_err(setup_failed)?;
     let arguments: Vec<String> = serde_json::from_slice(&text).map_err(setup_failed)?;
     let runtime = runtime()?;

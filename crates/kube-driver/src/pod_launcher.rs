@@ -1,17 +1,19 @@
 //! Runs scenarios in a pod next to the servers, where their clients are, and brings the run folders back.
 
 use super::attach_file::check_features;
-use super::connect::{KubeFailure, open, runtime, setup_failed};
+use super::connect::{interruption, open, runtime, setup_failed};
 use super::fault_preflight::check_faults;
 use super::heal_after_pod_death::recover;
 use super::node_hooks::run_command;
 use super::pod_preparation::{Inputs, Preparation, bad_patch};
+use super::preflight_plan::plan;
 use super::print_role::required_api_actions;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_cluster::machine::folder_archive::unpack;
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{self, errln};
 use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios, stretch_all};
@@ -33,15 +35,13 @@ const SILENT_FOR: Duration = Duration::from_secs(30);
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(300);
 const ASKED_WITHIN: Duration = Duration::from_secs(10);
 
-pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
-    let usage = |why: &str| (Exit::Usage, why.to_owned());
+pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
     let options = &args.kube;
     let inputs = Inputs::read(options)?;
-    let mut planned =
-        load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors.into()))?;
-    stretch_all(args, &mut planned).map_err(|error| (error.exit, error.why))?;
+    let mut planned = load_scenarios(&args.paths, args.tag.as_deref()).map_err(usage)?;
+    stretch_all(args, &mut planned)?;
     if planned.is_empty() {
-        return Err((Exit::Inconclusive, "no scenario was found".to_owned()));
+        return Err(CommandError { exit: Exit::Inconclusive, ..usage("no scenario was found") });
     }
     if planned.iter().any(|planned| planned.scenario.deployment.config.is_some()) {
         return Err(usage(
@@ -50,15 +50,14 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
     }
     let refusal = |planned: &LoadedScenario| vaultquake_run::runner::refusal_if_attached(&planned.scenario);
     if let Some(why) = planned.iter().find_map(refusal) {
-        return Err(usage(&why));
+        return Err(usage(why));
     }
     check_out(&args.out).map_err(setup_failed)?;
     let runtime = runtime()?;
     runtime.block_on(async {
         let api = open(&options.place).await?;
         let resources = live_resources::read(&api).await.map_err(setup_failed)?;
-        let layout = Installation::find(&resources, options.place.statefulset.as_deref())
-            .map_err(|why| (Exit::Usage, why.into()))?;
+        let layout = Installation::find(&resources, options.place.statefulset.as_deref()).map_err(usage)?;
         if planned.iter().any(|planned| planned.scenario.possible_steps().next().is_some()) {
             allowed(&api, &layout, options).await?;
         }
@@ -76,14 +75,14 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
         let pod = manifest(RUNNER, &layout, &placement).map_err(|why| bad_patch(options, &why))?;
         let preparation =
             Preparation { api: &api, servers: &layout, args, planned: &planned, inputs: &inputs, placement };
-        let preflight = preparation.plan_preflight().await?;
+        let preflight = plan(&api, &layout, options, &planned, inputs.ca_cert(), inputs.identity()).await?;
         errln!("a runner pod starts in namespace {}", api.namespace);
         // From here on, a Ctrl-C must not leave the pod behind.
         let mut interrupted = signal(SignalKind::interrupt()).map_err(setup_failed)?;
         let runner = Runner::start(&api, &layout, &pod, &wanted).await.map_err(setup_failed)?;
         let began = tokio::select! {
             began = preparation.start(&runner, &preflight) => began,
-            _ = interrupted.recv() => Err((Exit::Interrupted, "interrupted before the run began".to_owned())),
+            _ = interrupted.recv() => Err(interruption()),
         };
         let verification = match began {
             Ok(verification) => verification,
@@ -110,7 +109,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
                 let _ = runner.remove().await;
                 let left = recover(&api, &layout, options, &verification).await;
                 let left = if left.is_empty() { "nothing is left".to_owned() } else { left.join("; ") };
-                Err((Exit::Trouble, format!("the run was lost with its pod; {left}")))
+                Err(setup_failed(format!("the run was lost with its pod; {left}")))
             }
         }
     })
@@ -122,11 +121,13 @@ fn results_in(out: &Path) -> BTreeSet<PathBuf> {
 }
 
 /// Faults need two consents that name the same cluster: one on the command line, one on the namespace.
-async fn allowed(api: &KubeApi, layout: &Installation<'_>, options: &KubeOptions) -> Result<(), KubeFailure> {
+async fn allowed(
+    api: &KubeApi,
+    layout: &Installation<'_>,
+    options: &KubeOptions,
+) -> Result<(), CommandError> {
     if let Some(id) = &options.disposable {
-        return vaultquake_kubernetes::hook::permit(api, id)
-            .await
-            .map_err(|error| (Exit::Usage, error.to_string()));
+        return vaultquake_kubernetes::hook::permit(api, id).await.map_err(usage);
     }
     let program = layout.product.binary();
     let command = format!("{program} status -tls-skip-verify -format=json");
@@ -142,15 +143,12 @@ async fn allowed(api: &KubeApi, layout: &Installation<'_>, options: &KubeOptions
             break;
         }
     }
-    Err((
-        Exit::Usage,
-        format!(
-            "this scenario has faults. If this cluster may be harmed, run\n  \
-             kubectl --context {} label namespace {} {DISPOSABLE}={id}\nand add --disposable {id}",
-            options.place.context.as_deref().unwrap_or_default(),
-            api.namespace
-        ),
-    ))
+    Err(usage(format!(
+        "this scenario has faults. If this cluster may be harmed, run\n  \
+         kubectl --context {} label namespace {} {DISPOSABLE}={id}\nand add --disposable {id}",
+        options.place.context.as_deref().unwrap_or_default(),
+        api.namespace
+    )))
 }
 
 /// Starts the nodes again that the run has ended, because nobody in the pod will ask for it.

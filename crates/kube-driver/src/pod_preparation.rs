@@ -1,12 +1,12 @@
 //! Brings the program and its files into the runner pods, checks that the servers can be reached from there, and starts the run.
 
 use super::attach_file::{Files, describe_cluster};
-use super::connect::{KubeFailure, setup_failed};
+use super::connect::setup_failed;
 use super::preflight::{Obstacle, Preflight, Verification};
-use super::preflight_plan::{check_connection_options, plan};
+use super::preflight_plan::check_connection_options;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use vaultquake_driver::exit::Exit;
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::frontend::errln;
 use vaultquake_driver::load_scenarios::LoadedScenario;
 use vaultquake_driver::options::{Backend, KubeOptions, RunOptions, command_line};
@@ -37,7 +37,7 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    pub fn read(options: &KubeOptions) -> Result<Self, KubeFailure> {
+    pub fn read(options: &KubeOptions) -> Result<Self, CommandError> {
         type Reader = fn(&Path) -> Result<Vec<u8>, InputError>;
         let named: [(&str, &str, &Option<PathBuf>, Reader); 5] = [
             (TOKEN, "--token-file", &options.token_file, |path| Ok(read_token(path)?.into())),
@@ -52,10 +52,10 @@ impl Inputs {
         let mut files = Vec::new();
         for (name, flag, path, read) in named {
             let Some(path) = path else { continue };
-            files.push((name, read(path).map_err(|error| (Exit::Usage, format!("{flag}: {error}")))?));
+            files.push((name, read(path).map_err(|error| usage(format!("{flag}: {error}")))?));
         }
         let text = options.runner_patch.as_deref().map(read_text).transpose();
-        let text = text.map_err(|error| (Exit::Usage, format!("--runner-patch: {error}")))?;
+        let text = text.map_err(|error| usage(format!("--runner-patch: {error}")))?;
         let patch =
             text.as_deref().map(PodPatch::parse).transpose().map_err(|why| bad_patch(options, &why))?;
         Ok(Self { files, patch: patch.unwrap_or_default() })
@@ -65,11 +65,15 @@ impl Inputs {
         self.files.iter().any(|(known, _)| *known == name).then(|| Path::new(HOME).join(name))
     }
 
-    fn identity(&self) -> Option<(PathBuf, PathBuf)> {
+    pub fn ca_cert(&self) -> Option<PathBuf> {
+        self.in_pod(CA)
+    }
+
+    pub fn identity(&self) -> Option<(PathBuf, PathBuf)> {
         self.in_pod(CLIENT_CERT).zip(self.in_pod(CLIENT_KEY))
     }
 
-    async fn put(&self, runner: &Runner, names: &[&str]) -> Result<(), KubeFailure> {
+    async fn put(&self, runner: &Runner, names: &[&str]) -> Result<(), CommandError> {
         for (name, content) in self.files.iter().filter(|(name, _)| names.contains(name)) {
             runner.put(name, content, "600").await.map_err(setup_failed)?;
         }
@@ -77,9 +81,9 @@ impl Inputs {
     }
 }
 
-pub fn bad_patch(options: &KubeOptions, why: &vaultquake_model::error::Error) -> KubeFailure {
+pub fn bad_patch(options: &KubeOptions, why: &vaultquake_model::error::Error) -> CommandError {
     let path = options.runner_patch.clone().unwrap_or_default();
-    (Exit::Usage, format!("--runner-patch: {}: {why}", path.display()))
+    usage(format!("--runner-patch: {}: {why}", path.display()))
 }
 
 pub struct Preparation<'p> {
@@ -93,19 +97,7 @@ pub struct Preparation<'p> {
 }
 
 impl Preparation<'_> {
-    pub async fn plan_preflight(&self) -> Result<Preflight, KubeFailure> {
-        plan(
-            self.api,
-            self.servers,
-            &self.args.kube,
-            self.planned,
-            self.inputs.in_pod(CA),
-            self.inputs.identity(),
-        )
-        .await
-    }
-
-    pub async fn start(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, KubeFailure> {
+    pub async fn start(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, CommandError> {
         let (options, home) = (&self.args.kube, Path::new(HOME));
         let program = own_program().map_err(setup_failed)?;
         runner.wait_until_it_runs(|line| errln!("{line}")).await.map_err(setup_failed)?;
@@ -165,13 +157,13 @@ impl Preparation<'_> {
     }
 
     /// Gives a pod the program and the user's certificates.
-    async fn equip(&self, pod: &Runner, program: &ProgramBundle) -> Result<(), KubeFailure> {
+    async fn equip(&self, pod: &Runner, program: &ProgramBundle) -> Result<(), CommandError> {
         errln!("this program is copied into the pod ({} MB)", program.bytes() / 1_000_000);
         pod.put_program(program).await.map_err(setup_failed)?;
         self.inputs.put(pod, &[CA, CLIENT_CERT, CLIENT_KEY]).await
     }
 
-    async fn look_from(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, KubeFailure> {
+    async fn look_from(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, CommandError> {
         let plan = serde_json::to_vec(preflight).map_err(setup_failed)?;
         runner.put("preflight.json", &plan, "600").await.map_err(setup_failed)?;
         let printed = runner.run("kube-preflight").await.map_err(setup_failed)?;
@@ -201,7 +193,7 @@ impl Preparation<'_> {
         runner: &Runner,
         failures: &[String],
         api_server: Option<SocketAddr>,
-    ) -> KubeFailure {
+    ) -> CommandError {
         let context = shell_quote(self.args.kube.place.context.as_deref().unwrap_or_default());
         let advice = match runner.labels().await {
             Ok(labels) => network_policy::advice(self.api, &context, self.servers, &labels, api_server).await,
@@ -211,7 +203,7 @@ impl Preparation<'_> {
     }
 
     /// Creates the runner pods after the first, on nodes that the run cannot end.
-    async fn start_further(&self, first: &Runner, own_node: &str) -> Result<Vec<Runner>, KubeFailure> {
+    async fn start_further(&self, first: &Runner, own_node: &str) -> Result<Vec<Runner>, CommandError> {
         let options = &self.args.kube;
         let may_end = |node: &&str| options.lose_node.is_some() && *node != own_node;
         let nodes = self.servers.pods().into_iter().filter_map(node_of);
@@ -228,7 +220,7 @@ impl Preparation<'_> {
 
 /// The scenario as the program in the pod finds it. It has the built-in ones itself. Others come with the YAML files next
 /// to them, such as their blueprints.
-async fn bring(runner: &Runner, path: &Path) -> Result<String, KubeFailure> {
+async fn bring(runner: &Runner, path: &Path) -> Result<String, CommandError> {
     let typed = as_typed(path);
     if typed != path {
         return Ok(typed.to_string_lossy().into_owned());
@@ -248,13 +240,13 @@ async fn bring(runner: &Runner, path: &Path) -> Result<String, KubeFailure> {
 }
 
 /// The scenario names them relative to its folder.
-async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Result<(), KubeFailure> {
+async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Result<(), CommandError> {
     for config in planned.scenario.deployment.client_path.clients.iter().flat_map(|client| &client.config) {
         let folder =
             std::path::absolute(&planned.path).and_then(|path| path.with_file_name("").canonicalize());
         let Ok(name) = config.path.strip_prefix(folder.map_err(setup_failed)?) else {
             let why = "the runner pod gets only files from the scenario's folder; copy it there";
-            return Err((Exit::Usage, format!("{}: {why}", config.path.display())));
+            return Err(usage(format!("{}: {why}", config.path.display())));
         };
         let name = format!("scenarios/{}", name.display());
         runner.put(&name, config.text.as_bytes(), "600").await.map_err(setup_failed)?;
@@ -263,7 +255,7 @@ async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Resu
 }
 
 /// The command line in the pod. The options for Kubernetes only serve to name the run in its report.
-fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<Vec<String>, KubeFailure> {
+fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<Vec<String>, CommandError> {
     let mut inside = RunOptions {
         paths: paths.iter().map(PathBuf::from).collect(),
         backend: Backend::Attach,

@@ -234,25 +234,21 @@ impl TlsCandidates {
                 Some(ConnectProblem::OtherName { names, .. }) => return Ok((at, names)),
                 Some(ConnectProblem::OfAnotherCa) | None => {}
                 Some(problem) => {
-                    return Err(problem
-                        .in_words(pod, &endpoint.url, TlsSettings::Of(AttachSource::Flags))
-                        .into());
+                    bail!("{}", problem.in_words(pod, &endpoint.url, TlsSettings::Of(AttachSource::Flags)));
                 }
             }
         }
         let paths = Vec::from_iter(self.trust_files.iter().map(|(path, _)| path.as_str())).join(", ");
-        Err(match self.ca_cert {
-            Some(_) => format!(
+        match self.ca_cert {
+            Some(_) => bail!(
                 "the certificate of {pod} is not signed by --ca-cert; leave the option out to use the CA \
                  that the servers' pods have"
-            )
-            .into(),
-            None => format!(
+            ),
+            None => bail!(
                 "the CA of the certificate of {pod} is in none of the pods' files ({paths}); name it with \
                  --ca-cert FILE"
-            )
-            .into(),
-        })
+            ),
+        }
     }
 
     /// A name of somebody else is never chosen: the same CA may have signed the certificates of strangers.

@@ -1,12 +1,12 @@
 //! What the preflight has to try, from the objects of the namespace and the files in the servers' pods.
 
-use super::connect::KubeFailure;
+use super::connect::setup_failed;
 use super::preflight::{Preflight, TlsCandidates};
 use serde_json::json;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use vaultquake_client::{EndpointError, TlsMaterial};
-use vaultquake_driver::exit::Exit;
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::load_scenarios::LoadedScenario;
 use vaultquake_driver::options::KubeOptions;
 use vaultquake_kubecheck::installation::Installation;
@@ -16,9 +16,9 @@ use vaultquake_model::Route;
 use vaultquake_scenario::attach_file_from_text;
 
 /// Refuses by its flag what the reader of the attach file would refuse by its key.
-pub fn check_connection_options(options: &KubeOptions) -> Result<(), KubeFailure> {
+pub fn check_connection_options(options: &KubeOptions) -> Result<(), CommandError> {
     if options.token_file.is_none() {
-        return Err((Exit::Usage, "add the token for the cluster with --token-file FILE".to_owned()));
+        return Err(usage("add the token for the cluster with --token-file FILE"));
     }
     for (key, value, why) in [
         (
@@ -35,8 +35,7 @@ pub fn check_connection_options(options: &KubeOptions) -> Result<(), KubeFailure
         let Some(value) = value else { continue };
         let file =
             json!({ "nodes": [{ "id": "n", "api_addr": "http://n:1" }], "token_file": "t", key: value });
-        attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
-            .map_err(|_| (Exit::Usage, why.to_owned()))?;
+        attach_file_from_text(Path::new("cluster.yaml"), &file.to_string()).map_err(|_| usage(why))?;
     }
     // A pipe can be read only once.
     let is_pipe = |path: &PathBuf| path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
@@ -49,8 +48,8 @@ pub fn check_connection_options(options: &KubeOptions) -> Result<(), KubeFailure
         None => TlsMaterial::unverified(identity),
     };
     read.map(drop).map_err(|error| match error {
-        EndpointError::BadFile { what, why } => (Exit::Usage, format!("--{}: {why}", what.replace('_', "-"))),
-        other => (Exit::Usage, other.to_string()),
+        EndpointError::BadFile { what, why } => usage(format!("--{}: {why}", what.replace('_', "-"))),
+        other => usage(other),
     })
 }
 
@@ -62,13 +61,13 @@ pub async fn plan(
     planned: &[LoadedScenario],
     ca_cert: Option<PathBuf>,
     identity: Option<(PathBuf, PathBuf)>,
-) -> Result<Preflight, KubeFailure> {
+) -> Result<Preflight, CommandError> {
     let mut preflight = Preflight::default();
     for pod in servers.pod_names() {
         let ip = servers.pod(&pod).and_then(|it| it.status.as_ref()?.pod_ip.as_ref()?.parse::<IpAddr>().ok());
         let why = || {
             let describe = format!("kubectl --namespace {} describe pod {pod}", api.namespace);
-            (Exit::Trouble, format!("the server {pod} does not run; `{describe}` says why"))
+            setup_failed(format!("the server {pod} does not run; `{describe}` says why"))
         };
         preflight.servers.insert(pod.clone(), SocketAddr::new(ip.ok_or_else(why)?, servers.port()));
     }
@@ -80,7 +79,7 @@ pub async fn plan(
         None => trust_files(api, servers).await.map_err(|error| {
             let why =
                 format!("the CA cannot be read in the servers' pods ({error}); name it with --ca-cert FILE");
-            (Exit::Trouble, why)
+            setup_failed(why)
         })?,
     };
     let named = servers.named_services();

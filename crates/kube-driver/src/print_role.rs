@@ -1,9 +1,10 @@
 //! `vaultquake kube role`.
 
-use super::connect::{KubeFailure, open, runtime, setup_failed};
+use super::connect::{open, runtime, setup_failed};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_cluster::backend::Ability;
+use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios};
@@ -22,10 +23,7 @@ pub fn role(scenarios: &[PathBuf], place: &KubeLocation, nodes: &[String], featu
             outln!("{}", text.trim_end());
             Exit::Pass
         }
-        Err((exit, why)) => {
-            errln!("vaultquake: {why}");
-            exit
-        }
+        Err(error) => error.report(),
     }
 }
 
@@ -34,13 +32,12 @@ fn text(
     place: &KubeLocation,
     nodes: &[String],
     features: &KubeFeatures,
-) -> Result<String, KubeFailure> {
-    let usage = |why: String| (Exit::Usage, why);
+) -> Result<String, CommandError> {
     let planned = if scenarios.is_empty() {
         Vec::new()
     } else {
-        let paths = find_named(scenarios).map_err(|errors| usage(errors.to_string()))?;
-        load_scenarios(&paths, None).map_err(|errors| usage(errors.into()))?
+        let paths = find_named(scenarios).map_err(usage)?;
+        load_scenarios(&paths, None).map_err(usage)?
     };
     let mut actions = required_api_actions(&planned, features);
     if !nodes.is_empty() {
@@ -48,9 +45,8 @@ fn text(
     }
     let (set, pods) = servers(place)?;
     let namespace =
-        place.namespace.as_deref().ok_or_else(|| usage("name the namespace with --namespace NAME".into()))?;
-    let text = manifest(&Scope { namespace, set: &set, pods: &pods, nodes }, &actions)
-        .map_err(|why| usage(why.into()))?;
+        place.namespace.as_deref().ok_or_else(|| usage("name the namespace with --namespace NAME"))?;
+    let text = manifest(&Scope { namespace, set: &set, pods: &pods, nodes }, &actions).map_err(usage)?;
     // The text itself usually goes into a pipe.
     if nodes.is_empty() && actions.contains(&ApiAction::Drain) {
         errln!("{WITHOUT_DRAINS}");
@@ -59,15 +55,14 @@ fn text(
 }
 
 /// The StatefulSet and its pods. Without a context nothing is asked, and three pods are assumed.
-fn servers(place: &KubeLocation) -> Result<(String, Vec<String>), KubeFailure> {
+fn servers(place: &KubeLocation) -> Result<(String, Vec<String>), CommandError> {
     if let (None, Some(set)) = (&place.context, &place.statefulset) {
         return Ok((set.clone(), (0..3).map(|number| format!("{set}-{number}")).collect()));
     }
     runtime()?.block_on(async {
         let stateful_sets = open(place).await?.namespaced().list("").await.map_err(setup_failed)?;
         let resources = Resources { stateful_sets, ..Resources::default() };
-        let servers = Installation::find(&resources, place.statefulset.as_deref())
-            .map_err(|why| (Exit::Usage, why.into()))?;
+        let servers = Installation::find(&resources, place.statefulset.as_deref()).map_err(usage)?;
         Ok((servers.name().to_owned(), servers.pod_names()))
     })
 }
