@@ -57,3 +57,5 @@ pub mod restore_drill;
 pub mod storage_migration;
 
 pub mod leftovers;
+
+mod json;

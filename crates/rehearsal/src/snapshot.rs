@@ -64,9 +64,7 @@ pub fn look_into(snapshot: impl Read) -> Result<SnapshotSeen, String> {
                 sums = Some(text);
                 continue;
             }
-            let packed_at =
-                entry.header().mtime().ok().and_then(|s| i64::try_from(s).ok()).filter(|s| *s > 0);
-            seen.taken_at = packed_at.and_then(|s| Timestamp::from_second(s).ok()).or(seen.taken_at);
+            seen.taken_at = packed_at(entry.header()).or(seen.taken_at);
             let mut content = BufReader::with_capacity(
                 PIECE_BYTES,
                 Counted { inner: entry, bytes: 0, digest: Sha256::default() },
@@ -107,6 +105,10 @@ fn voters(meta: &Value) -> Option<u8> {
     const VOTER: u8 = 0;
     let servers = meta["Configuration"]["Servers"].as_array()?;
     servers.iter().filter(|server| server["Suffrage"] == VOTER).count().try_into().ok()
+}
+
+pub(super) fn packed_at(file: &tar::Header) -> Option<Timestamp> {
+    Timestamp::from_second(file.mtime().ok().filter(|second| *second > 0)?.try_into().ok()?).ok()
 }
 
 /// Counts and digests what is read through it.

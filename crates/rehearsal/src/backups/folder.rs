@@ -3,7 +3,7 @@
 //! A failed backup job leaves a file that is empty or holds an error message. So a file also counts as a snapshot by its name.
 
 use crate::preflight::SAVE;
-use crate::snapshot::{META, STATE};
+use crate::snapshot::{META, STATE, packed_at};
 use flate2::read::GzDecoder;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -126,12 +126,9 @@ fn beginning(file: File) -> Option<Beginning> {
     if ![META, STATE].map(str::as_bytes).contains(&&*first.path_bytes()) {
         return None;
     }
-    let second = first.header().mtime().ok().and_then(|it| i64::try_from(it).ok()).filter(|it| *it > 0);
+    let packed_at = packed_at(first.header());
     let meta = serde_json::from_reader::<_, serde_json::Value>(first.take(META_BYTES_MAX));
-    Some(Beginning {
-        packed_at: second.and_then(|second| Timestamp::from_second(second).ok()),
-        index: meta.ok().and_then(|meta| meta["Index"].as_u64()),
-    })
+    Some(Beginning { packed_at, index: meta.ok().and_then(|meta| meta["Index"].as_u64()) })
 }
 
 #[cfg(test)]

@@ -3,10 +3,9 @@
 //! A server's timers use the monotonic clock, and are set when it is unsealed. So the clock moves only while it is sealed.
 //! The root token of the copy never expires, and its TLS certificate is checked with the machine's clock.
 
-use super::raw_store::string;
 use super::time::{HOUR, after, unix_time};
 use crate::copy::{CopiedCluster, SingleNode, first_end, serve_again};
-use crate::leftovers::SIDES;
+use crate::json::string;
 use crate::replay::{Server, disable_audit};
 use crate::sandbox::{LookAhead, Sandbox};
 use jiff::Timestamp;
@@ -17,7 +16,6 @@ use vaultquake_cluster::backend::{Cluster, Signal, active_node};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
-use vaultquake_model::record::RunFolder;
 
 pub struct MovingCopy<'c> {
     pub node: SingleNode,
@@ -35,9 +33,9 @@ impl<'c> MovingCopy<'c> {
         taken_at: Timestamp,
         progress: &dyn Progress,
     ) -> Result<Self> {
-        let (began, Sandbox { job, folder, copied }) = (Instant::now(), sandbox);
+        let (began, Sandbox { job, copied, .. }) = (Instant::now(), sandbox);
         // Its log stays private, because it names leases.
-        let place = RunFolder::make(folder.private().join(SIDES).join("ahead"))?;
+        let place = sandbox.place("ahead")?;
         let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
         node.allow_raw_access()?;
         if plan.fixed_clock.is_none() {

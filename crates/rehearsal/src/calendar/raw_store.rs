@@ -25,8 +25,3 @@ pub async fn keys_below(server: &Server, folder: String) -> Option<Vec<String>> 
     }
     Some(keys)
 }
-
-/// Empty if it is no string.
-pub fn string(value: &Value) -> String {
-    value.as_str().unwrap_or_default().to_owned()
-}

@@ -82,10 +82,7 @@ async fn restart(
 pub async fn serve_again(node: &Node, access: &Credentials) -> Result<(), BootstrapError> {
     let client = Client::new(&node.endpoint)?;
     unseal(&client, access, OPENS_WITHIN).await?;
-    wait_until(&format!("{} serves again", node.id), OPENS_WITHIN, EVERY, || async {
-        let health = client.get("sys/health?standbyok=true&perfstandbyok=true").await;
-        health.map(drop).map_err(|error| error.to_string())
-    })
-    .await?;
+    let serves = || async { Ok(client.get("sys/health?standbyok=true&perfstandbyok=true").await?) };
+    wait_until(&format!("{} serves again", node.id), OPENS_WITHIN, EVERY, serves).await?;
     Ok(())
 }

@@ -31,7 +31,7 @@ pub use logs_by_stage::read_part;
 pub use namespaces::NamespaceKeys;
 pub use restore::restore;
 
-pub(crate) use cluster::{MoreKeys, cause_of, prepare_nodes};
+pub(crate) use cluster::{MoreKeys, cause_of, prepare_nodes, unless_ended};
 pub(crate) use key_shares::{KeyShares, try_each_share};
 pub(crate) use lift_quotas::lift_quotas;
 pub(crate) use restore::OPENS_WITHIN;

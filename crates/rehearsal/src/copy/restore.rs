@@ -127,7 +127,7 @@ async fn restore_once(
     // The response comes before the restore is done. The node then seals itself, because it has another key now. If its seal
     // decrypts that key, it goes on as the other cluster instead.
     let is_sealed = wait_until("the node has taken the snapshot", OPENS_WITHIN, EVERY, || async {
-        let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?.body;
+        let status = client.get("sys/seal-status").await?.body;
         let is_other =
             access.opens_itself() && status["cluster_id"].is_string() && status["cluster_id"] != first_id;
         match status["sealed"] == true {
@@ -160,9 +160,9 @@ fn has_logged(cluster: &dyn Cluster, node: &Node, words: &str) -> bool {
 /// A node whose only peer is itself.
 pub(super) async fn wait_until_active(client: &Client) -> Result<(), BootstrapError> {
     wait_until("the restored node is active", OPENS_WITHIN, EVERY, || async {
-        let leader = client.get("sys/leader").await.map_err(|error| error.to_string())?;
+        let leader = client.get("sys/leader").await?;
         // While it starts, it names itself as the leader but does not serve yet.
-        client.get("sys/health").await.map_err(|error| error.to_string())?;
+        client.get("sys/health").await?;
         if leader.body["is_self"] == true { Ok(()) } else { Err("it is a standby".to_owned()) }
     })
     .await?;

@@ -12,6 +12,7 @@ use super::progress::Counter;
 use super::read_access_config::{Alias, Survey};
 use super::request::{MADE_UP, Operation, Purpose, Request, spellings, strings, text};
 use super::response::{Outcome, Response};
+use crate::json::members;
 use ring::hmac;
 use serde_json::{Value, json};
 use std::cmp::Reverse;
@@ -117,7 +118,7 @@ fn names(survey: &Survey, objects: &Objects) -> BTreeSet<String> {
     }
     for role in survey.roles.values() {
         names.insert(role.name.clone());
-        names.extend(role.settings.as_object().into_iter().flatten().flat_map(|(_, value)| spellings(value)));
+        names.extend(members(&role.settings).flat_map(|(_, value)| spellings(value)));
     }
     names.extend(survey.entities.values().flat_map(|entity| entity.values.values().cloned()));
     names
@@ -125,7 +126,7 @@ fn names(survey: &Survey, objects: &Objects) -> BTreeSet<String> {
 
 /// The values that the description of the API names.
 fn choices(described: &Value, found: &mut BTreeSet<String>) {
-    for (name, value) in described.as_object().into_iter().flatten() {
+    for (name, value) in members(described) {
         match name.as_str() {
             "enum" | "default" if !value.is_object() => found.extend(spellings(value)),
             _ => choices(value, found),

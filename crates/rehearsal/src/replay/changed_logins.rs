@@ -46,7 +46,8 @@ pub async fn add_issued_tokens(server: &Server, survey: &mut Survey, clients: &m
 
 /// `clients` are those of the old side.
 pub fn further_clients(old: &Survey, new: &Survey, clients: &[Client]) -> Vec<Client> {
-    let numbered = || clients.iter().enumerate();
+    let numbers =
+        |fits: &dyn Fn(&Client) -> bool| (0..clients.len()).filter(|at| fits(&clients[*at])).collect();
     let mut further = Vec::new();
     let aliases: BTreeSet<_> = old.aliases.keys().chain(new.aliases.keys()).collect();
     for alias in aliases.into_iter().filter(|alias| !alias.1.contains(MADE_UP)) {
@@ -58,10 +59,7 @@ pub fn further_clients(old: &Survey, new: &Survey, clients: &[Client]) -> Vec<Cl
                 .is_some_and(|id| !old.entities.contains_key(id) && new.entities[id].policies.is_empty());
         let Some(id) = ids[0].or(ids[1]).filter(|_| ids[0] != ids[1] && !is_bare) else { continue };
         let mut client = Client::of_entity(id, &side.entities[id], side.role_of_alias(id, alias));
-        client.stands_for = numbered()
-            .filter(|(_, other)| other.entity.as_ref() == ids[0] && ids[0].is_some())
-            .map(|(at, _)| at)
-            .collect();
+        client.stands_for = numbers(&|other| other.entity.as_ref() == ids[0] && ids[0].is_some());
         if client.role.as_ref().is_some_and(|role| !old.roles.contains_key(role)) {
             client.token_policies = Client::default_policies();
         }
@@ -77,13 +75,9 @@ pub fn further_clients(old: &Survey, new: &Survey, clients: &[Client]) -> Vec<Cl
     let is_edited = |name: &String| {
         old.policies.get(name).map(|it| &it.rules) != new.policies.get(name).map(|it| &it.rules)
     };
-    let external = old
-        .groups
-        .iter()
-        .chain(&new.groups)
-        .filter_map(|(id, group)| Some((group.alias.as_ref()?, id, group)));
     let mut seen = BTreeSet::new();
-    for (alias, id, group) in external.filter(|(alias, ..)| seen.insert(*alias)) {
+    for (id, group) in old.groups.iter().chain(&new.groups) {
+        let Some(alias) = group.alias.as_ref().filter(|alias| seen.insert(*alias)) else { continue };
         let method = old.mounts.values().chain(new.mounts.values()).find(|mount| mount.accessor == alias.0);
         let auth = method.map_or("", |mount| mount.path.trim_end_matches('/')).to_owned();
         let members =
@@ -95,16 +89,12 @@ pub fn further_clients(old: &Survey, new: &Survey, clients: &[Client]) -> Vec<Cl
         if before != after || before.iter().any(is_edited) {
             // Members keep the group until they log in again, so their own tokens show nothing if only its alias differs.
             let is_kept = new.groups.get(id).is_some_and(|now| now.alias != group.alias);
-            client.stands_for = numbered()
-                .filter(|(_, member)| is_kept && member.is_in_group(id, old))
-                .map(|(at, _)| at)
-                .collect();
+            client.stands_for = numbers(&|member| is_kept && member.is_in_group(id, old));
             further.push(client);
         }
     }
-    for (number, client) in
-        numbered().filter(|(_, client)| client.token_policies_in(old) != client.token_policies_in(new))
-    {
+    let is_changed = |client: &Client| client.token_policies_in(old) != client.token_policies_in(new);
+    for (number, client) in clients.iter().enumerate().filter(|(_, client)| is_changed(client)) {
         let is_hit = (&client.policies_in(old) - &client.policies_in(new)).iter().any(is_edited);
         if let Some(role) = client.role.as_ref().and_then(|path| old.roles.get(path)).filter(|_| is_hit) {
             let name = ClientName::Issued { to: client.name.clone().into(), ttl_s: role.ttl_s() };

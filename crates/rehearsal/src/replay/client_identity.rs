@@ -92,12 +92,8 @@ impl Client {
     /// The policies of its token on one side. After a change, its role may give others than before.
     pub fn token_policies_in(&self, survey: &Survey) -> BTreeSet<String> {
         if let Some(Login::Group(_)) = self.login {
-            return self
-                .group_in(survey)
-                .into_iter()
-                .flat_map(|id| survey.group_policies(id))
-                .chain(Self::default_policies())
-                .collect();
+            let of_group = self.group_in(survey).map(|id| survey.group_policies(id)).unwrap_or_default();
+            return &of_group | &Self::default_policies();
         }
         let role = self.role.as_ref().and_then(|path| survey.roles.get(path));
         role.map_or_else(|| self.token_policies.clone(), Role::policies)

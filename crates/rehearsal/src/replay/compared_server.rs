@@ -2,6 +2,7 @@
 
 use super::request::{Operation, Request};
 use super::response::{Outcome, Response};
+use crate::json::texts;
 use futures_util::{FutureExt, StreamExt, stream};
 use serde_json::Value;
 use std::cell::RefCell;
@@ -102,20 +103,12 @@ impl Server {
     /// The names below a path; `None` after an error.
     pub(crate) async fn list(&self, path: &str) -> Option<Vec<String>> {
         let listed = data(self.as_root(&Request::bare(Operation::List, path)).await?)?;
-        Some(
-            listed["keys"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .filter_map(Value::as_str)
-                .map(str::to_owned)
-                .collect(),
-        )
+        Some(texts(&listed["keys"]).map(str::to_owned).collect())
     }
 
     /// The whole body of a successful response.
     pub(crate) async fn write(&self, path: &str, body: Value) -> Option<Value> {
-        let response = self.as_root(&Request::new(Operation::Update, path, body)).await?;
+        let response = self.as_root(&Request::update(path, body)).await?;
         response.succeeded().then_some(response.body)
     }
 }

@@ -82,13 +82,8 @@ impl Clients {
         disable_audit(old).await;
         let mut survey = Survey::take(old).await?;
         let objects = Objects::find(old, &mut survey).await;
-        let Survey { policies, roles, entities, .. } = &survey;
-        let step = format!(
-            "read {} policies, {} roles and {} entities",
-            policies.len(),
-            roles.len(),
-            entities.len()
-        );
+        let (policies, roles, entities) = (survey.policies.len(), survey.roles.len(), survey.entities.len());
+        let step = format!("read {policies} policies, {roles} roles and {entities} entities");
         progress.step(&step, began.elapsed());
         let (mut traffic, mut sighted) = (None, None);
         if !audit_logs.is_empty() {
@@ -137,12 +132,9 @@ impl Clients {
         let Self { mut survey, objects, mut logins, mut clients, log, usage, change } = self;
         let after = Survey::take(new).await?;
         // Without it, nobody would try the rules that a change has added.
-        after
-            .gaps
-            .get(&Gap::NotParsed)
-            .into_iter()
-            .flatten()
-            .for_each(|name| survey.note(Gap::NotParsed, name));
+        for name in after.gaps.get(&Gap::NotParsed).into_iter().flatten() {
+            survey.note(Gap::NotParsed, name);
+        }
         let further = changed_logins::further_clients(&survey, &after, &clients);
         for mut client in further {
             if client.token.is_none() {
@@ -169,13 +161,9 @@ impl Clients {
                 client.new_token = client.make_token(new, &after, &policies).await;
             }
             let is_lacking = client.token.is_none() || is_changed && client.new_token.is_none();
-            is_lacking.then(|| {
-                client
-                    .role
-                    .clone()
-                    .or(client.entity_in(&survey).map(|entity| entity.name.clone()))
-                    .unwrap_or_else(|| client.token_policies.iter().cloned().collect::<Vec<_>>().join(", "))
-            })
+            let name = client.role.clone().or(client.entity_in(&survey).map(|entity| entity.name.clone()));
+            is_lacking
+                .then(|| name.unwrap_or_else(|| Vec::from_iter(client.token_policies.clone()).join(", ")))
         });
         lacking.await.iter().flatten().for_each(|name| survey.note(Gap::NoToken, name));
 

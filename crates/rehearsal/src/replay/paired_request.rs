@@ -118,13 +118,7 @@ async fn send(server: &Server, client: &Client, token: Option<&str>, request: &R
         Operation::Capabilities => {
             let path = request.path.strip_prefix(&client.namespace).unwrap_or(&request.path);
             let body = json!({ "token": token, "paths": [path] });
-            server
-                .as_root(&Request::new(
-                    Operation::Update,
-                    format!("{}sys/capabilities", client.namespace),
-                    body,
-                ))
-                .await
+            server.as_root(&Request::update(format!("{}sys/capabilities", client.namespace), body)).await
         }
         Operation::Exists | Operation::ReadRole => server.as_root(request).await,
         Operation::Login => server.send(request, None).await,

@@ -222,13 +222,12 @@ async fn try_all(
     });
     let mut kept = Vec::new();
     for (candidate, outcome) in tried.await {
+        let times = candidate.times;
         match outcome {
             Some(Outcome::Success) => kept.push(candidate),
-            Some(Outcome::Absent | Outcome::Unsupported) => {
-                leave_out(share, Omission::NotFound, candidate.times)
-            }
-            Some(Outcome::Denied) => leave_out(share, Omission::Denied, candidate.times),
-            Some(Outcome::Error) | None => leave_out(share, Omission::FailsOnCopy, candidate.times),
+            Some(Outcome::Absent | Outcome::Unsupported) => leave_out(share, Omission::NotFound, times),
+            Some(Outcome::Denied) => leave_out(share, Omission::Denied, times),
+            Some(Outcome::Error) | None => leave_out(share, Omission::FailsOnCopy, times),
         }
     }
     kept

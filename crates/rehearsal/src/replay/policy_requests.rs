@@ -39,6 +39,11 @@ impl ClientRule<'_> {
         self.rule.is_templated() && !self.rule.path.starts_with("identity/entity/")
     }
 
+    /// A rule for a folder also decides its list.
+    pub fn covers(&self, path: &str) -> bool {
+        covers(&self.pattern, path) || covers(&self.pattern, path.trim_end_matches('/'))
+    }
+
     pub fn name(&self) -> RuleName {
         RuleName { policy: self.policy.to_owned(), path: self.rule.path.clone() }
     }
@@ -68,7 +73,7 @@ impl<'s> Rules<'s> {
             of_policy.insert(name, (&policy.namespace, policy.rules.iter().collect()));
         }
         for (name, policy) in &new.policies {
-            let before = old.policies.get(name).map_or(&[][..], |policy| &policy.rules);
+            let before = old.rules_of(name);
             if policy.rules != before {
                 let added = policy.rules.iter().filter(|rule| !before.contains(rule));
                 of_policy.entry(name).or_insert((&policy.namespace, Vec::new())).1.extend(added);
@@ -141,9 +146,7 @@ impl<'s> Rules<'s> {
 
     /// The most specific rule that covers a path.
     pub fn behind(&self, client: &Client, path: &str) -> Option<ClientRule<'s>> {
-        let covering = self.held_by(client).into_iter();
-        let covering = covering
-            .filter(|held| covers(&held.pattern, path) || covers(&held.pattern, path.trim_end_matches('/')));
+        let covering = self.held_by(client).into_iter().filter(|held| held.covers(path));
         covering.max_by_key(|held| {
             (literal_prefix(&held.pattern).len(), !held.pattern.ends_with('*'), held.pattern.len())
         })
@@ -177,13 +180,8 @@ impl<'s> Rules<'s> {
                 variant: format!("{} wrapped", request.variant).trim().into(),
                 ..request.clone()
             };
-            requests.extend(
-                requests
-                    .iter()
-                    .filter(|request| request.operation != Operation::Capabilities)
-                    .map(wrapped)
-                    .collect::<Vec<_>>(),
-            );
+            let sent = requests.iter().filter(|request| request.operation != Operation::Capabilities);
+            requests.extend(Vec::from_iter(sent.map(wrapped)));
         }
         let prefix = literal_prefix(pattern).trim_end_matches('/');
         let near = [
@@ -225,11 +223,7 @@ impl<'s> Rules<'s> {
         requests.push(Request::bare(Operation::Capabilities, path));
         if uses.is_empty() && held.rule.grants_writes() && !held.pattern.ends_with('*') {
             // Every client has the policy `default`, whether it uses these paths or not.
-            let purpose = if held.policy.rsplit('/').next() == Some("default") {
-                Purpose::Habit
-            } else {
-                Purpose::Rule
-            };
+            let purpose = if is_default(held.policy) { Purpose::Habit } else { Purpose::Rule };
             requests.push(Request { purpose, ..Request::bare(Operation::Exists, path) });
         }
         requests
@@ -249,18 +243,11 @@ impl<'s> Rules<'s> {
     fn limits(&self, inside: &[&str], rule: &Rule) -> Vec<Request> {
         let Some(last) = inside.last().filter(|_| rule.limits_parameters()) else { return Vec::new() };
         let used = inside.iter().find_map(|path| self.objects.uses(path).first().cloned());
-        let secret = || {
-            let path = if rule.grants("create") { last } else { inside.first()? };
-            Some(Request::new(Operation::Update, *path, self.secret_body(path)?))
-        };
+        let path = if rule.grants("create") { last } else { inside[0] };
         let ordinary = match rule.grants_writes() {
-            true => used.or_else(secret).unwrap_or_else(|| {
-                Request::new(
-                    Operation::Update,
-                    if rule.grants("create") { *last } else { inside[0] },
-                    json!({}),
-                )
-            }),
+            true => {
+                used.unwrap_or_else(|| Request::update(path, self.secret_body(path).unwrap_or(json!({}))))
+            }
             false => Request::bare(Operation::Read, inside[0]),
         };
         within_and_beyond(rule, &ordinary)
@@ -291,6 +278,11 @@ fn made_up(pattern: &str, client: usize) -> String {
 
 fn parent(path: &str) -> &str {
     path.trim_end_matches('/').rsplit_once('/').map_or("", |(parent, _)| parent)
+}
+
+/// The name has its namespace before it.
+pub fn is_default(policy: &str) -> bool {
+    policy.rsplit('/').next() == Some("default")
 }
 
 #[cfg(test)]

@@ -123,9 +123,9 @@ impl Role {
     /// Whether one of its policies needs an entity. Those of `default` only let an entity read itself.
     pub fn gives_templates(&self, survey: &Survey) -> bool {
         let policies = self.policies().into_iter().filter(|name| name != "default");
-        let mut policies =
-            policies.filter_map(|name| survey.policies.get(&format!("{}{name}", self.mount.namespace)));
-        policies.any(|policy| policy.rules.iter().any(Rule::is_templated))
+        policies
+            .flat_map(|name| survey.rules_of(&format!("{}{name}", self.mount.namespace)))
+            .any(Rule::is_templated)
     }
 
     /// How long its tokens live without a renewal.
@@ -180,15 +180,10 @@ impl Survey {
                     .as_str()
                     .map(|name| (text(&data["alias"]["mount_accessor"]), name.to_owned()));
                 let policies = policies.iter().map(|name| name.to_lowercase()).collect();
-                let group = Group {
-                    namespace: namespace.clone(),
-                    name: text(&data["name"]),
-                    policies,
-                    members,
-                    parents,
-                    alias,
-                };
-                survey.groups.insert(id.clone(), group);
+                let (namespace, name) = (namespace.clone(), text(&data["name"]));
+                survey
+                    .groups
+                    .insert(id.clone(), Group { namespace, name, policies, members, parents, alias });
             }
             groups.extend(of_namespace.into_iter().map(|(id, group)| (id, (namespace.clone(), group))));
             let below = server.list(&format!("{namespace}sys/namespaces")).await.unwrap_or_default();
@@ -236,6 +231,15 @@ impl Survey {
 
     pub fn note(&mut self, gap: Gap, what: &str) {
         self.gaps.entry(gap).or_default().insert(what.to_owned());
+    }
+
+    pub fn entity_name(&self, id: &str) -> Option<&String> {
+        self.entities.get(id).map(|entity| &entity.name)
+    }
+
+    /// A policy that does not exist has no rules.
+    pub fn rules_of(&self, policy: &str) -> &[Rule] {
+        self.policies.get(policy).map_or(&[], |policy| &policy.rules)
     }
 
     async fn read_mounts(&mut self, server: &Server, namespace: &str) -> Option<()> {

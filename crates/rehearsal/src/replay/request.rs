@@ -1,5 +1,6 @@
 //! One request, as it goes to both sides.
 
+use crate::json::members;
 use serde_json::Value;
 use std::net::IpAddr;
 use vaultquake_client::url_path::percent_encode;
@@ -104,6 +105,10 @@ impl Request {
         Self::new(operation, path, Value::Null)
     }
 
+    pub fn update(path: impl Into<String>, body: Value) -> Self {
+        Self::new(Operation::Update, path, body)
+    }
+
     pub fn using(operation: Operation, path: impl Into<String>, body: Value) -> Self {
         Self { purpose: Purpose::Use, ..Self::new(operation, path, body) }
     }
@@ -111,7 +116,7 @@ impl Request {
     /// The same request with some fields replaced. A null removes its field.
     pub fn varied(&self, variant: impl Into<String>, fields: Value) -> Self {
         let mut body = self.body.as_object().cloned().unwrap_or_default();
-        for (name, value) in fields.as_object().into_iter().flatten() {
+        for (name, value) in members(&fields) {
             match value {
                 Value::Null => body.remove(name),
                 value => body.insert(name.clone(), value.clone()),
@@ -135,15 +140,11 @@ impl Request {
             _ => {}
         }
         if !self.has_body() {
-            for (name, value) in
-                self.body.as_object().into_iter().flatten().filter(|(name, _)| *name != "list")
-            {
+            for (name, value) in members(&self.body).filter(|(name, _)| *name != "list") {
                 let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-                query.extend(
-                    values
-                        .iter()
-                        .map(|value| format!("{}={}", percent_encode(name), percent_encode(&text(value)))),
-                );
+                for value in values {
+                    query.push(format!("{}={}", percent_encode(name), percent_encode(&text(value))));
+                }
             }
         }
         let separator = if query.is_empty() { "" } else { "?" };

@@ -62,13 +62,10 @@ pub struct Plan<'s> {
 }
 
 impl<'s> Plan<'s> {
-    fn add(&mut self, client: usize, source: Source, requests: impl IntoIterator<Item = Request>) {
-        self.probes.extend(requests.into_iter().map(|request| Probe {
-            client,
-            request,
-            fallback: None,
-            source,
-        }));
+    pub fn add(&mut self, client: usize, source: Source, requests: impl IntoIterator<Item = Request>) {
+        for request in requests {
+            self.probes.push(Probe { client, request, fallback: None, source });
+        }
     }
 
     pub fn add_rules(&mut self, clients: &[Client], rules: &Rules<'s>) {
@@ -159,9 +156,10 @@ impl<'s> Plan<'s> {
         for (number, client) in clients.iter().enumerate() {
             client.stands_for.iter().for_each(|other| stand_ins.entry(*other).or_default().push(number));
         }
-        let mut of_login = BTreeMap::new();
+        let (mut of_login, mut first_of_role) = (BTreeMap::new(), BTreeMap::new());
         for (number, client) in clients.iter().enumerate().rev() {
             of_login.insert((client.role.clone(), client.entity.clone()), number);
+            first_of_role.extend(client.role.as_ref().map(|role| (role, number)));
         }
         for Logged { request: logged, sender, number: place, entity } in log {
             let number = match sender {
@@ -193,23 +191,13 @@ impl<'s> Plan<'s> {
                 rules.objects.uses(&request.path).iter().filter(|used| used.operation == Operation::ReadRole);
             let is_given = logged.outcome == auditlog::Outcome::Succeeded;
             self.add(number, Source::Behind { times: logged.times }, roles.filter(|_| is_given).cloned());
-            for stand_in in stand_ins
-                .get(&number)
-                .into_iter()
-                .flatten()
-                .filter(|_| is_given && !request.operation.writes())
-            {
+            let is_read = is_given && !request.operation.writes();
+            for stand_in in stand_ins.get(&number).filter(|_| is_read).into_iter().flatten() {
                 self.add(*stand_in, Source::Behind { times: logged.times }, [request.clone()]);
             }
             let source = Source::Log { times: logged.times, outcome: logged.outcome };
             self.probes.push(Probe { client: number, request, fallback: fallback.map(Box::new), source });
         }
-        let first_of_role: BTreeMap<&String, usize> = clients
-            .iter()
-            .enumerate()
-            .rev()
-            .filter_map(|(number, client)| Some((client.role.as_ref()?, number)))
-            .collect();
         for (path, number) in first_of_role {
             let times = logins_of.remove(path).unwrap_or(0);
             match logins.of_role.get(path).and_then(|logins| logins.split_first()) {
@@ -224,16 +212,8 @@ impl<'s> Plan<'s> {
 }
 
 impl Group<'_> {
-    pub fn requests_of(
-        &self,
-        (number, pattern): &(usize, String),
-        clients: &[Client],
-        rules: &Rules,
-    ) -> Vec<Request> {
-        rules.requests(
-            *number,
-            &clients[*number],
-            &ClientRule { pattern: pattern.clone(), ..self.rule.clone() },
-        )
+    pub fn requests_of(&self, holder: &(usize, String), clients: &[Client], rules: &Rules) -> Vec<Request> {
+        let (number, pattern) = holder.clone();
+        rules.requests(number, &clients[number], &ClientRule { pattern, ..self.rule.clone() })
     }
 }

@@ -1,5 +1,6 @@
 //! One response, and what it means for the client.
 
+use crate::json::texts;
 use serde_json::Value;
 use vaultquake_model::ResponseSeen;
 
@@ -45,7 +46,7 @@ impl Response {
 
     /// The server's errors on one line, without the list that Go wraps around them.
     pub fn error(&self) -> String {
-        let errors = self.body["errors"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let errors = texts(&self.body["errors"]);
         let lines = errors.flat_map(str::lines).map(|line| line.trim().trim_start_matches("* "));
         let is_wrapping = |line: &str| line.ends_with("occurred:") && line.starts_with(char::is_numeric);
         let lines: Vec<&str> = lines.filter(|line| !line.is_empty() && !is_wrapping(line)).collect();

@@ -1,6 +1,7 @@
 //! What a successful response gives the client, apart from everything that differs between any two responses.
 
 use super::request::{Operation, Request, strings, text};
+use crate::json::{members, texts};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use x509_parser::pem::parse_x509_pem;
@@ -52,7 +53,7 @@ impl Content {
                 content.proofs(request, data);
             }
         }
-        let warnings = body["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let warnings = texts(&body["warnings"]);
         let ignored = warnings.filter_map(|warning| warning.split_once("unrecognized parameters: ["));
         content
             .ignored
@@ -133,11 +134,8 @@ impl Content {
         let is_field = |name: &str| {
             name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
         };
-        for (name, value) in value
-            .as_object()
-            .into_iter()
-            .flatten()
-            .filter(|(name, _)| is_field(name) && !BY_NAME.contains(&name.as_str()))
+        for (name, value) in
+            members(value).filter(|(name, _)| is_field(name) && !BY_NAME.contains(&name.as_str()))
         {
             let (kind, has_value) = match value {
                 Value::Null => ("null", false),

@@ -86,12 +86,8 @@ impl<'c> Comparison<'c> {
             this.send_all(probes, &format!("compare {}", phase.words()), progress).await?;
             let others = this.of_other_holders();
             represented = represented.saturating_sub(others.len());
-            this.send_all(
-                others,
-                &format!("compare these {} for all clients with the same rules", phase.words()),
-                progress,
-            )
-            .await?;
+            let step = format!("compare these {} for all clients with the same rules", phase.words());
+            this.send_all(others, &step, progress).await?;
             this.seen.borrow_mut().spreading.clear();
         }
         let Seen { mut facts, senders, usable, unproven, .. } = this.seen.into_inner();
@@ -113,22 +109,16 @@ impl<'c> Comparison<'c> {
     }
 
     fn of_other_holders(&self) -> Vec<Probe> {
-        let mut probes = Vec::new();
+        let mut plan = Plan::default();
         for (place, kinds) in &self.seen.borrow().spreading {
             let group = &self.groups[*place];
             for holder in &group.others {
                 let mut requests = group.requests_of(holder, self.clients, self.rules);
                 requests.retain(|request| kinds.contains(&(request.operation, request.variant.clone())));
-                let source = Source::Rule(*place);
-                probes.extend(requests.into_iter().map(|request| Probe {
-                    client: holder.0,
-                    request,
-                    fallback: None,
-                    source,
-                }));
+                plan.add(holder.0, Source::Rule(*place), requests);
             }
         }
-        probes
+        plan.probes
     }
 
     async fn send_all(&self, probes: Vec<Probe>, step: &str, progress: &dyn Progress) -> Result<()> {

@@ -25,7 +25,6 @@ pub use judge::judge_restore;
 pub use runbook::{RUNBOOK, runbook};
 
 use crate::copy::{Joining, SingleNode, first_end, prepare_nodes, try_each_share};
-use crate::leftovers::SIDES;
 use crate::replay::{Server, disable_audit};
 use crate::sandbox::{RestoreDrill, Sandbox};
 use facts::{Served, VOTERS};
@@ -39,7 +38,6 @@ use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_model::RestoreStep;
 use vaultquake_model::error::{Error, Result};
-use vaultquake_model::record::RunFolder;
 
 const CLOCK_BEFORE_S: i64 = 3600;
 const SERVES_WITHIN: Duration = Duration::from_secs(5 * 60);
@@ -73,18 +71,13 @@ pub async fn restore_drill(
     Ok(facts)
 }
 
-/// The logs of the nodes stay private, because they name leases.
-fn place(sandbox: &Sandbox, name: &str) -> Result<RunFolder> {
-    Ok(RunFolder::make(sandbox.folder.private().join(SIDES).join(name))?)
-}
-
 async fn read_on_one_node(
     sandbox: &Sandbox,
     plan: &RestoreDrill,
     facts: &mut DrillFacts,
     progress: &dyn Progress,
 ) -> Result<()> {
-    let (Sandbox { job, folder, copied }, place) = (sandbox, place(sandbox, "read")?);
+    let (Sandbox { job, folder, copied }, place) = (sandbox, sandbox.place("read")?);
     let contents = plan.backups.contents().ok_or("the snapshot is not whole")?;
     let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
     node.allow_raw_access()?;
@@ -120,7 +113,7 @@ async fn names_in(
     snapshot: &Path,
     progress: &dyn Progress,
 ) -> Result<BTreeMap<String, String>> {
-    let (Sandbox { job, copied, .. }, place) = (sandbox, place(sandbox, "previous")?);
+    let (Sandbox { job, copied, .. }, place) = (sandbox, sandbox.place("previous")?);
     let SingleNode { cluster, .. } =
         &SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
     progress.step("restore the snapshot before, to name the mounts that have vanished", Duration::ZERO);
@@ -138,7 +131,7 @@ async fn names_in(
 }
 
 async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Served> {
-    let (Sandbox { job, copied, .. }, place) = (sandbox, place(sandbox, "voters")?);
+    let (Sandbox { job, copied, .. }, place) = (sandbox, sandbox.place("voters")?);
     let mut scenario = job.run.scenario.clone();
     scenario.blueprint.nodes = VOTERS;
     let (cluster, _ports) = prepare_nodes(copied, job.run.from.program(), None, &scenario, &place)?;
@@ -150,10 +143,8 @@ async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Serve
         for node in cluster.nodes() {
             let client = Client::new(&node.endpoint)?.with_token(&formed.access.root_token);
             let what = format!("{} serves a request with a token", node.id);
-            wait_until(&what, SERVES_WITHIN, ASK_EVERY, || async {
-                client.get("auth/token/lookup-self").await.map_err(|error| error.to_string())
-            })
-            .await?;
+            let serves = || async { Ok(client.get("auth/token/lookup-self").await?) };
+            wait_until(&what, SERVES_WITHIN, ASK_EVERY, serves).await?;
         }
         Ok(began.elapsed())
     });

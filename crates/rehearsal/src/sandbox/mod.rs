@@ -9,7 +9,7 @@ pub use job::{
 pub use shown_files::{OPERATORS_FOLDER, move_files};
 
 use crate::copy::{CopiedCluster, CopyPlan, MoreKeys};
-use crate::leftovers::ROOM;
+use crate::leftovers::{ROOM, SIDES};
 use std::path::PathBuf;
 use std::sync::Arc;
 use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, set_up_rootfs_with};
@@ -72,6 +72,11 @@ impl Sandbox {
         copied.add_keys(MoreKeys { rewrapped, namespaces, private: folder.private() });
         copied.prove_isolation("everything else")?;
         Ok(Self { job, folder, copied })
+    }
+
+    /// A folder for further nodes. Their logs stay private, because they name leases.
+    pub(crate) fn place(&self, name: &str) -> Result<RunFolder> {
+        Ok(RunFolder::make(self.folder.private().join(SIDES).join(name))?)
     }
 
     pub fn provenance(&self) -> Option<Provenance> {

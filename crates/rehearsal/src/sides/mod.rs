@@ -7,7 +7,6 @@ mod touched_entries;
 mod user_script;
 
 use crate::copy::{CopiedCluster, OPENS_WITHIN, SingleNode, cause_of, first_end, lift_quotas};
-use crate::leftovers::SIDES;
 use crate::replay::{Change, Clients, Server, TouchedStore};
 use crate::sandbox::{Installed, Rehearsal, Sandbox};
 use serde_json::Value;
@@ -194,7 +193,7 @@ impl<'s> Sides<'s> {
         first.stop().await?;
         // Their logs stay private, because they can quote the requests of an audit log.
         let side = |server, name| {
-            let place = RunFolder::make(folder.private().join(SIDES).join(name)).map_err(ours)?;
+            let place = sandbox.place(name).map_err(ours)?;
             let side = Side::prepare(sandbox, server, &place, name)?;
             let config = side.node.store.data.with_file_name(node_config::FILE);
             let written =
@@ -216,13 +215,11 @@ impl<'s> Sides<'s> {
         let began = Instant::now();
         self.new.fill(&self.old.node.store).await?;
         // A Vault node forwards to the leader that its store names until it leads itself, so that one must be down.
-        let new =
-            self.copied.start_alone(&self.new.node.cluster, self.within).await.map_err(
-                |error| match error {
-                    BootstrapError::Cluster(ClusterError::Ended { .. }) => of_the_server(error),
-                    error => ours(format!("the new side did not become active: {error}")),
-                },
-            )?;
+        let started = self.copied.start_alone(&self.new.node.cluster, self.within).await;
+        let new = started.map_err(|error| match error {
+            BootstrapError::Cluster(ClusterError::Ended { .. }) => of_the_server(error),
+            error => ours(format!("the new side did not become active: {error}")),
+        })?;
         let old = self.start_old().await?;
         self.progress.step("start both sides on the same store", began.elapsed());
         Ok((old, new))
@@ -280,11 +277,8 @@ impl<'s> Sides<'s> {
         if let Some(command) = &self.plan.change {
             let (touched, began) = (self.touch(command, &old, &new).await?, Instant::now());
             let step = format!("read the entries that the change wrote: {}", touched.entries.len());
-            change = Some(
-                Change::read(&self.server(&self.old)?, &self.server(&self.new)?, touched)
-                    .await
-                    .map_err(ours)?,
-            );
+            let (old, new) = (self.server(&self.old)?, self.server(&self.new)?);
+            change = Some(Change::read(&old, &new, touched).await.map_err(ours)?);
             self.progress.step(&step, began.elapsed());
         }
         if seen.facts.rehearsed != Rehearsed::Upgrade {

@@ -1,11 +1,11 @@
 //! Finds the entries of the store that were written between two snapshots. Each write encrypts anew, so no key is needed.
 
+use crate::backups::for_each_entry;
 use crate::replay::TouchedEntry;
-use crate::snapshot::{STATE, field, number};
-use flate2::read::GzDecoder;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
-use std::io::{self, BufRead, BufReader, Read, Seek};
+use std::io::{self, Read, Seek};
+use std::ops::ControlFlow;
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_client::Client;
@@ -39,24 +39,13 @@ impl StoreDigests {
     }
 
     fn read(snapshot: impl Read) -> io::Result<Self> {
-        let (mut archive, mut digests) = (tar::Archive::new(GzDecoder::new(snapshot)), BTreeMap::new());
-        for file in archive.entries()? {
-            let file = file?;
-            if file.path()? != Path::new(STATE) {
-                continue;
-            }
-            let (mut state, mut value) = (BufReader::new(file), Vec::new());
-            while !state.fill_buf()?.is_empty() {
-                let length = number(&mut state)?;
-                let mut entry = state.by_ref().take(length);
-                let key = String::from_utf8_lossy(&field(&mut entry, 1)?).into_owned();
-                value.clear();
-                entry.read_to_end(&mut value)?;
-                let mut digest = DefaultHasher::new();
-                digest.write(&value);
-                digests.insert(key, digest.finish());
-            }
-        }
+        let mut digests = BTreeMap::new();
+        for_each_entry(snapshot, |key, value| {
+            let mut digest = DefaultHasher::new();
+            digest.write(value);
+            digests.insert(String::from_utf8_lossy(key).into_owned(), digest.finish());
+            ControlFlow::Continue(())
+        })?;
         // Two empty stores would be equal.
         if digests.is_empty() {
             Err(io::Error::other("the snapshot has no entry"))

@@ -3,7 +3,9 @@
 use super::findings::Setback;
 use super::old_storage::OldStorage;
 use crate::bolt::{Database, malformed};
-use crate::copy::{first_end, keep_audit_short, lift_quotas, make_root_token, prepare_nodes, read_part};
+use crate::copy::{
+    first_end, keep_audit_short, lift_quotas, make_root_token, prepare_nodes, read_part, unless_ended,
+};
 use crate::old_store::Entries;
 use crate::restore_drill::refusal::unless_refused;
 use crate::sandbox::Sandbox;
@@ -12,6 +14,7 @@ use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
+use std::pin::pin;
 use std::process::Command;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
@@ -90,14 +93,8 @@ impl<'m> MigratedNode<'m> {
         if side == UpgradeSide::To {
             cluster.replace(id, side).await?;
         }
-        let read = unless_refused(cluster, async {
-            tokio::select! {
-                biased;
-                read = self.start_and_read(step) => read,
-                ended = first_end(cluster) => Err(ended.into()),
-            }
-        });
-        let read = read.await;
+        let read = async { unless_ended(cluster, pin!(self.start_and_read(step))).await };
+        let read = unless_refused(cluster, read).await;
         // A request may fail, or be counted as unread, before the end of the process is noticed.
         let read = match cluster.ended_by_itself(id).await {
             Some(_) if read.is_ok() => {

@@ -132,20 +132,12 @@ impl<'a> Acceptances<'a> {
     }
 
     pub fn report(&self, names: &Names, found: &mut Findings) {
-        let entries = (1..).zip(self.entries).zip(&self.is_used);
-        let unused: Vec<String> = entries
-            .clone()
-            .filter(|(_, is_used)| !**is_used)
-            .map(|((number, _), _): ((u32, _), _)| number.to_string())
-            .collect();
-        let mut reasons: Vec<String> = Vec::new();
-        for ((_, entry), _) in entries.filter(|(_, is_used)| **is_used) {
-            let reason = if names.are_hidden() {
-                "a hidden reason".to_owned()
-            } else {
-                format!("\"{}\"", entry.reason)
-            };
-            if !reasons.contains(&reason) {
+        let (mut unused, mut reasons) = (Vec::new(), Vec::new());
+        for (at, Acceptance { reason, .. }) in self.entries.iter().enumerate() {
+            let reason = if names.are_hidden() { "a hidden reason".into() } else { format!("\"{reason}\"") };
+            if !self.is_used[at] {
+                unused.push((at + 1).to_string());
+            } else if !reasons.contains(&reason) {
                 reasons.push(reason);
             }
         }

@@ -83,16 +83,16 @@ pub(super) fn judge<'f>(
     names: &Names,
     found: &mut Findings,
 ) -> ClientReport {
+    let mut explained = BTreeSet::new();
     let (mut deciding, mut allowed, mut others) = (Vec::new(), Vec::new(), Vec::new());
     for difference in &facts.differences {
         if difference.effect == Effect::Same {
             others.push(difference);
             continue;
         }
-        let (client, request) = (
-            client(&difference.client, &str::to_owned),
-            request(difference, &difference.path, &difference.variant),
-        );
+        explained.insert((&difference.client, &difference.path));
+        let client = client(&difference.client, &str::to_owned);
+        let request = request(difference, &difference.path, &difference.variant);
         let edit = facts.change.as_ref().zip(difference.cause).map(|(change, at)| &change.edits[at]);
         let of_edit = edit.and_then(|edit| accepted.reason_for_edit(edit));
         match of_edit.or_else(|| accepted.reason_for(difference, &client, &request)) {
@@ -138,12 +138,6 @@ pub(super) fn judge<'f>(
         found.add(Verdict::Fail, what, "The table of responses and `copy.json` have them.");
     }
     // Where access differs, other differences follow from that.
-    let explained: BTreeSet<_> = facts
-        .differences
-        .iter()
-        .filter(|found| found.effect != Effect::Same)
-        .map(|found| (&found.client, &found.path))
-        .collect();
     others.retain(|found| !explained.contains(&(&found.client, &found.path)));
     let (probes, others) = others.into_iter().partition(|found| found.is_only_a_probe());
     let (probes, mut others) = (merged(probes, names), merged(others, names));

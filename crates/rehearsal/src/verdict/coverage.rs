@@ -3,6 +3,7 @@
 use super::accepted::{Acceptances, api_path};
 use super::findings::{Findings, listed};
 use super::redact::Names;
+use super::untested::not_tested;
 use vaultquake_model::Verdict::Inconclusive;
 use vaultquake_model::{
     ClientFacts, ClientReport, Gap, Inventory, LogFate, LogShare, NotTested, ResourceKind, Seen, ThingRow,
@@ -37,12 +38,7 @@ pub(super) fn judge(
 ) {
     let mut untested = Vec::new();
     let mut add = |what: &str, used_by: Vec<String>, why: &str, advice: &str| {
-        untested.push(NotTested {
-            what: what.to_owned(),
-            used_by,
-            why: why.to_owned(),
-            advice: advice.to_owned(),
-        });
+        untested.push(NotTested { used_by, ..not_tested(what, why, advice) });
     };
     let loaded = report.things.iter().enumerate().filter(|(place, row)| {
         row.after == Seen::Works
@@ -137,24 +133,13 @@ fn judge_log(log: &LogShare, found: &mut Findings) {
     let compared = log.count(LogFate::Replayed) + log.count(LogFate::PermissionOnly);
     let foreign = log.count(LogFate::NotAsInProduction) + log.count(LogFate::UnknownClient);
     if compared == 0 || compared < foreign {
-        found.add(
-            Inconclusive,
-            format!(
-                "Only {} of {} in the audit logs fit the copy.",
-                thousands(compared),
-                counted(log.requests, "request")
-            ),
-            "Pass logs of the same cluster, from the time before the snapshot.",
-        );
+        let (fitting, all) = (thousands(compared), counted(log.requests, "request"));
+        let what = format!("Only {fitting} of {all} in the audit logs fit the copy.");
+        found.add(Inconclusive, what, "Pass logs of the same cluster, from the time before the snapshot.");
     }
     if log.count(LogFate::OverLimit) > 0 {
-        found.add(
-            Inconclusive,
-            format!(
-                "{} of the audit logs were not replayed, because too many are distinct.",
-                counted(log.count(LogFate::OverLimit), "request")
-            ),
-            "Rehearse with a part of the logs at a time.",
-        );
+        let requests = counted(log.count(LogFate::OverLimit), "request");
+        let what = format!("{requests} of the audit logs were not replayed, because too many are distinct.");
+        found.add(Inconclusive, what, "Rehearse with a part of the logs at a time.");
     }
 }

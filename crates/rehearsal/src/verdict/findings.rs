@@ -131,37 +131,28 @@ fn finished(facts: &CopyFacts, lacks_snapshot: bool, names: &Names, found: &mut 
         found.add(Inconclusive, message, advice);
     }
     if let Some(end) = &facts.broken_off {
-        let why = names.text(&end.why);
-        match (end.by, end.stage) {
+        let (verdict, what, advice) = match (end.by, end.stage) {
             (Cause::Server, CopyStage::Upgrade) => {
-                found.add(
-                    Fail,
-                    format!("The new version failed: {why}."),
-                    "Do not upgrade before this is explained.",
-                );
+                (Fail, "The new version failed", "Do not upgrade before this is explained.")
             }
-            (_, CopyStage::WayBack) => {
-                found.add(Pass, format!("The way back was not tested to its end: {why}."), "");
-            }
-            (Cause::Server, _) => {
-                let what =
-                    format!("The old version already failed in the sandbox, so nothing was upgraded: {why}.");
-                found.add(Inconclusive, what, "Check that snapshot, keys and version belong together.");
-            }
-            (Cause::Keys, _) => {
-                let what = format!("The keys do not open the snapshot: {why}.");
-                found.add(
-                    Inconclusive,
-                    what,
-                    "Pass the keys, and the seal if there is one, that its cluster had when it was taken.",
-                );
-            }
-            (Cause::Other, _) => {
-                let what =
-                    format!("The rehearsal did not finish, for a reason that is not the server's: {why}.");
-                found.add(Inconclusive, what, "Remove the reason and rehearse again.");
-            }
-        }
+            (_, CopyStage::WayBack) => (Pass, "The way back was not tested to its end", ""),
+            (Cause::Server, _) => (
+                Inconclusive,
+                "The old version already failed in the sandbox, so nothing was upgraded",
+                "Check that snapshot, keys and version belong together.",
+            ),
+            (Cause::Keys, _) => (
+                Inconclusive,
+                "The keys do not open the snapshot",
+                "Pass the keys, and the seal if there is one, that its cluster had when it was taken.",
+            ),
+            (Cause::Other, _) => (
+                Inconclusive,
+                "The rehearsal did not finish, for a reason that is not the server's",
+                "Remove the reason and rehearse again.",
+            ),
+        };
+        found.add(verdict, format!("{what}: {}.", names.text(&end.why)), advice);
     }
     if facts.broken_off.is_none() && !lacks_snapshot && (facts.before.is_none() || facts.after.is_none()) {
         let what = "The cluster was not looked at both before and after the upgrade.";
@@ -279,20 +270,14 @@ fn dropped(facts: &CopyFacts, old: Option<&Inventory>, names: &Names, found: &mu
     for (setting, paths) in inventory_changes::dropped(facts.before.as_ref().unwrap_or(old), old, new) {
         let name = shown(setting, names);
         let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
-        if !is_restriction(setting) {
-            let what = format!("A setting that had a value is gone: `{name}` of {}.", listed(&paths));
-            found.add_undecided(
-                setting.to_owned(),
-                what,
-                "Look up what it does, and whether a client relies on that.",
-            );
-            continue;
+        let gone = format!("is gone: `{name}` of {}.", listed(&paths));
+        if is_restriction(setting) {
+            let advice = "Restrict access in another way first, or accept it with `gone` and `setting`.";
+            found.add(Fail, format!("A restriction that was set {gone}"), advice);
+        } else {
+            let advice = "Look up what it does, and whether a client relies on that.";
+            found.add_undecided(setting.to_owned(), format!("A setting that had a value {gone}"), advice);
         }
-        found.add(
-            Fail,
-            format!("A restriction that was set is gone: `{name}` of {}.", listed(&paths)),
-            "Restrict access in another way first, or accept it with `gone` and `setting`.",
-        );
     }
 }
 
@@ -313,12 +298,8 @@ fn steps(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
             let what = format!("The rehearsal ended before {node} was back on {}.", step.to);
             found.add(Inconclusive, what, "Rehearse again.");
         } else if step.back_ms.is_none() {
-            let message = step
-                .last_words
-                .first()
-                .map(|message| format!(" Its last words: {message}"))
-                .unwrap_or_default();
-            let what = format!("{node} did not come back on {}.{message}", step.to);
+            let words = step.last_words.first().map(|words| format!(" Its last words: {words}"));
+            let what = format!("{node} did not come back on {}.{}", step.to, words.unwrap_or_default());
             found.add(Fail, what, "Do not upgrade before this is explained.");
         } else if let Some(ms) = step.active_ms.filter(|ms| *ms > LONG_MS) {
             let what = format!("When {node} was upgraded, no node was active for {:.0} s.", ms / 1e3);
@@ -337,24 +318,19 @@ fn steps(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
 
 fn known_causes(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
     let causes = facts.logs.iter().flat_map(|logs| &logs.groups).filter_map(|group| group.cause.as_ref());
-    let means_of = |ids: &[&str]| -> Vec<&str> {
-        causes
-            .clone()
-            .filter(|cause| ids.contains(&cause.id.as_str()))
-            .map(|cause| cause.means.as_str())
-            .collect()
+    let is_among = |means: &str, ids: &[&str]| {
+        causes.clone().any(|cause| cause.means == means && ids.contains(&cause.id.as_str()))
     };
-    let (of_a_mount, of_audit) = (means_of(&OF_A_MOUNT), means_of(&[AUDIT_REFUSED]));
     // With no audit device that works, the new version would not have responded to the inventory.
     let audits = report.things.iter().any(|row| row.kind == ResourceKind::Audit && row.after == Seen::Works);
     let mut reported: Vec<&str> = Vec::new();
     for row in report.logs.iter().filter(|row| row.effect == Some(CauseEffect::Breaks)) {
         let means = row.means.as_str();
-        if of_a_mount.contains(&means) || reported.contains(&means) {
+        if is_among(means, &OF_A_MOUNT) || reported.contains(&means) {
             continue;
         }
         reported.push(means);
-        match audits && of_audit.contains(&means) {
+        match audits && is_among(means, &[AUDIT_REFUSED]) {
             true => found.add(
                 Pass,
                 "Some audit entries could not be written. Later ones could.",

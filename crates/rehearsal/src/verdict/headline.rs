@@ -97,13 +97,13 @@ fn passed(report: &RehearsalReport, step: &str) -> String {
         true => ", apart from what you accepted",
         false => "",
     };
-    match report.change.as_ref().map(|change| (change.account.total(), change.entries)) {
-        Some((0, _)) => {
+    match report.change.as_ref().map(|change| change.account.total()) {
+        Some(0) => {
             return "The command wrote nothing to the store. If it should have, check that it uses \
                     VAULT_ADDR and VAULT_TOKEN."
                 .to_owned();
         }
-        Some((edits, _)) => {
+        Some(edits) => {
             let (edits, all) = (counted(edits, "edit"), counted(clients.clients, "client"));
             return format!("The change makes {edits}. No harm to any of {all} was found{but}.");
         }

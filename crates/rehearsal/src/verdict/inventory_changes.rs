@@ -5,36 +5,22 @@ use super::redact::Names;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
     Count, CountRow, Inventory, MountSecrets, NO_VALUE, Resource, ResourceKind, SecretDigest, SecretsRow,
-    SettingsAnswer, SettingsChange, ThingState,
+    SettingsAnswer, SettingsChange, ThingState, UpgradeReport,
 };
 
 /// The report names the first of many. Their number is always complete.
 const NAMED_MAX: usize = 20;
 const CHANGES_MAX: usize = 200;
 
-pub(super) struct Changes {
-    pub rows: Vec<SettingsChange>,
-    pub compared: u64,
-    pub changed: u64,
-}
-
-/// What differs between the old and the new version, without what the control restart changed as well.
-pub(super) fn settings(
-    first: &Inventory,
-    control: Option<&Inventory>,
-    new: &Inventory,
-    names: &Names,
-) -> Changes {
-    let old = control.unwrap_or(first);
+/// Reports what differs between `old` and `new`, without what the control restart changed since `first`.
+pub(super) fn settings([first, old, new]: [&Inventory; 3], names: &Names, report: &mut UpgradeReport) {
     let was_not_asked = |inventory: &Inventory, path: &str| {
         inventory.unread.some_settings || inventory.unread.has_setting(path)
     };
     // A setting that is different after each restart says nothing about the new version.
-    let is_restless =
-        |path: &str| control.is_some_and(|control| control.answers.get(path) != first.answers.get(path));
+    let is_restless = |path: &str| old.answers.get(path) != first.answers.get(path);
     let broken = broken(old, new);
     let paths: BTreeSet<&String> = old.answers.keys().chain(new.answers.keys()).collect();
-    let mut changes = Changes { rows: Vec::new(), compared: 0, changed: 0 };
     for path in paths {
         if is_restless(path) || broken.iter().any(|mount| path.starts_with(mount)) {
             continue;
@@ -44,23 +30,22 @@ pub(super) fn settings(
         if before.is_none() && was_not_asked(old, path) || after.is_none() && was_not_asked(new, path) {
             continue;
         }
-        changes.compared += 1;
+        report.answers_compared += 1;
         let says_nothing =
             |response: Option<&SettingsAnswer>| response.is_none_or(|response| response.status >= 400);
         if before == after || says_nothing(before) && says_nothing(after) {
             continue;
         }
-        changes.changed += 1;
+        report.answers_changed += 1;
         let change = difference(before, after, names);
         // A new version often adds the same field to hundreds of roles.
-        if let Some(row) = changes.rows.iter_mut().find(|row| row.change == change) {
+        if let Some(row) = report.changes.iter_mut().find(|row| row.change == change) {
             row.further += 1;
-        } else if changes.rows.len() < CHANGES_MAX {
+        } else if report.changes.len() < CHANGES_MAX {
             let path = names.path(path.trim_end_matches("?list=true"));
-            changes.rows.push(SettingsChange { path, further: 0, change });
+            report.changes.push(SettingsChange { path, further: 0, change });
         }
     }
-    changes
 }
 
 /// The settings that had a value and have none now, each with the paths that had it.
@@ -136,11 +121,8 @@ fn difference(before: Option<&SettingsAnswer>, after: Option<&SettingsAnswer>, n
     }
     let more = differing.len().saturating_sub(NAMED_MAX);
     differing.truncate(NAMED_MAX);
-    let mut text = differing.join(", ");
-    if more > 0 {
-        text.push_str(&format!(", {more} more"));
-    }
-    text
+    differing.extend((more > 0).then(|| format!("{more} more")));
+    differing.join(", ")
 }
 
 /// Policies, roles, keys and quotas that are gone or cannot be read any more, and policies with another text.

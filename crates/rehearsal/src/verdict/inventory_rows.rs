@@ -2,7 +2,7 @@
 
 use super::plugins::missing;
 use super::redact::Names;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
     CopyFacts, CopyStage, Inventory, KnownCause, Resource, ResourceKind, Seen, ThingRow, ThingState, Verdict,
 };
@@ -28,14 +28,11 @@ pub(super) fn by_key(inventory: &Inventory) -> BTreeMap<Key<'_>, &Resource> {
 
 pub(super) fn rows(facts: &CopyFacts, old: &Inventory, new: &Inventory, names: &Names) -> Vec<ThingRow> {
     let (before, after) = (by_key(old), by_key(new));
-    let mut keys: Vec<Key<'_>> = before.keys().chain(after.keys()).copied().collect();
-    keys.sort_unstable();
-    keys.dedup();
-    let shown = keys.into_iter().filter(|(kind, ..)| SHOWN.contains(kind));
-    let rows = shown.filter_map(|key| {
-        let (was, is) = (before.get(&key).copied(), after.get(&key).copied());
+    let keys = BTreeSet::from_iter(before.keys().chain(after.keys()));
+    let rows = keys.into_iter().filter(|(kind, ..)| SHOWN.contains(kind)).filter_map(|key| {
+        let (was, is) = (before.get(key).copied(), after.get(key).copied());
         let now = if is.is_none() && new.unread.has_namespace_of(key.1) { Seen::Unknown } else { seen(is) };
-        row(facts, was, is, now, names)
+        Some(row(facts, is.or(was)?, seen(was), now, names))
     });
     rows.collect()
 }
@@ -73,16 +70,7 @@ fn logged<'f>(facts: &'f CopyFacts, resource: &Resource) -> Option<&'f KnownCaus
     causes.next()
 }
 
-/// `after` is what was seen of `new`.
-fn row(
-    facts: &CopyFacts,
-    old: Option<&Resource>,
-    new: Option<&Resource>,
-    after: Seen,
-    names: &Names,
-) -> Option<ThingRow> {
-    let resource = new.or(old)?;
-    let before = seen(old);
+fn row(facts: &CopyFacts, resource: &Resource, before: Seen, after: Seen, names: &Names) -> ThingRow {
     let (verdict, (why, advice)) = match (before, after) {
         (Seen::Missing | Seen::Works, Seen::Works) => (Verdict::Pass, Default::default()),
         // Vault makes this mount by itself, and nothing of an operator is in it.
@@ -101,18 +89,16 @@ fn row(
         }
         // It never worked in the sandbox, so the upgrade was not tested on it.
         (Seen::Stuck | Seen::Missing, _) => {
-            let (why, _) = reason(facts, resource, names);
-            let why = if before == Seen::Stuck {
-                format!("{why} It did not work before the upgrade either.")
-            } else {
-                why
-            };
+            let (mut why, _) = reason(facts, resource, names);
+            if before == Seen::Stuck {
+                why += " It did not work before the upgrade either.";
+            }
             let advice = "If it works in production, give the sandbox what it needs. `--plugins` takes \
                           today's plugins, and `--to-plugins` the new ones.";
             (Verdict::Inconclusive, (why, advice.to_owned()))
         }
     };
-    Some(ThingRow {
+    ThingRow {
         kind: resource.kind,
         path: names.path(&resource.full_path()),
         plugin: resource.plugin.clone(),
@@ -121,5 +107,5 @@ fn row(
         verdict,
         why: why.trim_end().to_owned(),
         advice,
-    })
+    }
 }

@@ -152,20 +152,15 @@ fn of_contents(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names) -> (Rehe
     if let (Some(old), Some(new)) = (old, new) {
         report.things = inventory_rows::rows(facts, old, new, names);
         // Removing a mount can be the purpose of a change.
-        for row in report
-            .things
-            .iter_mut()
-            .filter(|row| rehearsed == Rehearsed::Change && row.after == Seen::Missing)
-        {
+        let is_change = rehearsed == Rehearsed::Change;
+        for row in report.things.iter_mut().filter(|row| is_change && row.after == Seen::Missing) {
             (row.verdict, row.why, row.advice) =
                 (Verdict::Pass, "The change removes it.".to_owned(), String::new());
         }
         report.secrets = inventory_changes::secrets(old, new, names);
         report.counts = inventory_changes::counts(old, new, names);
         let first = facts.before.as_ref().unwrap_or(old);
-        let changes = inventory_changes::settings(first, facts.control.as_ref(), new, names);
-        (report.changes, report.answers_compared, report.answers_changed) =
-            (changes.rows, changes.compared, changes.changed);
+        inventory_changes::settings([first, old, new], names, &mut report);
     }
     let mut found = findings::findings(facts, seen, &report, old, names);
     report.findings = std::mem::take(&mut found.all);

@@ -12,57 +12,42 @@ pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names
          Take one right before you start, and keep the programs of {} {}.",
         from.product, from.version
     );
-    let (possible, seen) = match &facts.way_back {
-        RollbackResult::NotTried if from.product != to.product => (Some(false), String::new()),
+    let unknown = |said: &str| WayBackRow { possible: None, said: said.to_owned() };
+    let closed = |seen: &str| WayBackRow { possible: Some(false), said: format!("{seen}{only_snapshot}") };
+    match &facts.way_back {
+        RollbackResult::NotTried if from.product != to.product => closed(""),
         RollbackResult::NotTried => {
-            let summary =
-                "Not tried. Take a snapshot right before the upgrade and treat it as the only way back.";
-            return WayBackRow { possible: None, said: summary.to_owned() };
+            unknown("Not tried. Take a snapshot right before the upgrade and treat it as the only way back.")
         }
         RollbackResult::Refused { why } => {
-            (Some(false), format!("The old version does not open the store any more: {}. ", names.text(why)))
+            closed(&format!("The old version does not open the store any more: {}. ", names.text(why)))
         }
         RollbackResult::Opened { inventory: None } => {
-            let summary =
-                "The old version opens the store, but nobody looked whether everything is still there.";
-            return WayBackRow { possible: None, said: summary.to_owned() };
+            unknown("The old version opens the store, but nobody looked whether everything is still there.")
         }
         RollbackResult::Opened { inventory: Some(found) } => match old.map(|old| lost(facts, old, found)) {
-            None => {
-                let summary = "The old version opens the store, but there is nothing to compare it with.";
-                return WayBackRow { possible: None, said: summary.to_owned() };
-            }
+            None => unknown("The old version opens the store, but there is nothing to compare it with."),
             Some((0, 0)) => {
                 let summary = "The old version opened the store after the upgrade and found every mount and \
                                every secret. Take a snapshot all the same.";
-                return WayBackRow { possible: Some(true), said: summary.to_owned() };
+                WayBackRow { possible: Some(true), said: summary.to_owned() }
             }
-            Some((0, unread)) => {
-                let summary = format!(
-                    "The old version opens the store, but {unread} secrets in it could not be compared."
-                );
-                return WayBackRow { possible: None, said: summary };
-            }
-            Some((lost, _)) => {
-                let summary = format!(
-                    "The old version opens the store without an error, but misses {lost} mounts, logins \
-                                    or secrets in it. "
-                );
-                (Some(false), summary)
-            }
+            Some((0, unread)) => unknown(&format!(
+                "The old version opens the store, but {unread} secrets in it could not be compared."
+            )),
+            Some((lost, _)) => closed(&format!(
+                "The old version opens the store without an error, but misses {lost} mounts, logins \
+                 or secrets in it. "
+            )),
         },
-    };
-    WayBackRow { possible, said: format!("{seen}{only_snapshot}") }
+    }
 }
 
 /// How many mounts, logins and secrets the old version no longer finds, or finds broken or different, and how many
 /// secrets were not compared.
 pub(crate) fn lost(facts: &CopyFacts, old: &Inventory, found: &Inventory) -> (u64, u64) {
     let now = by_key(found);
-    let resources = old
-        .things
-        .iter()
-        .filter(|resource| matches!(resource.kind, ResourceKind::Mount | ResourceKind::Auth));
+    let resources = old.of_kind(ResourceKind::Mount).chain(old.of_kind(ResourceKind::Auth));
     let resources = resources.filter(|resource| {
         let now = now.get(&(resource.kind, resource.namespace.as_str(), resource.path.as_str()));
         now.is_none_or(|now| resource.state == ThingState::Works && now.is_broken())
@@ -75,13 +60,8 @@ pub(crate) fn lost(facts: &CopyFacts, old: &Inventory, found: &Inventory) -> (u6
 
 /// The sentence about isolation, and whether it was proven.
 pub(super) fn isolation(facts: &CopyFacts) -> (bool, String) {
-    let others: Vec<&str> = facts
-        .isolation
-        .iter()
-        .flat_map(|proof| &proof.interfaces)
-        .filter(|name| *name != "lo")
-        .map(String::as_str)
-        .collect();
+    let interfaces = facts.isolation.iter().flat_map(|proof| proof.interfaces.clone());
+    let others = Vec::from_iter(interfaces.filter(|name| name != "lo"));
     let looks = facts.isolation.len();
     if looks == 0 {
         return (false, "Nothing proves that the copy was isolated.".to_owned());

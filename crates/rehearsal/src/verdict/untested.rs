@@ -1,7 +1,7 @@
 //! What a sandbox without a network cannot test, for everything that this cluster uses.
 
 use super::redact::Names;
-use vaultquake_model::{ConfigChange, CopyFacts, Inventory, NotTested, Rehearsed, Resource, ResourceKind};
+use vaultquake_model::{ConfigChange, CopyFacts, Inventory, NotTested, Rehearsed, ResourceKind, fits_glob};
 
 struct ExternalDependency {
     /// The plugins that need it. A name that ends with `*` is a beginning.
@@ -79,31 +79,29 @@ const OWN_CONFIG: &str = "Your configuration files and certificates";
 /// For a copy that started with the user's configuration: only what was changed in it is untested.
 pub(super) fn of_config(untested: &mut Vec<NotTested>, changes: &[ConfigChange]) {
     untested.retain(|part| part.what != OWN_CONFIG);
-    untested.extend(changes.iter().map(|ConfigChange { kind, option, why }| NotTested {
-        what: format!("Of your configuration: {option}"),
-        used_by: Vec::new(),
-        why: format!("This was {kind}, because {why}."),
-        advice: String::new(),
+    untested.extend(changes.iter().map(|ConfigChange { kind, option, why }| {
+        not_tested(
+            &format!("Of your configuration: {option}"),
+            &format!("This was {kind}, because {why}."),
+            "",
+        )
     }));
 }
 
 pub(super) fn of_data() -> NotTested {
-    NotTested {
-        what: "Your mounts, plugins, policies and clients".to_owned(),
-        used_by: Vec::new(),
-        why: "The cluster had made-up data, so its times are those of a small store.".to_owned(),
-        advice: "Add --snapshot FILE --keys FILE.".to_owned(),
-    }
+    not_tested(
+        "Your mounts, plugins, policies and clients",
+        "The cluster had made-up data, so its times are those of a small store.",
+        "Add --snapshot FILE --keys FILE.",
+    )
 }
 
 pub(super) fn of_seal(seal: &str) -> NotTested {
-    NotTested {
-        what: format!("Your seal `{seal}`"),
-        used_by: Vec::new(),
-        why: "The command of --unwrap opened the snapshot, and the copy had a transit seal of the sandbox."
-            .to_owned(),
-        advice: "Before an upgrade, see on one standby that the new version unseals itself.".to_owned(),
-    }
+    not_tested(
+        &format!("Your seal `{seal}`"),
+        "The command of --unwrap opened the snapshot, and the copy had a transit seal of the sandbox.",
+        "Before an upgrade, see on one standby that the new version unseals itself.",
+    )
 }
 
 pub(super) fn untested(
@@ -116,52 +114,37 @@ pub(super) fn untested(
     let of_world = |world: &ExternalDependency| {
         let used_by: Vec<String> = resources
             .iter()
-            .filter(|resource| world.kinds.contains(&resource.kind) && is_of(world, resource))
+            .filter(|resource| world.kinds.contains(&resource.kind))
+            .filter(|resource| world.plugins.iter().any(|pattern| fits_glob(pattern, &resource.plugin)))
             .map(|resource| {
                 let path = names.path(&resource.full_path());
                 if resource.kind == Auth && !names.are_hidden() { format!("auth/{path}") } else { path }
             })
             .collect();
-        (!used_by.is_empty()).then(|| NotTested {
-            what: world.what.to_owned(),
-            used_by,
-            why: NO_NETWORK.to_owned(),
-            advice: world.advice.to_owned(),
-        })
+        (!used_by.is_empty())
+            .then(|| NotTested { used_by, ..not_tested(world.what, NO_NETWORK, world.advice) })
     };
     let mut untested: Vec<NotTested> = WORLDS.iter().filter_map(of_world).collect();
     if rehearsed != Rehearsed::Upgrade {
         return untested;
     }
-    untested.push(NotTested {
-        what: OWN_CONFIG.to_owned(),
-        used_by: Vec::new(),
-        why: "The sandbox starts the servers with a configuration of its own.".to_owned(),
-        advice: "Pass your configuration with --config.".to_owned(),
-    });
+    let why = "The sandbox starts the servers with a configuration of its own.";
+    untested.push(not_tested(OWN_CONFIG, why, "Pass your configuration with --config."));
     if facts.load.is_none() {
-        untested.push(NotTested {
-            what: "Requests during the upgrade".to_owned(),
-            used_by: Vec::new(),
-            why: "No load ran, so nobody knows how long requests fail while a node is replaced.".to_owned(),
-            advice: "Rehearse `upgrade/rolling` with the same versions.".to_owned(),
-        });
+        untested.push(not_tested(
+            "Requests during the upgrade",
+            "No load ran, so nobody knows how long requests fail while a node is replaced.",
+            "Rehearse `upgrade/rolling` with the same versions.",
+        ));
     }
     let unasked: u64 = old.iter().flat_map(|old| &old.not_asked).map(|left| left.count).sum();
     if unasked > 0 {
-        untested.push(NotTested {
-            what: format!("{unasked} questions to the server"),
-            used_by: Vec::new(),
-            why: "They would change something, contain secrets, or their answers always differ.".to_owned(),
-            advice: String::new(),
-        });
+        let why = "They would change something, contain secrets, or their answers always differ.";
+        untested.push(not_tested(&format!("{unasked} questions to the server"), why, ""));
     }
     untested
 }
 
-fn is_of(world: &ExternalDependency, resource: &Resource) -> bool {
-    world.plugins.iter().any(|name| match name.strip_suffix('*') {
-        Some(beginning) => resource.plugin.starts_with(beginning),
-        None => resource.plugin == *name,
-    })
+pub(super) fn not_tested(what: &str, why: &str, advice: &str) -> NotTested {
+    NotTested { what: what.into(), used_by: Vec::new(), why: why.into(), advice: advice.into() }
 }

@@ -34,14 +34,8 @@ pub async fn find(search: &Search<'_>, issuers: &[Certificate]) {
                 true => search.coverage.unseen(Timestamp::UNIX_EPOCH),
             };
             let part = if certificate.is_ca { LoginPart::Authority } else { LoginPart::Pinned };
-            add(
-                search,
-                role,
-                &role.name,
-                certificate.end(&[]),
-                usage_in_bundle(certificate, &trusted, usage),
-                part,
-            );
+            let usage = usage_in_bundle(certificate, &trusted, usage);
+            add(search, role, &role.name, certificate.end(&[]), usage, part);
         }
         if trusted.first().is_some_and(|first| first.is_ca) {
             let mut between = issuers.to_vec();
@@ -100,8 +94,7 @@ fn add(
     part: LoginPart,
 ) {
     let found = Found::new(EndingKind::LoginCertificate, &role.path, end, usage).used_by([client.to_owned()]);
-    search.count(EndingKind::LoginCertificate);
-    search.add(found.provable(Subject::LoginCertificate { mount: role.mount.path.clone(), part }));
+    search.add_counted(found.provable(Subject::LoginCertificate { mount: role.mount.path.clone(), part }));
 }
 
 async fn look_up(search: &Search<'_>, login: &LoginCertificate) -> Option<Certificate> {

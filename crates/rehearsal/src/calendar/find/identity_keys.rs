@@ -2,9 +2,10 @@
 //! tokens. The only verifiers that a snapshot shows are its own JWT auth methods.
 
 use super::search::Search;
-use crate::calendar::raw_store::{self, string};
+use crate::calendar::raw_store;
 use crate::calendar::subject::{Found, PinnedKey, Subject};
 use crate::calendar::time::{DAY, after, nanoseconds, timestamp};
+use crate::json::string;
 use crate::replay::read_access_config::Mount;
 use crate::replay::request::strings;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};

@@ -148,12 +148,10 @@ impl Clients<'_> {
             let (supply, short) = if is_login { (Supply::Fetched, DAY) } else { (Supply::Delivered, HOUR) };
             let logged = self.tokens.usage(used.holder, Some(used), supply);
             let usage = if ttl <= short { ShortLived } else { logged.unwrap_or(Unknown) };
-            search.count(EndingKind::Token);
             let found = Found::new(EndingKind::Token, BATCH_TOKENS, (end, EndingCause::Ttl), usage)
-                .created_at(after(end, -ttl));
-            search.add(
-                found.used_by(search.logged_name(Some(used.holder))).computed("no store has a batch token"),
-            );
+                .created_at(after(end, -ttl))
+                .used_by(search.logged_name(Some(used.holder)));
+            search.add_counted(found.computed("no store has a batch token"));
         }
     }
 }

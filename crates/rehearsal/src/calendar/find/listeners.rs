@@ -58,10 +58,8 @@ pub fn find(search: &Search, issuers: &[Certificate]) {
         };
         let bundle = search.or_unread(Certificate::from_blocks(blocks), path);
         let add = |end, usage| {
-            search.count(Listener);
-            search.add(
-                Found::new(Listener, path, end, usage).computed("the copy has a certificate of its own"),
-            );
+            let found = Found::new(Listener, path, end, usage);
+            search.add_counted(found.computed("the copy has a certificate of its own"));
         };
         if *is_client_ca {
             bundle.iter().for_each(|it| add(it.end(&[]), usage_in_bundle(it, &bundle, Configured)));

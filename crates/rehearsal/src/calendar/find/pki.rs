@@ -2,9 +2,9 @@
 
 use super::search::Search;
 use crate::calendar::certificate::Certificate;
-use crate::calendar::raw_store::string;
 use crate::calendar::subject::{Found, Issuing, Subject};
 use crate::calendar::time::{DAY, MINUTE, after, seconds, timestamp, unix_time};
+use crate::json::string;
 use crate::replay::read_access_config::Mount;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -99,13 +99,8 @@ impl<'e> Engine<'e> {
         }
         let roles = search.read_all(&format!("{}roles", mount.path)).await;
         roles.values().for_each(|_| search.count(EndingKind::PkiRole));
-        Self {
-            search,
-            mount,
-            issuers,
-            roles,
-            ttls: search.or_unread(search.mount_ttls(mount).await, &mount.path),
-        }
+        let ttls = search.or_unread(search.mount_ttls(mount).await, &mount.path);
+        Self { search, mount, issuers, roles, ttls }
     }
 
     fn certificates(&self) -> impl Iterator<Item = Certificate> {
@@ -155,15 +150,8 @@ impl<'e> Engine<'e> {
             _ => return None,
         };
         let issuer = self.issuer(named_issuer.or(role["issuer_ref"].as_str()).unwrap_or_default())?;
-        Some(Use {
-            path: path.to_owned(),
-            needs_csr: rest.starts_with("sign"),
-            role_name,
-            role,
-            issuer,
-            client,
-            logged,
-        })
+        let needs_csr = rest.starts_with("sign");
+        Some(Use { path: path.to_owned(), needs_csr, role_name, role, issuer, client, logged })
     }
 
     fn find_refusal(&self, used: &Use) {
@@ -278,10 +266,8 @@ impl<'e> Engine<'e> {
                 is_rotated || search.read(&format!("{mount}config/crl")).await["auto_rebuild"] == true;
             let Some(at) = next_update(&search.read(&path).await["crl"]) else { return search.unread(&path) };
             let usage = if is_rebuilt { EndingUsage::Reissued } else { InUse };
-            search.count(EndingKind::Crl);
-            search.add(
-                Found::new(EndingKind::Crl, &path, (at, EndingCause::Ttl), usage).computed(CHECKED_BY_PEERS),
-            );
+            let found = Found::new(EndingKind::Crl, &path, (at, EndingCause::Ttl), usage);
+            search.add_counted(found.computed(CHECKED_BY_PEERS));
         }
     }
 }

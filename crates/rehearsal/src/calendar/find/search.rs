@@ -169,6 +169,12 @@ impl<'s> Search<'s> {
         *self.examined.borrow_mut().entry(kind).or_default() += 1;
     }
 
+    /// Counts a thing that has one ending, and adds that.
+    pub fn add_counted(&self, found: Found) {
+        self.count(found.ending.kind);
+        self.add(found);
+    }
+
     /// Names a gap that prevents a GO.
     pub fn undecided(&self, path: &str, why: &str) {
         self.gaps.borrow_mut().insert((Verdict::Inconclusive, path.to_owned(), why.to_owned()));

@@ -5,9 +5,10 @@
 
 use super::search::Search;
 use crate::calendar::habits::{Habits, Supply, has_stopped, last_use};
-use crate::calendar::raw_store::{self, string};
+use crate::calendar::raw_store;
 use crate::calendar::subject::{Found, Subject};
 use crate::calendar::time::{HOUR, MINUTE, timestamp};
+use crate::json::string;
 use crate::replay::audit_replay::hex_hmac;
 use crate::replay::compared_server::for_each;
 use crate::replay::progress::Counter;
@@ -78,8 +79,8 @@ pub async fn find(search: &Search<'_>, roles_in_use: &HashSet<String>, progress:
             let found = Found::new(EndingKind::SecretId, &role.path, end, usage)
                 .created_at(id.created)
                 .used_by([role.name.clone()]);
-            search.count(EndingKind::SecretId);
-            search.add(found.provable(Subject::SecretId { mount, store_key: id.store_key, stored_role }));
+            let subject = Subject::SecretId { mount, store_key: id.store_key, stored_role };
+            search.add_counted(found.provable(subject));
         }
         counter.add(1);
     }

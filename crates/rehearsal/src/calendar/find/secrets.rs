@@ -2,7 +2,7 @@
 
 use super::search::Search;
 use crate::calendar::subject::Found;
-use crate::calendar::time::timestamp;
+use crate::calendar::time::{HOUR, timestamp};
 use crate::replay::compared_server::for_each;
 use jiff::Timestamp;
 use serde_json::Value;
@@ -24,12 +24,8 @@ pub async fn find(search: &Search<'_>) {
         for (name, metadata) in names.iter().zip(all) {
             search.count(EndingKind::Secret);
             if let Some((at, usage)) = deletion(&metadata).filter(|(at, _)| *at > search.snapshot) {
-                let found = Found::new(
-                    EndingKind::Secret,
-                    &format!("{}data/{name}", mount.path),
-                    (at, EndingCause::Ttl),
-                    usage,
-                );
+                let path = format!("{}data/{name}", mount.path);
+                let found = Found::new(EndingKind::Secret, &path, (at, EndingCause::Ttl), usage);
                 search.add(found.computed("it is the deletion time in its metadata"));
             }
         }
@@ -43,11 +39,7 @@ fn deletion(metadata: &Value) -> Option<(Timestamp, EndingUsage)> {
     let was_replaced = |back| {
         let (created, next, end) =
             (time(back, "created_time")?, time(back - 1, "created_time")?, time(back, "deletion_time")?);
-        Some(
-            next < end
-                && next.duration_since(created)
-                    >= (end.duration_since(created) / 4).min(crate::calendar::time::HOUR * 20),
-        )
+        Some(next < end && next.duration_since(created) >= (end.duration_since(created) / 4).min(HOUR * 20))
     };
     Some((
         time(0, "deletion_time")?,

@@ -32,11 +32,8 @@ fn find_in(search: &Search, config: &str, settings: &Value) {
         let name = if is_renamed { "kubernetes_ca_cert" } else { name };
         let path = format!("{config}#{name}");
         let add = |end, usage| {
-            search.count(EndingKind::Setting);
-            search.add(
-                Found::new(EndingKind::Setting, &path, end, usage)
-                    .computed("the copy cannot reach the service"),
-            );
+            let found = Found::new(EndingKind::Setting, &path, end, usage);
+            search.add_counted(found.computed("the copy cannot reach the service"));
         };
         match value.as_str() {
             Some(text) if text.contains("-----BEGIN CERTIFICATE-----") => {

@@ -3,8 +3,9 @@
 use super::search::Search;
 use crate::calendar::habits::Coverage;
 use crate::calendar::lease::{Lease, Token};
-use crate::calendar::raw_store::{self, string};
+use crate::calendar::raw_store;
 use crate::calendar::time::{MINUTE, nanoseconds, seconds, timestamp};
+use crate::json::string;
 use crate::replay::compared_server::for_each;
 use crate::replay::networks::Networks;
 use crate::replay::progress::Counter;
@@ -30,12 +31,8 @@ pub async fn read(search: &mut Search<'_>, progress: &dyn Progress) -> Vec<Lease
     search.log_has_stored_tokens = tokens.iter().any(|token| token.logged_as.is_some());
     if search.coverage != Coverage::NoLog && !search.log_has_stored_tokens {
         search.coverage = Coverage::Partial;
-        if !search
-            .history
-            .clients
-            .values()
-            .any(|client| search.survey.entities.contains_key(&client.entity_id))
-        {
+        let mut clients = search.history.clients.values();
+        if !clients.any(|client| search.survey.entities.contains_key(&client.entity_id)) {
             search.undecided(
                 "--audit-log#cluster",
                 "It has no token or entity of the snapshot. Is it from another cluster?",
@@ -117,8 +114,12 @@ struct Reader<'r> {
 impl<'r> Reader<'r> {
     async fn new(search: &'r Search<'r>, tokens: Vec<Token>) -> Self {
         let tokens = tokens.into_iter().map(|token| (token.id.clone(), Rc::new(token))).collect();
-        let roles =
-            search.survey.roles.values().map(|role| (Fingerprint::role(&role.mount.path, &role.name), role));
+        let roles = search
+            .survey
+            .roles
+            .values()
+            .map(|role| (Fingerprint::role(&role.mount.path, &role.name), role))
+            .collect();
         let mounts = search.survey.mounts.values();
         let max_ttls =
             for_each(mounts, async |mount| Some((mount.path.as_str(), search.mount_ttls(mount).await?[1])))
@@ -129,13 +130,7 @@ impl<'r> Reader<'r> {
             database_roles
                 .extend(roles.into_iter().map(|(name, role)| (format!("{path}creds/{name}"), role)));
         }
-        Self {
-            search,
-            tokens,
-            roles: roles.collect(),
-            max_ttls: max_ttls.into_iter().flatten().collect(),
-            database_roles,
-        }
+        Self { search, tokens, roles, max_ttls: max_ttls.into_iter().flatten().collect(), database_roles }
     }
 
     /// The inner `None` is for a lease that is over, or that never expires.

@@ -5,8 +5,9 @@
 
 use super::trial::{Sender, Trial, extend_lease};
 use crate::calendar::lease::{Lease, Life};
-use crate::calendar::raw_store::{self, string};
+use crate::calendar::raw_store;
 use crate::calendar::subject::{Issuing, LoginPart, PinnedKey, Subject};
+use crate::json::string;
 use crate::replay::Server;
 use crate::replay::audit_replay::hex_hmac;
 use crate::replay::engine_requests::pki::{Keys, allowed_names, csr};
@@ -147,7 +148,7 @@ impl<'p> Preparer<'p> {
         let suffice = Cell::new(!policies.is_empty());
         let sender = Sender::Policies { namespace: namespace.clone(), policies: policies.clone(), suffice };
         Some(Trial::new(
-            Request::new(Operation::Update, path, body),
+            Request::update(path, body),
             sender,
             &[
                 "beyond the expiration of the CA",
@@ -174,11 +175,8 @@ impl<'p> Preparer<'p> {
         ] {
             self.server.write(&format!("{folder}/{name}"), body).await?;
         }
-        let create = Request::new(
-            Operation::Update,
-            format!("{namespace}auth/token/create/{name}"),
-            json!({ "entity_alias": name }),
-        );
+        let create =
+            Request::update(format!("{namespace}auth/token/create/{name}"), json!({ "entity_alias": name }));
         let sender = Sender::IdentityToken(create.into(), format!("{namespace}identity/oidc/token/{role}"));
         let login = Request::new(Operation::Login, format!("{mount}login"), json!({ "role": name }));
         Some(Trial::new(login, sender, &["no known key successfully validated"]))
@@ -217,7 +215,7 @@ fn operator_request(lease: &Lease, action: &str) -> Request {
         Some(token) => ("auth/token", json!({ "token": token.id })),
         None => ("sys/leases", json!({ "lease_id": lease.id })),
     };
-    Request::new(Operation::Update, format!("{}{folder}/{action}", lease.namespace), body)
+    Request::update(format!("{}{folder}/{action}", lease.namespace), body)
 }
 
 fn random_name() -> String {

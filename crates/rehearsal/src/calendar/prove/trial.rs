@@ -1,7 +1,8 @@
 //! One request that shows whether something has ended, and how its response is read.
 
 use crate::calendar::certificate::Certificate;
-use crate::calendar::raw_store::{self, string};
+use crate::calendar::raw_store;
+use crate::json::string;
 use crate::replay::Server;
 use crate::replay::request::{Operation, Request};
 use crate::replay::response::Response;
@@ -123,7 +124,7 @@ impl Trial {
             Sender::Login(_) => return server.send(&self.request, None).await,
             Sender::Policies { namespace, policies, suffice } if suffice.get() => {
                 let body = json!({ "policies": policies, "ttl": "10m" });
-                let create = Request::new(Operation::Update, format!("{namespace}auth/token/create"), body);
+                let create = Request::update(format!("{namespace}auth/token/create"), body);
                 let token = string(&server.as_root(&create).await?.body["auth"]["client_token"]);
                 match server.send(&self.request, Some(&token)).await? {
                     Response { status: 403, .. } => suffice.set(false),

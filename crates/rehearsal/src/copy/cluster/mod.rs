@@ -22,6 +22,7 @@ use jiff::Timestamp;
 use serde_json::Value;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
@@ -243,12 +244,9 @@ impl CopiedCluster {
         progress: &dyn Progress,
     ) -> Result<Credentials, BootstrapError> {
         let stage = Mutex::new(CopyStage::Restore);
-        let brought_up = tokio::select! {
-            biased;
-            brought_up = self.bring_up_in_stages(cluster, joining, &stage, progress) => brought_up,
-            // Nothing else notices it before the last time limit.
-            ended = first_end(cluster.as_ref()) => Err(BootstrapError::Cluster(ended)),
-        };
+        let brought_up =
+            unless_ended(cluster.as_ref(), pin!(self.bring_up_in_stages(cluster, joining, &stage, progress)))
+                .await;
         if let Err(error) = &brought_up {
             self.broke_off(*stage.lock().unwrap(), cause_of(error), error.to_string());
         }
@@ -272,11 +270,7 @@ impl CopiedCluster {
             let _open = self.kms_open();
             self.join_others(cluster, &operator, joining, progress).await
         };
-        tokio::select! {
-            biased;
-            formed = formed => formed,
-            ended = first_end(cluster) => Err(BootstrapError::Cluster(ended)),
-        }
+        unless_ended(cluster, pin!(formed)).await
     }
 
     async fn bring_up_in_stages(
@@ -295,7 +289,7 @@ impl CopiedCluster {
         };
         keep_audit_short(&operator, cluster.as_ref()).await;
         let access = self.access();
-        let before = take("inventory before the upgrade", &operator, &self.options, progress).await?;
+        let before = self.inventory("inventory before the upgrade", &operator, progress).await?;
         self.record().before = Some(before);
 
         let open = self.kms_open();
@@ -313,7 +307,7 @@ impl CopiedCluster {
         drop(open);
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
         self.unseal_namespaces(&operator).await?;
-        let control = take("inventory after the control restart", &operator, &self.options, progress).await?;
+        let control = self.inventory("inventory after the control restart", &operator, progress).await?;
         let reading = Reading::start(cluster.clone(), &access.root_token, &self.options, &control);
         *self.reading.lock().unwrap() = Some(reading);
         self.record().control = Some(control);
@@ -360,7 +354,7 @@ impl CopiedCluster {
         for error in left {
             progress.step(&format!("left in the copy: {error}"), Duration::ZERO);
         }
-        let after = take("inventory after the upgrade", &operator, &self.options, progress).await?;
+        let after = self.inventory("inventory after the upgrade", &operator, progress).await?;
         self.record().after = Some(after);
         Ok(())
     }
@@ -446,6 +440,18 @@ pub fn cause_of(error: &BootstrapError) -> Cause {
 
 fn first_node(cluster: &dyn Cluster) -> Result<&Node, BootstrapError> {
     cluster.nodes().first().ok_or_else(|| BootstrapError::Unexpected("a cluster needs a node".to_owned()))
+}
+
+/// Gives `work` up when a node ends by itself. Nothing else notices that before the last time limit.
+pub(crate) async fn unless_ended<T, E: From<ClusterError>>(
+    cluster: &dyn Cluster,
+    work: Pin<&mut impl Future<Output = Result<T, E>>>,
+) -> Result<T, E> {
+    tokio::select! {
+        biased;
+        done = work => done,
+        ended = first_end(cluster) => Err(ended.into()),
+    }
 }
 
 /// Resolves when a node ends by itself.

@@ -1,6 +1,6 @@
 //! The copy as a cluster of one node: the restore, starts on copies of its store, and the rollback.
 
-use super::{CopiedCluster, cause_of, first_end, first_node, take};
+use super::{CopiedCluster, cause_of, first_node, take, unless_ended};
 use crate::copy::baseline_restart::serve_again;
 use crate::copy::generate_root::make_root_token;
 use crate::copy::key_shares::open_with_others;
@@ -12,6 +12,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
@@ -25,7 +26,9 @@ use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{blocking, copy_below};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{CopyStage, CopyStep, Inventory, RollbackResult, Scenario, Server, ServerTuning};
+use vaultquake_model::{
+    CopyStage, CopyStep, Inventory, RollbackResult, Scenario, Server, ServerTuning, bail,
+};
 
 const WAY_BACK_WITHIN: Duration = Duration::from_secs(5 * 60);
 
@@ -112,11 +115,7 @@ impl CopiedCluster {
         progress: &dyn Progress,
     ) -> Result<(), BootstrapError> {
         let node = first_node(&seed.cluster)?;
-        tokio::select! {
-            biased;
-            restored = self.restore_into(&seed.cluster, node, progress) => restored?,
-            ended = first_end(&seed.cluster) => return Err(ended.into()),
-        };
+        unless_ended(&seed.cluster, pin!(self.restore_into(&seed.cluster, node, progress))).await?;
         seed.cluster.signal(&node.id, Signal::Stop).await?;
         let from = seed.store.data.clone();
         let moved = blocking(move || copy_below(&from, &target.data)).await.and(seed.store.wipe().await);
@@ -178,11 +177,7 @@ impl CopiedCluster {
             keep_audit_short(&operator, cluster).await;
             Ok((operator, quotas))
         };
-        tokio::select! {
-            biased;
-            restored = restored => restored,
-            ended = first_end(cluster) => Err(BootstrapError::Cluster(ended)),
-        }
+        unless_ended(cluster, pin!(restored)).await
     }
 
     /// Starts the first node on a store that another node has left in its folder, as a cluster of its own. Returns a client
@@ -194,13 +189,11 @@ impl CopiedCluster {
     ) -> Result<Client, BootstrapError> {
         let (node, access) = (first_node(cluster)?, self.access());
         // It would wait for the other nodes otherwise.
-        let alone = cluster.raft_peer(&node.id).map(|peer| {
-            fs::write(peer.node_id_file(), peer.node.as_str())?;
-            peer.write_recovery_file(std::slice::from_ref(&peer))
-        });
-        alone
-            .transpose()
-            .map_err(|error| ClusterError::Failed(format!("cannot prepare the store: {error}")))?;
+        if let Some(peer) = cluster.raft_peer(&node.id) {
+            fs::write(peer.node_id_file(), peer.node.as_str())
+                .and_then(|()| peer.write_recovery_file(std::slice::from_ref(&peer)))
+                .map_err(|error| ClusterError::Failed(format!("cannot prepare the store: {error}")))?;
+        }
         let started = self.with_kms(async {
             cluster.start(&node.id).await?;
             let served = tokio::time::timeout(within, serve_again(node, &access)).await;
@@ -251,13 +244,15 @@ impl CopiedCluster {
             Ok(operator) => {
                 // A namespace that stays sealed shows in the comparison.
                 let _ = self.unseal_namespaces(&operator).await;
-                RollbackResult::Opened {
-                    inventory: collect::take(&operator, &self.options).await.ok().map(Box::new),
-                }
+                self.opened(&operator).await
             }
             Err(error) => RollbackResult::Refused { why: error.into() },
         };
         self.record().way_back = way_back;
+    }
+
+    async fn opened(&self, operator: &Client) -> RollbackResult {
+        RollbackResult::Opened { inventory: collect::take(operator, &self.options).await.ok().map(Box::new) }
     }
 
     /// Fails unless a cluster that was restored after the upgrade has every mount and secret of the copy.
@@ -272,9 +267,7 @@ impl CopiedCluster {
         let (_, never_read) = crate::verdict::rollback::lost(&facts, old, old);
         match lost + unread.saturating_sub(never_read) {
             0 => Ok(()),
-            count => {
-                Err(format!("{count} mounts, logins or secrets are missing, different or unreadable").into())
-            }
+            count => bail!("{count} mounts, logins or secrets are missing, different or unreadable"),
         }
     }
 
@@ -282,8 +275,13 @@ impl CopiedCluster {
     pub async fn try_way_back(&self, cluster: &dyn Cluster, progress: &dyn Progress) {
         self.logs.lock().unwrap().begin(CopyStage::WayBack, cluster);
         let began = Instant::now();
-        let way_back = match self.open_with_old_version(cluster).await {
-            Ok(inventory) => RollbackResult::Opened { inventory: inventory.map(Box::new) },
+        let way_back = match self.start_alone(cluster, self.way_back_within()).await {
+            // The store is open, whatever the inventory says.
+            Ok(operator) if operator.get("auth/token/lookup-self").await.is_ok() => {
+                self.opened(&operator).await
+            }
+            // The store is open, but the operator's token is not known in it.
+            Ok(_) => RollbackResult::Opened { inventory: None },
             // The server was not even started.
             Err(BootstrapError::Cluster(ClusterError::Failed(why))) => {
                 progress.step(&format!("the way back was not tried: {why}"), began.elapsed());
@@ -293,19 +291,6 @@ impl CopiedCluster {
         };
         progress.step("start the old version on a copy of the upgraded store", began.elapsed());
         self.record().way_back = way_back;
-    }
-
-    /// Without an inventory, the store is open but the operator's token is not known in it.
-    async fn open_with_old_version(
-        &self,
-        cluster: &dyn Cluster,
-    ) -> Result<Option<Inventory>, BootstrapError> {
-        let operator = self.start_alone(cluster, self.way_back_within()).await?;
-        match operator.get("auth/token/lookup-self").await {
-            // The store is open, whatever the inventory says.
-            Ok(_) => Ok(collect::take(&operator, &self.options).await.ok()),
-            Err(_) => Ok(None),
-        }
     }
 
     /// Several times as long as the old version has needed before.

@@ -13,14 +13,14 @@ pub use digest::DigestKey;
 pub use secrets::digest_at;
 
 use mounts::Catalogue;
-use namespace_reader::{Names, NamespaceReader};
+use namespace_reader::{NamespaceReader, resource};
 use reqwest::Method;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    INVENTORY_VERSION, Inventory, KeyShares, NotAsked, NotRead, Product, Resource, ResourceKind, ThingState,
+    INVENTORY_VERSION, Inventory, KeyShares, NotAsked, NotRead, Product, ResourceKind, ThingState,
 };
 
 /// How much may be read.
@@ -58,7 +58,7 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
     let server_version = health["version"].as_str().unwrap_or_default().to_owned();
     let mut inventory = Inventory {
         version: INVENTORY_VERSION,
-        product: product(&health).to_owned(),
+        product: Product::from_health(&health).map_or("unknown", Product::title).to_owned(),
         server_version,
         took_ms: 0.0,
         nodes: voters(client).await,
@@ -89,28 +89,21 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
                 });
             }
         }
-        if let Names::Listed(names) = reader.names("sys/namespaces").await {
-            let names =
-                names.iter().map(|name| format!("{}{}/", reader.namespace, name.trim_end_matches('/')));
-            for namespace in names.take(if depth < DEPTH_MAX { usize::MAX } else { 0 }) {
-                let mut resource = namespace_resource(&namespace);
-                let status = format!("{}sys/namespaces/{}/seal-status", resource.namespace, resource.path);
-                if client.get(&status).await.is_ok_and(|status| status.body["data"]["sealed"] == true) {
-                    resource.state =
-                        ThingState::Unknown { why: "It has a seal of its own, and is sealed.".to_owned() };
-                }
-                inventory.things.push(resource);
-                namespaces.push((namespace, depth + 1));
+        for name in reader.names("sys/namespaces").await.filter(|_| depth < DEPTH_MAX).unwrap_or_default() {
+            let name = name.trim_end_matches('/');
+            let mut resource = resource(ResourceKind::Namespace, &reader.namespace, name);
+            let status = format!("{}sys/namespaces/{}/seal-status", resource.namespace, resource.path);
+            if client.get(&status).await.is_ok_and(|status| status.body["data"]["sealed"] == true) {
+                resource.state =
+                    ThingState::Unknown { why: "It has a seal of its own, and is sealed.".to_owned() };
             }
+            inventory.things.push(resource);
+            namespaces.push((format!("{}{name}/", reader.namespace), depth + 1));
         }
     }
     inventory.things.sort_by(|a, b| (&a.namespace, a.kind, &a.path).cmp(&(&b.namespace, b.kind, &b.path)));
     inventory.took_ms = began.elapsed().as_secs_f64() * 1e3;
     Ok(inventory)
-}
-
-fn product(health: &serde_json::Value) -> &'static str {
-    Product::from_health(health).map_or("unknown", Product::title)
 }
 
 async fn voters(client: &Client) -> Option<u8> {
@@ -132,14 +125,8 @@ async fn read(reader: &NamespaceReader<'_>, inventory: &mut Inventory) -> Result
     let catalogue = Catalogue::read(reader, &mut resources).await;
     let mounts = mounts::read(reader, &catalogue).await?;
     inventory.counts.extend(counts::read(reader, &mounts).await);
-    match settings::read(reader, &mounts).await {
-        Ok(settings) => {
-            inventory.answers.extend(settings.answers);
-            inventory.not_asked.extend(settings.not_asked);
-            inventory.unread.some_settings |= settings.is_late;
-            inventory.unread.cuts.extend(settings.cuts);
-            resources.extend(settings.things);
-        }
+    match settings::read(reader, &mounts, inventory).await {
+        Ok(found) => resources.extend(found),
         Err(why) => {
             inventory.unread.some_settings = true;
             inventory.not_asked.push(NotAsked { what: "all settings".to_owned(), count: 1, why: why.into() });
@@ -158,20 +145,6 @@ async fn read(reader: &NamespaceReader<'_>, inventory: &mut Inventory) -> Result
     resources.extend(mounts);
     inventory.things.extend(resources);
     Ok(())
-}
-
-fn namespace_resource(namespace: &str) -> Resource {
-    let path = namespace.trim_end_matches('/');
-    let (parent, name) = path.rsplit_once('/').map_or(("", path), |(parent, name)| (parent, name));
-    Resource {
-        kind: ResourceKind::Namespace,
-        namespace: if parent.is_empty() { String::new() } else { format!("{parent}/") },
-        path: name.to_owned(),
-        plugin: String::new(),
-        plugin_version: None,
-        settings: BTreeMap::new(),
-        state: ThingState::Works,
-    }
 }
 
 #[cfg(test)]

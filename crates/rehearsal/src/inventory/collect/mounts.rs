@@ -4,7 +4,8 @@
 //! plugin the server has to start its program for that. An audit device is probed by hashing a string, because the
 //! list also contains devices that could not be opened.
 
-use super::namespace_reader::{NamespaceReader, refused, state};
+use super::namespace_reader::{NamespaceReader, refused, resource, state};
+use crate::json::string;
 use futures_util::StreamExt;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -29,15 +30,12 @@ impl Catalogue {
             if entry["builtin"] == true {
                 continue;
             }
+            let path = format!("{}/{}", text("type"), text("name"));
+            // Its mounts show whether it starts.
             resources.push(Resource {
-                kind: ResourceKind::Plugin,
-                namespace: reader.namespace.clone(),
-                path: format!("{}/{}", text("type"), text("name")),
                 plugin: text("name"),
                 plugin_version: Some(text("version")).filter(|version| !version.is_empty()),
-                settings: BTreeMap::new(),
-                // Its mounts show whether it starts.
-                state: ThingState::Works,
+                ..resource(ResourceKind::Plugin, &reader.namespace, &path)
             });
         }
         Self { names }
@@ -89,15 +87,8 @@ fn thing(reader: &NamespaceReader<'_>, kind: ResourceKind, path: &str, entry: &V
             settings.insert(name.to_owned(), value.clone());
         }
     }
-    Resource {
-        kind,
-        namespace: reader.namespace.clone(),
-        path: path.trim_end_matches('/').to_owned(),
-        plugin,
-        plugin_version: text(&entry["running_plugin_version"]),
-        settings,
-        state: ThingState::Works,
-    }
+    let (path, plugin_version) = (path.trim_end_matches('/'), text(&entry["running_plugin_version"]));
+    Resource { plugin, plugin_version, settings, ..resource(kind, &reader.namespace, path) }
 }
 
 async fn probed(reader: &NamespaceReader<'_>, catalogue: &Catalogue, mut thing: Resource) -> Resource {
@@ -129,13 +120,9 @@ async fn audit_devices(reader: &NamespaceReader<'_>) -> Result<Vec<Resource>> {
             Err(error) => ThingState::Unknown { why: error.to_string() },
         };
         found.push(Resource {
-            kind: ResourceKind::Audit,
-            namespace: String::new(),
-            path: name.to_owned(),
-            plugin: entry["type"].as_str().unwrap_or_default().to_owned(),
-            plugin_version: None,
-            settings: BTreeMap::new(),
+            plugin: string(&entry["type"]),
             state,
+            ..resource(ResourceKind::Audit, "", name)
         });
     }
     Ok(found)

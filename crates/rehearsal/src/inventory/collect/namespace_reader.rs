@@ -2,12 +2,13 @@
 
 use super::Options;
 use crate::inventory::crawl::escaped;
+use crate::json::texts;
 use reqwest::Method;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, Response};
 use vaultquake_model::error::Result;
-use vaultquake_model::{ThingState, bail};
+use vaultquake_model::{Resource, ResourceKind, ThingState, bail};
 
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
 
@@ -18,14 +19,6 @@ pub(super) struct NamespaceReader<'a> {
     pub until: Instant,
     /// With a slash at the end; empty for the namespace that the client is in.
     pub namespace: String,
-}
-
-/// The names below a path.
-pub(super) enum Names {
-    Listed(Vec<String>),
-    /// The server has no such list, or it is empty: both return 404.
-    None,
-    Failed,
 }
 
 impl NamespaceReader<'_> {
@@ -41,8 +34,7 @@ impl NamespaceReader<'_> {
         let full = format!("{}{path}", self.namespace);
         let escaped = escaped(&full).ok_or("its name cannot be part of a URL")?;
         loop {
-            let response = self.client.call(Method::GET, &format!("{escaped}{query}"), None).await;
-            let response = response?;
+            let response = self.client.call(Method::GET, &format!("{escaped}{query}"), None).await?;
             if !is_starting(&response) || self.is_over() {
                 return Ok(response);
             }
@@ -61,17 +53,15 @@ impl NamespaceReader<'_> {
         Ok(if data.is_null() { response.body } else { data })
     }
 
-    pub async fn names(&self, path: &str) -> Names {
-        match self.ask(path.trim_end_matches('/'), "?list=true").await {
-            Ok(response) if response.is_success() => {
-                let keys = response.body["data"]["keys"].as_array().into_iter().flatten();
-                let mut names: Vec<String> = keys.filter_map(Value::as_str).map(str::to_owned).collect();
-                names.sort();
-                Names::Listed(names)
-            }
-            Ok(response) if response.status == 404 => Names::None,
-            _ => Names::Failed,
+    /// The sorted names below a path. An empty list and one that the server lacks both return 404.
+    pub async fn names(&self, path: &str) -> Option<Vec<String>> {
+        let response = self.ask(path.trim_end_matches('/'), "?list=true").await.ok()?;
+        if !response.is_success() {
+            return (response.status == 404).then(Vec::new);
         }
+        let mut names = Vec::from_iter(texts(&response.body["data"]["keys"]).map(str::to_owned));
+        names.sort();
+        Some(names)
     }
 }
 
@@ -94,4 +84,11 @@ pub(super) fn state(response: Result<Response>) -> ThingState {
         Ok(response) => ThingState::Stuck { why: refused(&response) },
         Err(why) => ThingState::Unknown { why: why.into() },
     }
+}
+
+/// A resource that works, without a plugin or settings.
+pub(super) fn resource(kind: ResourceKind, namespace: &str, path: &str) -> Resource {
+    let (namespace, path, state) = (namespace.to_owned(), path.to_owned(), ThingState::Works);
+    let (plugin, plugin_version, settings) = Default::default();
+    Resource { kind, namespace, path, plugin, plugin_version, settings, state }
 }

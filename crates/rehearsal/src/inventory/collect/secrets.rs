@@ -1,7 +1,7 @@
 //! Every secret of a key-value mount as a keyed digest. Secrets are read in batches, and only their digests are kept.
 
 use super::Options;
-use super::namespace_reader::{Names, NamespaceReader};
+use super::namespace_reader::NamespaceReader;
 use futures_util::StreamExt;
 use serde_json::Value;
 use std::time::Instant;
@@ -29,12 +29,9 @@ impl Walk {
                 continue;
             }
             match reader.names(&format!("{lists}/{path}")).await {
-                Names::Listed(names) => {
-                    self.left.extend(names.into_iter().rev().map(|name| format!("{path}{name}")));
-                }
-                Names::None => {}
+                Some(names) => self.left.extend(names.into_iter().rev().map(|name| format!("{path}{name}"))),
                 // The number of secrets in this folder is unknown.
-                Names::Failed => self.unread += 1,
+                None => self.unread += 1,
             }
         }
         batch
@@ -50,7 +47,7 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, mount: &Resource) -> Moun
     let mut walk = Walk { left: vec![String::new()], unread: 0 };
     let mut digests: Vec<SecretDigest> = Vec::new();
     let mut is_cut = false;
-    loop {
+    while !is_cut {
         let mut batch = walk.next(reader, &lists).await;
         if batch.is_empty() {
             break;
@@ -67,12 +64,9 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, mount: &Resource) -> Moun
         let mut responses = futures_util::stream::iter(responses).buffered(reader.options.at_once);
         while let Some((path, digest)) = responses.next().await {
             match digest {
-                Ok(digest) => digests.push(SecretDigest { path, digest }),
-                Err(()) => walk.unread += 1,
+                Some(digest) => digests.push(SecretDigest { path, digest }),
+                None => walk.unread += 1,
             }
-        }
-        if is_cut {
-            break;
         }
     }
     let mount = format!("{}/", mount.full_path());
@@ -83,12 +77,12 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, mount: &Resource) -> Moun
 /// response; `Some(None)` if there is no current version.
 pub async fn digest_at(client: &Client, options: &Options, path: &str) -> Option<Option<u64>> {
     let until = Instant::now() + options.within;
-    digest(&NamespaceReader { client, options, until, namespace: String::new() }, path).await.ok()
+    digest(&NamespaceReader { client, options, until, namespace: String::new() }, path).await
 }
 
-/// `Ok(None)` if the current version was deleted.
-async fn digest(reader: &NamespaceReader<'_>, path: &str) -> Result<Option<u64>, ()> {
-    let response = reader.ask(path, "").await.map_err(|_| ())?;
+/// `Some(None)` if the current version was deleted.
+async fn digest(reader: &NamespaceReader<'_>, path: &str) -> Option<Option<u64>> {
+    let response = reader.ask(path, "").await.ok()?;
     match response.status {
         200 => {
             let data = &response.body["data"];
@@ -97,10 +91,10 @@ async fn digest(reader: &NamespaceReader<'_>, path: &str) -> Result<Option<u64>,
                 Some(metadata) if metadata["version"].is_number() => &data["data"],
                 _ => data,
             };
-            Ok(Some(reader.options.key.digest(value.to_string().as_bytes())))
+            Some(Some(reader.options.key.digest(value.to_string().as_bytes())))
         }
         // With an error text it is the mount that is missing, for example while a node starts.
-        404 if response.body["errors"].as_array().is_none_or(Vec::is_empty) => Ok(None),
-        _ => Err(()),
+        404 if response.body["errors"].as_array().is_none_or(Vec::is_empty) => Some(None),
+        _ => None,
     }
 }

@@ -3,13 +3,13 @@
 
 use super::allowlist::kept;
 use super::denylist::{below, names_max, skip_reason};
-use super::namespace_reader::{NamespaceReader, refused};
+use super::namespace_reader::{NamespaceReader, refused, resource};
 use crate::inventory::crawl::{Scope, walk_within, without};
 use futures_util::StreamExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use vaultquake_model::error::Result;
-use vaultquake_model::{CutList, NO_VALUE, NotAsked, Resource, ResourceKind, SettingsAnswer, ThingState};
+use vaultquake_model::{Inventory, NO_VALUE, NotAsked, Resource, ResourceKind, SettingsAnswer, ThingState};
 
 /// The version of the server is in these fields, so they always change. The mounts themselves show it too.
 const OF_THE_VERSION: [&str; 3] = ["running_plugin_version", "running_sha256", "deprecation_status"];
@@ -17,20 +17,16 @@ const OF_THE_VERSION: [&str; 3] = ["running_plugin_version", "running_sha256", "
 /// Values that set nothing, as JSON.
 const EMPTY: [&str; 8] = ["null", "false", "0", "\"\"", "\"0s\"", "[]", "[\"\"]", "{}"];
 
-pub(super) struct Settings {
-    pub answers: BTreeMap<String, SettingsAnswer>,
-    pub things: Vec<Resource>,
-    pub not_asked: Vec<NotAsked>,
-    /// Some requests got no response.
-    pub is_late: bool,
-    pub cuts: Vec<CutList>,
-}
-
-pub(super) async fn read(reader: &NamespaceReader<'_>, mounts: &[Resource]) -> Result<Settings> {
+/// Adds the responses to `inventory`, and returns the resources among them.
+pub(super) async fn read(
+    reader: &NamespaceReader<'_>,
+    mounts: &[Resource],
+    inventory: &mut Inventory,
+) -> Result<Vec<Resource>> {
     let left_out = |template: &str| skip_reason(template, mounts);
     let scope = Scope { namespace: &reader.namespace, left_out: &left_out, names_max };
     let walked = walk_within(reader.client, &scope, |_| true).await?;
-    let (mut answers, mut things, mut late) = (BTreeMap::new(), Vec::new(), 0);
+    let (mut things, mut late) = (Vec::new(), 0);
     let asked = walked.paths.iter().map(|full| async move {
         let path = full.strip_prefix(&reader.namespace).unwrap_or(full);
         let (name, query) = match path.split_once("?list=true") {
@@ -62,15 +58,17 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, mounts: &[Resource]) -> R
             let state = ThingState::Stuck { why: refused(&response) };
             things.extend(thing(reader, mounts, name, &Value::Null).map(|thing| Resource { state, ..thing }));
         }
-        answers.insert(full.clone(), SettingsAnswer { status: response.status, fields });
+        inventory.answers.insert(full.clone(), SettingsAnswer { status: response.status, fields });
     }
-    let mut not_asked = summed(&walked.left_out);
+    inventory.not_asked.extend(summed(&walked.left_out));
+    inventory.unread.cuts.extend(walked.cuts);
     if late > 0 {
         let of = if reader.namespace.is_empty() { "the cluster" } else { reader.namespace.as_str() };
         let what = format!("settings of {of}");
-        not_asked.push(NotAsked { what, count: late, why: "no answer came in time".to_owned() });
+        inventory.unread.some_settings = true;
+        inventory.not_asked.push(NotAsked { what, count: late, why: "no answer came in time".to_owned() });
     }
-    Ok(Settings { answers, things, not_asked, is_late: late > 0, cuts: walked.cuts })
+    Ok(things)
 }
 
 /// Keeps every field, which takes about as much memory as the response did. With a limit, each field that a version adds would
@@ -112,15 +110,7 @@ fn thing(reader: &NamespaceReader<'_>, mounts: &[Resource], path: &str, data: &V
     let (plugin, plugin_version) =
         (of_connection("plugin_name").unwrap_or_default(), of_connection("plugin_version"));
     let path = if kind == ResourceKind::Policy { rest.rsplit('/').next()? } else { path };
-    Some(Resource {
-        kind,
-        namespace: reader.namespace.clone(),
-        path: path.to_owned(),
-        plugin,
-        plugin_version,
-        settings,
-        state: ThingState::Works,
-    })
+    Some(Resource { plugin, plugin_version, settings, ..resource(kind, &reader.namespace, path) })
 }
 
 /// Counts equal reasons.

@@ -1,9 +1,9 @@
 //! Finds everything that can be read, from the server's own description of its API and from its lists.
 
 use super::volatile_fields::left_out;
+use crate::json::texts;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError};
@@ -227,8 +227,7 @@ impl Walk<'_> {
             response = self.client.get(&path).await;
         }
         let Ok(response) = response else { return Vec::new() };
-        let keys = response.body["data"]["keys"].as_array().cloned().unwrap_or_default();
-        keys.iter().filter_map(Value::as_str).map(str::to_owned).collect()
+        texts(&response.body["data"]["keys"]).map(str::to_owned).collect()
     }
 
     /// Finds names that are not in a list. Mounts are in an object, and the values of a store have the names

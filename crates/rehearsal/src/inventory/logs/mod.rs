@@ -61,13 +61,10 @@ pub fn attempts(stage: CopyStage, text: &str) -> Vec<EgressAttempt> {
         };
         *found.entry((what, by)).or_default() += 1;
     }
-    let attempt = |((what, by), times): ((&str, String), u64)| EgressAttempt {
-        stage,
-        what: what.to_owned(),
-        by,
-        times,
-    };
-    found.into_iter().map(attempt).collect()
+    found
+        .into_iter()
+        .map(|((what, by), times)| EgressAttempt { stage, what: what.into(), by, times })
+        .collect()
 }
 
 /// The error of a connection that could not be made.

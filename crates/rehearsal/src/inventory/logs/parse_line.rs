@@ -46,14 +46,12 @@ pub fn from_json(line: &str) -> Option<String> {
 /// Replaces what varies between two messages that say the same: numbers, names in quotation marks, paths, addresses
 /// and ids.
 pub fn general(message: &str) -> String {
-    let words = message.split(' ').map(|word| {
-        let (field, value) = match word.split_once('=') {
-            Some((field, value)) if is_field(field) => (Some(field), value),
-            _ => (None, word),
-        };
-        let value = if varies(value) { "…" } else { value };
-        field.map_or_else(|| value.to_owned(), |field| format!("{field}={value}"))
-    });
+    let words =
+        message.split(' ').map(|word| match word.split_once('=').filter(|(field, _)| is_field(field)) {
+            Some((field, value)) if varies(value) => format!("{field}=…"),
+            None if varies(word) => "…".to_owned(),
+            _ => word.to_owned(),
+        });
     let mut text = String::with_capacity(message.len());
     for word in words {
         // Several variable words in a row are one gap.
@@ -92,14 +90,7 @@ const SECRET: [&str; 6] = ["password", "passwd", "secret_id", "token", "pwd", "s
 
 /// Removes credentials, which some servers log as a part of an address or an error.
 pub fn without_credentials(text: &str) -> String {
-    let mut clean = String::with_capacity(text.len());
-    for (number, word) in text.split(' ').enumerate() {
-        if number > 0 {
-            clean.push(' ');
-        }
-        clean.push_str(&without_user(&without_value(word)));
-    }
-    clean
+    Vec::from_iter(text.split(' ').map(|word| without_user(&without_value(word)))).join(" ")
 }
 
 /// `password=…` for `password=hunter2`, also inside a longer word.

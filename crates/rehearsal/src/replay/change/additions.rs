@@ -64,9 +64,8 @@ impl Evidence<'_> {
     /// Whether a new mount, key or role gives nothing that existed. Most give policies, or access to another system.
     pub(super) fn is_self_contained(&self, object: &Object) -> bool {
         let Subject::InEngine(mount, _) = &object.subject else {
-            let is_closed = ["kv", "transit", "totp", "pki", "ssh"]
-                .iter()
-                .any(|plugin| object.stored[1]["type"] == *plugin);
+            let plugin = object.stored[1]["type"].as_str();
+            let is_closed = matches!(plugin, Some("kv" | "transit" | "totp" | "pki" | "ssh"));
             return is_closed || matches!(object.subject, Subject::Namespace);
         };
         match mount.plugin.as_str() {
@@ -83,12 +82,9 @@ impl Evidence<'_> {
             domains.iter().filter(|_| role["allow_subdomains"] == true).map(|domain| format!("*.{domain}"));
         let issued = Vec::from_iter(below.chain(domains.clone()).chain(strings(&role["allowed_uri_sans"])));
         let is_issued = |name: &String| issued.iter().any(|pattern| fits_glob(pattern, name));
-        let mut logins = self
-            .rules
-            .old
-            .roles
-            .values()
-            .filter(|login| login.mount.plugin == "cert" && role["client_flag"] != false);
+        let is_for_clients = role["client_flag"] != false;
+        let mut logins =
+            self.rules.old.roles.values().filter(|login| login.mount.plugin == "cert" && is_for_clients);
         role["allow_any_name"] != false
             || role["allowed_domains_template"] == true
             || self.rules.objects.names.iter().any(is_issued)
@@ -122,11 +118,10 @@ impl Evidence<'_> {
         }));
         limits.sort_by_key(|setting| !admits_all(setting));
         edit.settings = limits.iter().map(|setting| setting.shown(&object.returned)).collect();
-        edit.impacts.extend(limits.iter().filter(|setting| admits_all(setting)).map(
-            |Setting { name, .. }| {
-                Impact::new(Gained, Phrase::new("Its % admits every name", &[name])).for_setting(name)
-            },
-        ));
+        for Setting { name, .. } in limits.into_iter().filter(|setting| admits_all(setting)) {
+            let reason = Phrase::new("Its % admits every name", &[name]);
+            edit.impacts.push(Impact::new(Gained, reason).for_setting(name));
+        }
     }
 
     fn unbound(&self, object: &Object, settings: &[Setting]) -> Option<Impact> {
@@ -166,21 +161,13 @@ impl Evidence<'_> {
                 fits && (asks_more || is_trust_new || own.certificate() != role.certificate())
             })
         });
-        match users {
-            None => Some(Impact::new(
-                Undecided,
-                "A login that names no role may get this one, and only --audit-log shows such logins",
-            )),
-            Some(users) if users.is_empty() => None,
-            Some(users) => Some(
-                Impact::new(
-                    Undecided,
-                    "These name no role when they log in, and may get this one in place of theirs",
-                )
-                .concerning(users)
-                .fallback(),
-            ),
-        }
+        let Some(users) = users else {
+            let reason =
+                "A login that names no role may get this one, and only --audit-log shows such logins";
+            return Some(Impact::new(Undecided, reason));
+        };
+        let reason = "These name no role when they log in, and may get this one in place of theirs";
+        (!users.is_empty()).then(|| Impact::new(Undecided, reason).concerning(users).fallback())
     }
 
     /// Rules with a wildcard may cover it. Whoever may write it could have made it before.

@@ -6,8 +6,8 @@ use super::losses::Unproven;
 use super::object::{Object, Subject};
 use super::store::Change;
 use crate::replay::client_identity::Client;
-use crate::replay::policy_parser::covers;
-use crate::replay::policy_requests::Rules;
+use crate::replay::policy_parser::Rule;
+use crate::replay::policy_requests::{Rules, is_default};
 use crate::replay::read_access_config::Survey;
 use crate::replay::request::{Operation, Purpose, Request};
 use crate::replay::request_order::secret_of;
@@ -35,43 +35,27 @@ impl<'c> Causes<'c> {
         let tried =
             plan.groups.iter().map(|group| (group.rule.policy, group.rule.rule.path.as_str())).collect();
         let evidence = Evidence { change, rules, clients, log, tried };
-        let mut causes = Self {
-            change,
-            rules,
-            edits: change.objects.iter().map(|object| evidence.edit(object)).collect(),
-            evidence,
-        };
+        let edits = change.objects.iter().map(|object| evidence.edit(object)).collect();
+        let mut causes = Self { change, rules, edits, evidence };
         // Without an entity, a template has no value to be tried with.
-        for client in clients
-            .iter()
-            .filter(|client| [rules.old, rules.new].iter().all(|side| client.entity_in(side).is_none()))
+        let sides = [rules.old, rules.new];
+        for client in
+            clients.iter().filter(|client| sides.iter().all(|side| client.entity_in(side).is_none()))
         {
-            let has_entity = clients
-                .iter()
-                .any(|other| other.role.is_some() && other.role == client.role && other.entity.is_some());
-            for policy in (&client.policies_in(rules.old) ^ &client.policies_in(rules.new))
-                .iter()
-                .filter(|_| !has_entity)
-            {
-                let is_templated = [rules.old, rules.new]
-                    .iter()
-                    .filter_map(|side| side.policies.get(policy))
-                    .flat_map(|it| &it.rules)
-                    .any(|rule| rule.is_templated());
+            let has_same_role = |other: &Client| other.role.is_some() && other.role == client.role;
+            if clients.iter().any(|other| has_same_role(other) && other.entity.is_some()) {
+                continue;
+            }
+            let [before, after] = sides.map(|side| client.policies_in(side));
+            for policy in before.symmetric_difference(&after) {
+                let is_templated =
+                    sides.iter().flat_map(|side| side.rules_of(policy)).any(Rule::is_templated);
                 if let Some(at) = causes.giver(client, policy).filter(|_| is_templated && !is_default(policy))
                 {
                     let reason = Phrase::new("The templates of the policy % could not be tried", &[policy]);
-                    let is_held = client.policies_in(rules.old).contains(policy);
-                    let denies = rules
-                        .new
-                        .policies
-                        .get(policy)
-                        .is_some_and(|new| new.rules.iter().any(|rule| rule.grants("deny")));
-                    let kind = if (is_held || denies) && !client.is_newcomer(rules.old) {
-                        Undecided
-                    } else {
-                        MayGain
-                    };
+                    let denies = rules.new.rules_of(policy).iter().any(|rule| rule.grants("deny"));
+                    let may_lose = (before.contains(policy) || denies) && !client.is_newcomer(rules.old);
+                    let kind = if may_lose { Undecided } else { MayGain };
                     causes.edits[at].impacts.push(Impact::new(kind, reason).fallback());
                 }
             }
@@ -158,12 +142,10 @@ impl<'c> Causes<'c> {
         let sides = [self.rules.old, self.rules.new];
         let held = sides.map(|side| client.policies_in(side));
         let mut covering = self.rules.held_by(client);
-        covering
-            .retain(|rule| covers(&rule.pattern, path) || covers(&rule.pattern, path.trim_end_matches('/')));
+        covering.retain(|rule| rule.covers(path));
         covering.sort_by_key(|rule| std::cmp::Reverse(rule.pattern.len()));
         covering.iter().find_map(|rule| {
-            let has_rule = sides
-                .map(|side| side.policies.get(rule.policy).is_some_and(|it| it.rules.contains(rule.rule)));
+            let has_rule = sides.map(|side| side.rules_of(rule.policy).contains(rule.rule));
             match held.each_ref().map(|held| held.contains(rule.policy)) {
                 [true, true] if has_rule[0] == has_rule[1] => None,
                 [true, true] => self
@@ -206,11 +188,7 @@ impl<'c> Causes<'c> {
     fn is_entity_of(&self, object: &Object, client: &Client) -> bool {
         let Subject::Entity(id) = &object.subject else { return false };
         let is_same = |(pristine, side): (&Survey, &Survey)| {
-            pristine
-                .entities
-                .get(id)
-                .zip(client.entity_in(side))
-                .is_some_and(|(one, other)| one.name == other.name)
+            client.entity_in(side).is_some_and(|entity| pristine.entity_name(id) == Some(&entity.name))
         };
         self.change.surveys.iter().zip([self.rules.old, self.rules.new]).any(is_same)
     }
@@ -227,9 +205,4 @@ impl<'c> Causes<'c> {
         let logged_days = self.evidence.log.map_or(0, LoggedUse::days);
         facts.change = Some(ChangeFacts { entries: self.change.entries, edits: self.edits, logged_days });
     }
-}
-
-/// The name has its namespace before it.
-fn is_default(policy: &str) -> bool {
-    policy.rsplit('/').next() == Some("default")
 }

@@ -7,6 +7,7 @@ use super::losses::{REPLAYED, removal};
 use super::object::{Object, Subject};
 use super::settings::{Setting, checksum, differing};
 use super::store::Change;
+use crate::json::members;
 use crate::replay::client_identity::Client;
 use crate::replay::networks::Networks;
 use crate::replay::policy_parser::Rule;
@@ -249,11 +250,7 @@ impl Evidence<'_> {
     }
 
     fn policy(&self, name: &str, object: &Object, edit: &mut Edit) {
-        let [old, new] = self
-            .change
-            .surveys
-            .each_ref()
-            .map(|survey| survey.policies.get(name).map_or(&[][..], |it| &it.rules));
+        let [old, new] = self.change.surveys.each_ref().map(|survey| survey.rules_of(name));
         let changed: Vec<&Rule> =
             old.iter().chain(new).filter(|rule| old.contains(rule) != new.contains(rule)).collect();
         let is_held = self.clients.iter().any(|client| {
@@ -339,33 +336,24 @@ impl Evidence<'_> {
             _ => ("group", None),
         };
         let named = |id: &String| {
-            let name = |side: &Survey| {
-                side.entities
-                    .get(id)
-                    .map(|it| it.name.clone())
-                    .or(side.groups.get(id).map(|it| it.name.clone()))
-            };
+            let name =
+                |side: &Survey| side.entity_name(id).or_else(|| Some(&side.groups.get(id)?.name)).cloned();
             self.change.surveys.iter().find_map(name).unwrap_or(id.clone())
         };
         let mut sides = object.returned.clone();
         for (side, stored) in sides.iter_mut().zip(&object.stored).filter(|(side, _)| side.is_object()) {
             side["mfa_secrets"] = stored["mfa_secrets"].clone();
             // A role id is half of a credential.
-            let login = |alias: &Value| match alias["mount_type"] == "approle" {
-                true => {
-                    format!("{} at {}", text(&alias["metadata"]["role_name"]), text(&alias["mount_path"]))
-                }
-                false => format!("{} at {}", text(&alias["name"]), text(&alias["mount_path"])),
+            let login = |alias: &Value| {
+                let is_approle = alias["mount_type"] == "approle";
+                let name = if is_approle { &alias["metadata"]["role_name"] } else { &alias["name"] };
+                format!("{} at {}", text(name), text(&alias["mount_path"]))
             };
             let aliases: Vec<Value> =
                 side["aliases"].as_array().cloned().unwrap_or(vec![side["alias"].clone()]);
             let aliases = aliases.iter().filter(|alias| alias["name"].is_string());
-            side["alias_metadata"] = aliases
-                .clone()
-                .map(|it| &it["custom_metadata"])
-                .filter(|it| it.as_object().is_some_and(|fields| !fields.is_empty()))
-                .cloned()
-                .collect();
+            let metadata = aliases.clone().map(|alias| alias["custom_metadata"].clone());
+            side["alias_metadata"] = metadata.filter(|fields| members(fields).next().is_some()).collect();
             (side["aliases"], side["alias"]) = (aliases.map(login).collect(), json!(null));
         }
         let (mut titles, settings) = (Vec::new(), differing(&sides));
@@ -464,15 +452,7 @@ impl Evidence<'_> {
                 | "last_updated_by"
                 | "created_by"
                 | "current_metadata_version" => continue,
-                "versions"
-                    if before
-                        .as_object()
-                        .into_iter()
-                        .flatten()
-                        .all(|(version, was)| after[version] == *was) =>
-                {
-                    continue;
-                }
+                "versions" if members(before).all(|(version, was)| after[version] == *was) => continue,
                 "versions" => match readers(true) {
                     Some(readers) if !readers.is_empty() => {
                         Impact::new(Lost, "A version is gone, and these read it by version")
@@ -551,8 +531,7 @@ fn is_same_shape(old: &Value, new: &Value) -> bool {
 }
 
 fn is_version_back(before: &Value, after: &Value) -> bool {
-    let mut versions = before.as_object().into_iter().flatten();
-    versions.any(|(version, was)| was["deletion_time"] != "" && after[version]["deletion_time"] == "")
+    members(before).any(|(version, was)| was["deletion_time"] != "" && after[version]["deletion_time"] == "")
 }
 
 /// Servers write the year 1 for never.

@@ -72,15 +72,12 @@ impl Lifetime {
 
     /// `role` is the path of the role whose tokens get the lifetime `new`.
     pub fn impact(self, new: Self, role: &str, log: Option<&LoggedUse>) -> Impact {
+        let is_shorter = new.ttl < self.ttl || new.max < self.max || new.uses < self.uses;
         match log {
-            _ if new.ttl < self.ttl || new.max < self.max || new.uses < self.uses => log.map_or_else(
-                || {
-                    Impact::new(
-                        Undecided,
-                        "Tokens end earlier, and only --audit-log shows how long they are used",
-                    )
-                },
-                |log| log.shorter_lifetime(self, new, role),
+            Some(log) if is_shorter => log.shorter_lifetime(self, new, role),
+            None if is_shorter => Impact::new(
+                Undecided,
+                "Tokens end earlier, and only --audit-log shows how long they are used",
             ),
             _ if new.max == u64::MAX && self.max < u64::MAX => {
                 Impact::new(Gained, "Its tokens can be renewed for ever")

@@ -87,14 +87,11 @@ impl Evidence<'_> {
 
     /// Whether the log has a login of everybody who uses the role, and the copy knows as whom.
     pub(super) fn knows_all_logins(&self, role: &String) -> bool {
-        let own = || {
-            self.log
-                .into_iter()
-                .flat_map(LoggedUse::successes)
-                .filter(|used| used.role.as_ref() == Some(role))
-        };
-        let known: BTreeSet<_> = own().filter(|used| used.alias.is_some()).map(|used| &used.entity).collect();
-        own().all(|used| known.contains(&used.entity))
+        let successes = self.log.into_iter().flat_map(LoggedUse::successes);
+        let uses = Vec::from_iter(successes.filter(|used| used.role.as_ref() == Some(role)));
+        let known: BTreeSet<_> =
+            uses.iter().filter(|used| used.alias.is_some()).map(|used| &used.entity).collect();
+        uses.iter().all(|used| known.contains(&used.entity))
     }
 
     /// Whether the new `max_ttl` of a role is lower, and still covers what each logged request asks for.

@@ -1,9 +1,9 @@
 //! The settings in which two sides of an object differ, what of them may be shown, and what their names tell.
 
 use crate::replay::request::{strings, text};
-use ring::digest::{SHA256, digest};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_cluster::machine::Sha256;
 use vaultquake_input::is_token;
 use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Undecided};
 use vaultquake_model::{Impact, SettingChange, SettingValue, fits_glob, is_restriction, lifetime_words};
@@ -67,10 +67,7 @@ pub fn differing(sides: &[Value; 2]) -> Vec<Setting> {
 /// Without what is empty, because a newer server writes more fields.
 fn flattened(object: &Value) -> BTreeMap<String, Value> {
     let Some(fields) = object.as_object() else {
-        return Some(("content".to_owned(), object.clone()))
-            .filter(|_| !object.is_null())
-            .into_iter()
-            .collect();
+        return BTreeMap::from_iter((!object.is_null()).then(|| ("content".to_owned(), object.clone())));
     };
     let mut flat = BTreeMap::new();
     for (name, value) in fields {
@@ -114,9 +111,7 @@ fn is_duration(name: &str) -> bool {
 
 /// Tells apart texts that are no secret, but too long to show.
 pub fn checksum(text: &str) -> String {
-    digest(&SHA256, text.as_bytes()).as_ref()[..6]
-        .iter()
-        .fold("checksum ".to_owned(), |text, byte| format!("{text}{byte:02x}"))
+    format!("checksum {}", &Sha256::of(text)[..12])
 }
 
 /// In code, any literal but a placeholder or a common host may be a secret.

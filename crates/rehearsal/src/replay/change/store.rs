@@ -5,6 +5,7 @@ use crate::replay::audit_replay::hex_hmac;
 use crate::replay::compared_server::{Server, for_each};
 use crate::replay::read_access_config::{Mount, Survey, namespace_path};
 use crate::replay::request::{Operation, Request, text};
+use crate::snapshot::number;
 use crate::verdict::store_paths::SETTINGS;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ring::hmac;
@@ -118,13 +119,8 @@ impl Change {
                 other_texts.extend(templates.into_iter().map(|(_, template)| template));
             }
         }
-        Ok(Self {
-            objects,
-            surveys,
-            quotas: touched.quotas,
-            other_texts,
-            entries: touched.entries.len() as u64,
-        })
+        let TouchedStore { entries, quotas } = touched;
+        Ok(Self { objects, surveys, quotas, other_texts, entries: entries.len() as u64 })
     }
 }
 
@@ -150,12 +146,8 @@ fn parsed(bytes: Option<&[u8]>) -> Value {
 
 /// The fields of a protobuf message that have this number and a length, up to the first that cannot be read.
 fn protobuf(mut message: &[u8], wanted: u64) -> Vec<&[u8]> {
-    fn number(bytes: &mut &[u8]) -> Option<u64> {
-        let length = bytes.iter().take(10).position(|byte| *byte < 0x80)? + 1;
-        Some(bytes.split_off(..length)?.iter().rev().fold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f)))
-    }
     let mut found = Vec::new();
-    while let Some((tag, value)) = number(&mut message).zip(number(&mut message)) {
+    while let (Ok(tag), Ok(value)) = (number(&mut message), number(&mut message)) {
         match (tag & 7, message.split_at_checked(value as usize)) {
             (0, _) => {}
             (2, Some((field, rest))) => {
@@ -187,13 +179,9 @@ impl<'r> Reader<'r> {
     async fn read_approles(&mut self) {
         for side in [0, 1] {
             for role in self.surveys[side].roles.values().filter(|role| role.mount.plugin == "approle") {
-                let id = self
-                    .namespaces
-                    .iter()
-                    .filter(|(_, (path, _))| *path == role.mount.namespace)
-                    .map(|(id, _)| id);
+                let ids = self.namespaces.keys().filter(|id| self.namespaces[*id].0 == role.mount.namespace);
                 let prefix =
-                    id.max_by_key(|id| id.len()).map_or_else(String::new, |id| format!("namespaces/{id}/"));
+                    ids.max_by_key(|id| id.len()).map_or_else(String::new, |id| format!("namespaces/{id}/"));
                 let key = format!("{prefix}auth/{}/role/{}", role.mount.uuid, role.name);
                 let stored = parsed(raw(self.servers[side], &key).await.as_deref());
                 let key = hmac::Key::new(hmac::HMAC_SHA256, text(&stored["hmac_key"]).as_bytes());
@@ -295,12 +283,8 @@ impl<'r> Reader<'r> {
         } else if key.starts_with("sys/token/parent/") {
             owners.push(last);
         } else if key.starts_with("sys/expire/token/") {
-            owners.extend(
-                values
-                    .iter()
-                    .flatten()
-                    .map(|lease| format!("sys/expire/id/{}", String::from_utf8_lossy(lease))),
-            );
+            let leases = values.iter().flatten().map(|lease| String::from_utf8_lossy(lease));
+            owners.extend(leases.map(|lease| format!("sys/expire/id/{lease}")));
         } else if let Some(lease) = key.strip_prefix("sys/expire/id/").filter(|_| either.is_object()) {
             let folder = lease.rsplit_once('/').map_or(lease, |(folder, _)| folder);
             unknown = object(Subject::Lease, format!("{namespace}{folder}"));
@@ -400,15 +384,8 @@ impl<'r> Reader<'r> {
             };
             let (path, exists) =
                 (path.trim_end_matches('/').to_owned(), stored.each_ref().map(Value::is_object));
-            let object = Object {
-                subject,
-                path,
-                entries: table.entries.clone(),
-                exists,
-                returned: stored.clone(),
-                stored,
-            };
-            self.insert((*uuid).to_owned(), object);
+            let (entries, returned) = (table.entries.clone(), stored.clone());
+            self.insert((*uuid).to_owned(), Object { subject, path, entries, exists, stored, returned });
         }
         if changed.is_empty() {
             self.parts.push((Vec::new(), Object { subject: REWRITTEN, ..table }));

@@ -4,6 +4,7 @@ pub mod pki;
 mod ssh;
 mod transit;
 
+use crate::json::members;
 use crate::replay::compared_server::{Server, for_each};
 use crate::replay::policy_parser::{covers, literal_prefix};
 use crate::replay::read_access_config::{Mount, Survey};
@@ -60,11 +61,8 @@ impl Objects {
             OF_THE_SERVER.iter().for_each(|path| objects.add_path(format!("{namespace}{path}")));
         }
         for (name, policy) in &survey.policies {
-            objects.add_path(format!(
-                "{}sys/policies/acl/{}",
-                policy.namespace,
-                &name[policy.namespace.len()..]
-            ));
+            let (namespace, name) = name.split_at(policy.namespace.len());
+            objects.add_path(format!("{namespace}sys/policies/acl/{name}"));
         }
         survey.roles.keys().for_each(|path| objects.add_path(path.clone()));
         objects
@@ -80,6 +78,10 @@ impl Objects {
             self.names.extend(values.flat_map(spellings).filter(|name| name.len() < 100));
         }
         self.paths.entry(request.path.clone()).or_default().push(request);
+    }
+
+    fn add_all(&mut self, requests: impl IntoIterator<Item = Request>) {
+        requests.into_iter().for_each(|request| self.add(request));
     }
 
     pub fn exists(&self, path: &str) -> bool {
@@ -181,12 +183,7 @@ pub(super) fn kind_of<'p>(path: &'p str, survey: &Survey) -> &'p str {
 }
 
 pub fn is_templated(request: &Request) -> bool {
-    request
-        .body
-        .as_object()
-        .into_iter()
-        .flatten()
-        .any(|(_, value)| value.as_str().is_some_and(|text| text.contains("{{")))
+    members(&request.body).any(|(_, value)| value.as_str().is_some_and(|text| text.contains("{{")))
 }
 
 /// One mount, while its objects are found.
@@ -209,9 +206,7 @@ impl Engine<'_> {
         for (name, settings) in &found {
             self.objects.add_path(format!("{folder}/{name}"));
             self.objects.names.insert(name.clone());
-            self.objects
-                .names
-                .extend(settings.as_object().into_iter().flatten().flat_map(|(_, value)| spellings(value)));
+            self.objects.names.extend(members(settings).flat_map(|(_, value)| spellings(value)));
         }
         found
     }
@@ -232,7 +227,7 @@ impl Engine<'_> {
             let check = Request { before: Some(Box::new(read.clone())), ..check };
             let pasted =
                 check.habit("with a space after the code", json!({ "code": format!("{FROM_BEFORE} ") }));
-            [read, check, pasted].into_iter().for_each(|request| self.objects.add(request));
+            self.objects.add_all([read, check, pasted]);
         }
     }
 
@@ -278,7 +273,7 @@ impl Engine<'_> {
                 let capitals = json!({ "policies": [denied.to_uppercase()] });
                 others.push(create.varied("with a disallowed policy in capitals", capitals));
             }
-            [create].into_iter().chain(others).for_each(|request| self.objects.add(request));
+            self.objects.add_all([create].into_iter().chain(others));
         }
     }
 }

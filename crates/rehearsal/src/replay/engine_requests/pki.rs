@@ -23,27 +23,20 @@ pub(super) async fn find(engine: &mut Engine<'_>) {
         let common_name = names.first().cloned().unwrap_or_else(|| format!("{MADE_UP}.invalid"));
         let body = json!({ "common_name": common_name });
         let issue = Request::using(Operation::Update, engine.path(&format!("issue/{name}")), body);
-        let mut uses = Vec::new();
-        // Such a role only signs.
-        if role["key_type"] != "any" {
-            uses.push(issue.clone());
+        let only_signs = role["key_type"] == "any";
+        if !only_signs {
+            engine.objects.add(issue.clone());
         }
-        if let Some(key) = keys
-            .for_role(engine.server, &engine.mount.path, &role)
-            .await
-            .filter(|_| !common_name.contains("{{"))
-        {
-            uses.extend(signing(&engine.mount.path, &name, &common_name, key));
+        let key = keys.for_role(engine.server, &engine.mount.path, &role).await;
+        if let Some(key) = key.filter(|_| !common_name.contains("{{")) {
+            engine.objects.add_all(signing(&engine.mount.path, &name, &common_name, key));
         }
-        if role["key_type"] != "any" {
-            uses.extend(limits(&issue, &role, &names));
+        if !only_signs {
+            engine.objects.add_all(limits(&issue, &role, &names));
         }
-        uses.into_iter().for_each(|request| engine.objects.add(request));
     }
     if let Some(key) = keys.for_role(engine.server, &engine.mount.path, &json!({ "key_type": "any" })).await {
-        authorities(engine.path("root/sign-intermediate"), key)
-            .into_iter()
-            .for_each(|request| engine.objects.add(request));
+        engine.objects.add_all(authorities(engine.path("root/sign-intermediate"), key));
     }
     for path in ["ca/pem", "ca_chain", "crl/pem", "cert/ca"] {
         engine.objects.add(Request::bare(Operation::Read, engine.path(path)));
@@ -168,8 +161,9 @@ async fn generate(server: &Server, mount: &str, mut kind: Value) -> Option<KeyPa
 }
 
 async fn read_subjects(engine: &mut Engine<'_>) {
-    let serials = engine.server.list(&engine.path("certs")).await.unwrap_or_default();
-    let names = for_each(serials.iter().take(CERTIFICATES_MAX), async |serial| {
+    let mut serials = engine.server.list(&engine.path("certs")).await.unwrap_or_default();
+    serials.truncate(CERTIFICATES_MAX);
+    let names = for_each(&serials, async |serial| {
         let read = engine.server.read(&engine.path(&format!("cert/{serial}"))).await?;
         let (_, pem) = parse_x509_pem(read["certificate"].as_str()?.as_bytes()).ok()?;
         let certificate = pem.parse_x509().ok()?;
@@ -185,8 +179,5 @@ async fn read_subjects(engine: &mut Engine<'_>) {
         Some(common.chain(others).map(str::to_owned).collect::<Vec<_>>())
     });
     let names = names.await;
-    engine
-        .objects
-        .names
-        .extend(names.into_iter().flatten().flatten().chain(serials.into_iter().take(CERTIFICATES_MAX)));
+    engine.objects.names.extend(names.into_iter().flatten().flatten().chain(serials));
 }

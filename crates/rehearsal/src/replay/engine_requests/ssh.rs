@@ -18,7 +18,7 @@ pub(super) async fn find(engine: &mut Engine<'_>) {
             Some("ca") => certificates(&engine.mount.path, &name, &role, &key),
             _ => passwords(engine.path(&format!("creds/{name}")), &role),
         };
-        uses.into_iter().for_each(|request| engine.objects.add(request));
+        engine.objects.add_all(uses);
     }
     engine.objects.add(Request::bare(Operation::Read, engine.path("public_key")));
 }
@@ -66,15 +66,12 @@ fn certificates(mount: &str, name: &str, role: &Value, key: &str) -> Vec<Request
 
 fn passwords(path: String, role: &Value) -> Vec<Request> {
     let network = strings(&role["cidr_list"]).first().and_then(|cidr| cidr.parse::<IpNet>().ok());
-    let address = network.and_then(|network| network.hosts().next()).map(|address| address.to_string());
-    let create = Request::using(
-        Operation::Update,
-        path,
-        json!({ "ip": address.as_deref().unwrap_or(FOREIGN_ADDRESS) }),
-    );
-    let others = [
+    let address = network.and_then(|network| network.hosts().next());
+    let ip = address.map_or(FOREIGN_ADDRESS.to_owned(), |address| address.to_string());
+    let create = Request::using(Operation::Update, path, json!({ "ip": ip }));
+    vec![
+        create.clone(),
         create.varied("for a foreign address", json!({ "ip": FOREIGN_ADDRESS })),
         create.varied("for a user that is not allowed", json!({ "username": MADE_UP })),
-    ];
-    [create].into_iter().chain(others).collect()
+    ]
 }

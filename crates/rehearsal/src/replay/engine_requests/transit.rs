@@ -12,7 +12,7 @@ const OTHER_INPUT: &str = "YW5vdGhlciBpbnB1dA==";
 pub(super) async fn find(engine: &mut Engine<'_>) {
     let keys = engine.settings("keys").await;
     let uses = for_each(&keys, |(name, key)| uses(engine.server, &engine.mount.path, name, key)).await;
-    uses.into_iter().flatten().for_each(|request| engine.objects.add(request));
+    engine.objects.add_all(uses.into_iter().flatten());
 }
 
 async fn uses(server: &Server, mount: &str, name: &str, key: &Value) -> Vec<Request> {
@@ -51,12 +51,8 @@ async fn uses(server: &Server, mount: &str, name: &str, key: &Value) -> Vec<Requ
             }
         }
         let batch = encrypt.varied("as a batch", json!({ "plaintext": null, "batch_input": [encrypt.body] }));
-        uses.extend([
-            encrypt,
-            batch,
-            request("datakey/plaintext", json!({})),
-            request("datakey/wrapped", json!({})),
-        ]);
+        uses.extend([encrypt, batch]);
+        uses.extend(["datakey/plaintext", "datakey/wrapped"].map(|action| request(action, json!({}))));
     }
     let proofs = [("sign", "signature"), ("hmac", "hmac")];
     for (action, field) in

@@ -6,6 +6,7 @@
 mod certificate;
 mod jwt;
 
+use crate::json::members;
 use crate::replay::audit_replay::{Logged, Sender};
 use crate::replay::compared_server::{Server, for_each};
 use crate::replay::networks::Networks;
@@ -67,21 +68,16 @@ impl Logins {
             let logins = for_each(&roles, async |role| made.logins(role, config.as_ref()?).await).await;
             for (role, logins) in roles.iter().zip(logins) {
                 match logins {
-                    Some(logins) => drop(
-                        of_role
-                            .insert(role.path.clone(), from_bound_network(role, with_renewal(role, logins))),
-                    ),
+                    Some(mut logins) => {
+                        logins.push(renewal(role, &logins[0]));
+                        of_role.insert(role.path.clone(), from_bound_network(role, logins));
+                    }
                     None => survey.note(Gap::NoCredential, &role.path),
                 }
             }
         }
-        Ok(Self {
-            of_role,
-            trust: made.trust.into_inner(),
-            kubernetes: made.kubernetes,
-            authority: made.authority,
-            as_logged: BTreeMap::new(),
-        })
+        let Credentials { trust, kubernetes, authority, .. } = made;
+        Ok(Self { of_role, trust: trust.into_inner(), kubernetes, authority, as_logged: BTreeMap::new() })
     }
 
     pub fn add_logged(&mut self, log: &[Logged], survey: &Survey) {
@@ -166,13 +162,11 @@ impl Logins {
 
 /// The settings with ours in place of their own. Servers reset what a write leaves out.
 fn with_trust(settings: &Value, ours: &Value) -> Value {
-    let kept = settings.as_object().into_iter().flatten().filter(|(name, value)| {
+    let kept = members(settings).filter(|(name, value)| {
         !value.is_null()
             && (!ours["certificate"].is_null() || ["bound_issuer", "default_role"].contains(&name.as_str()))
     });
-    kept.chain(ours.as_object().into_iter().flatten())
-        .map(|(name, value)| (name.clone(), value.clone()))
-        .collect()
+    kept.chain(members(ours)).map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
 /// Users with settings that no other has come first.
@@ -207,12 +201,6 @@ fn from_bound_network(role: &Role, mut logins: Vec<Request>) -> Vec<Request> {
     send_from(&mut logins, inside);
     let outside = logins[0].varied("from another network", Value::Null);
     logins.push(Request { forwarded_for: Some(FOREIGN_ADDRESS), ..outside });
-    logins
-}
-
-/// Adds the renewal of the token that the right login gives.
-fn with_renewal(role: &Role, mut logins: Vec<Request>) -> Vec<Request> {
-    logins.push(renewal(role, &logins[0]));
     logins
 }
 
