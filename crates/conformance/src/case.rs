@@ -95,10 +95,6 @@ impl Cases {
             last.company = Concurrency::Alone;
         }
     }
-
-    pub(super) fn into_cases(self) -> Vec<Case> {
-        self.cases
-    }
 }
 
 /// The cases whose id contains one of the words. Without words, all cases.

@@ -4,8 +4,8 @@ use crate::case::Concurrency;
 use crate::case_error::outcome;
 use crate::response_mutation::Recorder;
 use crate::{Case, CaseContext, CaseError, Checked, Divergences, ServerUnderTest};
-use futures_util::StreamExt;
-use futures_util::stream::FuturesUnordered;
+use futures_util::future::join_all;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
@@ -40,6 +40,7 @@ pub async fn run(
 ) -> Vec<CaseResult> {
     let places = Semaphore::new(limits.at_once.max(1));
     let one = async |case: &Case| {
+        let _place = places.acquire().await;
         // A case that runs alone may change the leader on purpose.
         let leadership = match case.company {
             Concurrency::Alone => None,
@@ -72,27 +73,20 @@ pub async fn run(
         finished(&result);
         result
     };
+    for_each_case(cases, |index| one(&cases[index])).await
+}
+
+/// Calls `one` with the index of each case: side by side, and then one at a time for those that run alone.
+/// The results are in the order of the cases.
+pub(super) async fn for_each_case<F: Future>(cases: &[Case], one: impl Fn(usize) -> F) -> Vec<F::Output> {
     let (alone, beside): (Vec<_>, Vec<_>) =
-        cases.iter().enumerate().partition(|(_, case)| case.company == Concurrency::Alone);
-    let mut running: FuturesUnordered<_> = beside
-        .into_iter()
-        .map(|(index, case)| {
-            let (places, one) = (&places, &one);
-            async move {
-                let _place = places.acquire().await;
-                (index, one(case).await)
-            }
-        })
-        .collect();
-    let mut results = Vec::new();
-    while let Some(result) = running.next().await {
-        results.push(result);
+        (0..cases.len()).partition(|&index| cases[index].company == Concurrency::Alone);
+    let ended = join_all(beside.iter().copied().map(&one)).await;
+    let mut results = BTreeMap::from_iter(beside.into_iter().zip(ended));
+    for index in alone {
+        results.insert(index, one(index).await);
     }
-    for (index, case) in alone {
-        results.push((index, one(case).await));
-    }
-    results.sort_by_key(|(index, _)| *index);
-    results.into_iter().map(|(_, result)| result).collect()
+    results.into_values().collect()
 }
 
 /// Runs one case and removes what it created. A panic or a timeout is an error of the harness, not of the

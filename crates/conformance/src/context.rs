@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, Exchange};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::bootstrap::CreatedResource;
-use vaultquake_cluster::services::{Database, Kubernetes, TempDatabase};
+use vaultquake_cluster::services::{AwsKms, Database, Kubernetes, TempDatabase};
 
 /// A case's access to one node with one token. It is cheap to clone. `as_token`, `standby` and `of` return
 /// access with another token or to another server.
@@ -188,6 +188,11 @@ impl CaseContext {
         }
     }
 
+    /// Reads `path` until the response has this status.
+    pub(crate) async fn wait_for_status(&self, path: &str, status: u16, within: Duration) -> Checked {
+        self.eventually(within, || async { self.get(path).await?.is(status).map(drop) }).await
+    }
+
     /// Mounts a secrets engine under a name of this case, and returns the mount's path.
     pub async fn mount(&self, what: &str, engine: &str, more: Value) -> Checked<String> {
         let path = self.name(what);
@@ -229,6 +234,11 @@ impl CaseContext {
         Ok(name)
     }
 
+    /// Like `policy`, for one that only allows reading `path`.
+    pub(crate) async fn read_policy(&self, what: &str, path: &str) -> Checked<String> {
+        self.policy(what, &format!("path \"{path}\" {{\n  capabilities = [\"read\"]\n}}\n")).await
+    }
+
     /// Creates a token with only these policies and a TTL of one hour.
     pub async fn token(&self, policies: &[&str]) -> Checked<String> {
         let body = json!({ "policies": policies, "ttl": "1h", "no_default_policy": true });
@@ -246,9 +256,14 @@ impl CaseContext {
         Self { recorder: Arc::default(), ..self.clone() }
     }
 
-    /// The PostgreSQL that all cases share.
+    /// The PostgreSQL that all cases share. The first case that needs it starts it.
     pub async fn database(&self) -> Checked<Arc<Database>> {
-        self.subject.database().await
+        let subject = &self.subject;
+        let started = subject.database.get_or_init(|| async {
+            let database = Database::start(subject.installation()?, &subject.private, subject.gateway).await;
+            database.map(Arc::new).map_err(|error| CaseError::NotJudged(error.to_string()))
+        });
+        started.await.clone()
     }
 
     /// Creates a database for this case in the shared PostgreSQL, with an owner and a table.
@@ -261,7 +276,9 @@ impl CaseContext {
 
     /// Starts a PostgreSQL for this case, for tests that would disturb others.
     pub async fn own_database(&self) -> Checked<Arc<Database>> {
-        let database = Arc::new(self.subject.own_database(&self.folder()?).await?);
+        let folder = self.folder()?;
+        let database = Database::start(self.subject.installation()?, &folder, self.subject.gateway).await;
+        let database = Arc::new(database.map_err(CaseError::broken)?);
         let kept = database.clone();
         self.afterwards(async move { drop(kept) });
         Ok(database)
@@ -274,7 +291,11 @@ impl CaseContext {
 
     /// The Kubernetes API that all cases share. It has service accounts and reviews their tokens.
     pub async fn kubernetes(&self) -> Checked<Arc<Kubernetes>> {
-        self.subject.kubernetes().await
+        if self.subject.cluster.is_none() {
+            return Err(CaseError::NotJudged("a Kubernetes API that the server can reach".to_owned()));
+        }
+        let start = || async { Kubernetes::start(self.subject.gateway).await.map(Arc::new) };
+        self.subject.kubernetes.get_or_init(start).await.clone().map_err(CaseError::Broken)
     }
 
     /// Runs `done` after the case has ended in any way and its mounts and policies are gone.
@@ -282,9 +303,13 @@ impl CaseContext {
         self.afterwards.lock().unwrap().push(Box::pin(done));
     }
 
-    /// The URL of the KMS that all cases share.
+    /// The URL of the KMS that all cases share, with the documents' key. The first case that needs it starts it.
     pub async fn kms(&self) -> Checked<String> {
-        self.subject.kms().await.map(|kms| format!("http://{}", kms.address()))
+        let started = self.subject.kms.get_or_init(|| async {
+            let kms = AwsKms::start(&self.subject.private).await;
+            kms.map(Arc::new).map_err(|error| CaseError::NotJudged(error.to_string()))
+        });
+        started.await.clone().map(|kms| format!("http://{}", kms.address()))
     }
 
     /// The CA of the cluster's certificates, if Vaultquake started the cluster.
@@ -294,13 +319,14 @@ impl CaseContext {
 
     /// A private folder for this case.
     pub fn folder(&self) -> Checked<PathBuf> {
-        let folder = self.subject.private().join("cases").join(self.name.trim_end_matches('-'));
+        let folder = self.subject.private.join("cases").join(self.name.trim_end_matches('-'));
         std::fs::create_dir_all(&folder).map_err(CaseError::broken)?;
         Ok(folder)
     }
 
+    /// Writes it to the list on disk before it is created, so that it is removed whatever happens.
     fn about_to_make(&self, made: CreatedResource) -> Checked {
-        self.subject.about_to_make(&made)?;
+        self.subject.made.append(&made).map_err(CaseError::broken)?;
         self.made.lock().unwrap().push(made);
         Ok(())
     }

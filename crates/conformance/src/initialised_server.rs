@@ -1,6 +1,6 @@
 //! A standalone server with the keys from its initialisation.
 
-use crate::{CaseContext, Checked, StandaloneServer};
+use crate::{CaseContext, CaseError, Checked, SpareConfig, StandaloneServer, Storage};
 use serde_json::json;
 use std::time::Duration;
 
@@ -34,6 +34,31 @@ impl CaseContext {
         Ok(InitialisedServer { spare: spare.clone(), lab, keys, root_token, threshold })
     }
 
+    /// Sends unseal keys, as a preparation.
+    pub(crate) async fn send_keys(&self, keys: &[String]) -> Checked {
+        for key in keys {
+            self.quietly().put("sys/unseal", json!({ "key": key })).await?.is(200)?;
+        }
+        Ok(())
+    }
+
+    /// Starts and initialises a server for this case. It stays sealed.
+    pub(crate) async fn sealed(
+        &self,
+        storage: Storage,
+        shares: usize,
+        threshold: usize,
+    ) -> Checked<InitialisedServer> {
+        self.keyed(&self.spare(SpareConfig::new(storage)).await?, shares, threshold).await
+    }
+
+    /// Starts a Raft cluster of one node with one key for this case. Also returns access with its root token.
+    pub(crate) async fn raft_leader(&self) -> Checked<(InitialisedServer, CaseContext)> {
+        let keyed = self.sealed(Storage::Raft, 1, 1).await?;
+        let root = keyed.open().await?;
+        Ok((keyed, root))
+    }
+
     /// Initialises a standalone server that unseals itself, as a preparation, and waits until it is active.
     pub async fn self_unsealing(&self, spare: &StandaloneServer) -> Checked<InitialisedServer> {
         let lab = self.of(spare);
@@ -52,18 +77,20 @@ impl InitialisedServer {
     /// Unseals the server, as a preparation, waits until it is active, and returns access with its root
     /// token.
     pub async fn open(&self) -> Checked<CaseContext> {
-        let quiet = self.lab.quietly();
-        for key in self.keys.iter().take(self.threshold) {
-            quiet.put("sys/unseal", json!({ "key": key })).await?.is(200)?;
-        }
+        self.lab.send_keys(&self.keys[..self.threshold.min(self.keys.len())]).await?;
         self.is_active().await?;
         Ok(self.root())
     }
 
     /// Waits until the server is active, as a preparation.
     pub async fn is_active(&self) -> Checked {
-        let quiet = self.lab.quietly();
-        quiet.eventually(ACTIVE_WITHIN, || async { quiet.get("sys/health").await?.is(200).map(drop) }).await
+        self.lab.quietly().wait_for_status("sys/health", 200, ACTIVE_WITHIN).await
+    }
+
+    /// Kills the server and starts it again.
+    pub(crate) async fn restart(&self) -> Checked {
+        self.spare.kill();
+        self.spare.start().await.map_err(CaseError::Broken)
     }
 
     /// Access with the server's root token.

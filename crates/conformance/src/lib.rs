@@ -28,6 +28,7 @@ mod context;
 mod initialised_server;
 mod known_divergences;
 mod leadership;
+mod predicates;
 mod prove_cases_can_fail;
 mod response;
 mod response_mutation;

@@ -2,7 +2,7 @@
 //! then fail.
 
 use crate::case::Concurrency;
-use crate::case_runner::follow;
+use crate::case_runner::{follow, for_each_case};
 use crate::response_mutation::{Edit, Recorder};
 use crate::{Case, CaseError, Limits, ServerUnderTest};
 use futures_util::StreamExt;
@@ -30,44 +30,22 @@ pub async fn prove(
     finished: &(dyn Fn(&Proof) + Sync),
 ) -> Vec<Proof> {
     let places = Semaphore::new(limits.at_once.max(1));
-    let (alone, beside): (Vec<_>, Vec<_>) =
-        cases.iter().enumerate().partition(|(_, case)| case.company == Concurrency::Alone);
-    let mut running: FuturesUnordered<_> = beside
-        .into_iter()
-        .map(|(index, case)| {
-            let places = &places;
-            async move {
-                let proof = one(subject, case, places, limits).await;
-                finished(&proof);
-                (index, proof)
-            }
-        })
-        .collect();
-    let mut proofs = Vec::new();
-    while let Some(proof) = running.next().await {
-        proofs.push(proof);
-    }
-    // These cases would disturb each other, and even another run of themselves.
+    // Cases that run alone would disturb each other, and even another run of themselves.
     let only_place = Semaphore::new(1);
-    for (index, case) in alone {
-        let proof = match subject.may_disturb {
-            true => one(subject, case, &only_place, limits).await,
-            false => Proof {
-                case: case.id,
-                edits: 0,
-                missed: Vec::new(),
-                skipped: Some("the permission to disturb the server is missing".into()),
-            },
-        };
+    let prove_case = async |case: &Case| {
+        let places = if case.company == Concurrency::Alone { &only_place } else { &places };
+        let proof = one(subject, case, places, limits).await;
         finished(&proof);
-        proofs.push((index, proof));
-    }
-    proofs.sort_by_key(|(index, _)| *index);
-    proofs.into_iter().map(|(_, proof)| proof).collect()
+        proof
+    };
+    for_each_case(cases, |index| prove_case(&cases[index])).await
 }
 
 async fn one(subject: &Arc<ServerUnderTest>, case: &Case, places: &Semaphore, limits: Limits) -> Proof {
     let mut proof = Proof { case: case.id, edits: 0, missed: Vec::new(), skipped: None };
+    if case.company == Concurrency::Alone && !subject.may_disturb {
+        return Proof { skipped: Some("the permission to disturb the server is missing".into()), ..proof };
+    }
     let recorder = Arc::new(Recorder::default());
     {
         let _place = places.acquire().await;

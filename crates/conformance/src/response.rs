@@ -91,29 +91,22 @@ impl Response {
 
     /// Expects a list at `pointer` that contains this item.
     pub fn lists(&self, pointer: &str, item: &str) -> Checked<&Self> {
-        let found = self.items(pointer).any(|there| text_of(there) == item);
-        self.look(
-            CheckedPart::Item(pointer.into(), item.into()),
-            found,
-            format!("{pointer} lists `{item}`"),
-            &|| self.value_at(pointer),
-        )
+        let part = CheckedPart::Item(pointer.into(), item.into());
+        let documented = format!("{pointer} lists `{item}`");
+        self.look(part, self.is_listed(pointer, item), documented, &|| self.value_at(pointer))
     }
 
     /// Like `lists`, for an item that differs in each run, such as a serial number or a name that belongs to
     /// this case.
     pub fn lists_drawn(&self, pointer: &str, item: &str) -> Checked<&Self> {
-        let found = self.items(pointer).any(|there| text_of(there) == item);
-        self.field(pointer, found, &format!("lists `{item}`"))
+        self.field(pointer, self.is_listed(pointer, item), &format!("lists `{item}`"))
     }
 
     /// Expects that no list at `pointer` contains this item.
     pub fn does_not_list(&self, pointer: &str, item: &str) -> Checked<&Self> {
-        let found = !self.items(pointer).any(|there| text_of(there) == item);
+        let part = CheckedPart::NoItem(pointer.into(), item.into());
         let documented = format!("{pointer} does not list `{item}`");
-        self.look(CheckedPart::NoItem(pointer.into(), item.into()), found, documented, &|| {
-            self.value_at(pointer)
-        })
+        self.look(part, !self.is_listed(pointer, item), documented, &|| self.value_at(pointer))
     }
 
     /// Expects an error text of the server that contains these words, in upper or lower case.
@@ -142,39 +135,26 @@ impl Response {
 
     /// Returns the text at `pointer`, for a later request.
     pub fn text(&self, pointer: &str) -> Checked<String> {
-        let text =
-            self.received.body.pointer(pointer).and_then(Value::as_str).filter(|text| !text.is_empty());
-        self.look(
-            CheckedPart::Field(pointer.into()),
-            text.is_some(),
-            format!("a string at {pointer}"),
-            &|| self.kind_at(pointer),
-        )?;
-        Ok(text.unwrap_or_default().to_owned())
+        self.extract(pointer, "a string", |value| {
+            value.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
+        })
     }
 
     /// Returns the number at `pointer`.
     pub fn number(&self, pointer: &str) -> Checked<f64> {
-        let number = self.received.body.pointer(pointer).and_then(Value::as_f64);
-        self.look(
-            CheckedPart::Field(pointer.into()),
-            number.is_some(),
-            format!("a number at {pointer}"),
-            &|| self.kind_at(pointer),
-        )?;
-        Ok(number.unwrap_or_default())
+        self.extract(pointer, "a number", Value::as_f64)
     }
 
     /// Returns the value at `pointer`, of any type.
     pub fn value(&self, pointer: &str) -> Checked<Value> {
-        let value = self.received.body.pointer(pointer).filter(|value| !value.is_null());
-        self.look(
-            CheckedPart::Field(pointer.into()),
-            value.is_some(),
-            format!("a value at {pointer}"),
-            &|| self.kind_at(pointer),
-        )?;
-        Ok(value.cloned().unwrap_or_default())
+        self.extract(pointer, "a value", |value| (!value.is_null()).then(|| value.clone()))
+    }
+
+    fn extract<T: Default>(&self, pointer: &str, kind: &str, read: fn(&Value) -> Option<T>) -> Checked<T> {
+        let value = self.received.body.pointer(pointer).and_then(read);
+        let part = CheckedPart::Field(pointer.into());
+        self.look(part, value.is_some(), format!("{kind} at {pointer}"), &|| self.kind_at(pointer))?;
+        Ok(value.unwrap_or_default())
     }
 
     /// For decisions of the harness, such as whether an engine exists. This is not an expectation of a
@@ -188,8 +168,9 @@ impl Response {
         errors.filter_map(Value::as_str).collect::<Vec<_>>().join("; ").replace(['\n', '\t'], " ")
     }
 
-    fn items(&self, pointer: &str) -> impl Iterator<Item = &Value> {
-        self.received.body.pointer(pointer).and_then(Value::as_array).into_iter().flatten()
+    fn is_listed(&self, pointer: &str, item: &str) -> bool {
+        let items = self.received.body.pointer(pointer).and_then(Value::as_array);
+        items.into_iter().flatten().any(|there| text_of(there) == item)
     }
 
     fn look(

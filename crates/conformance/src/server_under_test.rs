@@ -13,9 +13,7 @@ use tokio::sync::OnceCell;
 use vaultquake_client::{Client, Endpoint, wait_until};
 use vaultquake_cluster::backend::docker::DockerCluster;
 use vaultquake_cluster::backend::{Cluster, Credentials, LinkNeeds, Node};
-use vaultquake_cluster::bootstrap::{
-    self, BootstrapError, CreatedResource, Progress, ResourceLog, made_file, prefix_of,
-};
+use vaultquake_cluster::bootstrap::{self, BootstrapError, Progress, ResourceLog, made_file, prefix_of};
 use vaultquake_cluster::docker::Owner;
 use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
 use vaultquake_cluster::machine::ports::ReservedPort;
@@ -61,12 +59,13 @@ pub struct ServerUnderTest {
     pub(super) service: Option<Arc<ServiceUnderTest>>,
     /// For a cluster that Vaultquake started.
     access: Option<Credentials>,
-    database: OnceCell<Checked<Arc<Database>>>,
-    kubernetes: OnceCell<Result<Arc<Kubernetes>, String>>,
-    kms: OnceCell<Checked<Arc<AwsKms>>>,
+    pub(super) database: OnceCell<Checked<Arc<Database>>>,
+    pub(super) kubernetes: OnceCell<Result<Arc<Kubernetes>, String>>,
+    pub(super) kms: OnceCell<Checked<Arc<AwsKms>>>,
     prefix: String,
-    made: ResourceLog,
-    private: PathBuf,
+    pub(super) made: ResourceLog,
+    /// The private folder of this run.
+    pub(super) private: PathBuf,
     contexts: AtomicUsize,
     docker: Option<Arc<DockerCluster>>,
     /// Reserved until the servers are gone.
@@ -214,7 +213,7 @@ impl ServerUnderTest {
             clients: Vec::new(),
             cluster: None,
             ca_file: None,
-            spares: SpareServers::new(None, private.join("spares"), private.join("logs")),
+            spares: SpareServers::default(),
             postgres: Err("a cluster".to_owned()),
             gateway: None,
             service: None,
@@ -304,55 +303,12 @@ impl ServerUnderTest {
         format!("{}{}-", self.prefix, self.contexts.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// Writes it to the list on disk before it is created, so that it is removed whatever happens.
-    pub(super) fn about_to_make(&self, made: &CreatedResource) -> Checked {
-        self.made.append(made).map_err(CaseError::broken)
-    }
-
-    /// The private folder of this run.
-    pub(super) fn private(&self) -> &Path {
-        &self.private
-    }
-
-    /// The PostgreSQL for all cases. The first case that needs it starts it.
-    pub(super) async fn database(&self) -> Checked<Arc<Database>> {
-        let started = self.database.get_or_init(|| async {
-            let database = Database::start(self.installation()?, &self.private, self.gateway).await;
-            database.map(Arc::new).map_err(|error| CaseError::NotJudged(error.to_string()))
-        });
-        started.await.clone()
-    }
-
-    /// The part of the Kubernetes API that service account logins need, for all cases.
-    pub(super) async fn kubernetes(&self) -> Checked<Arc<Kubernetes>> {
-        if self.cluster.is_none() {
-            return Err(CaseError::NotJudged("a Kubernetes API that the server can reach".to_owned()));
-        }
-        let started =
-            self.kubernetes.get_or_init(|| async { Kubernetes::start(self.gateway).await.map(Arc::new) });
-        started.await.clone().map_err(CaseError::Broken)
-    }
-
-    /// A PostgreSQL for one case. It ends when it is dropped.
-    pub(super) async fn own_database(&self, folder: &Path) -> Checked<Database> {
-        Database::start(self.installation()?, folder, self.gateway).await.map_err(CaseError::broken)
-    }
-
-    fn installation(&self) -> Checked<&Installation> {
+    pub(super) fn installation(&self) -> Checked<&Installation> {
         let installation = self.postgres.as_ref().map_err(|why| CaseError::NotJudged(why.clone()))?;
         if self.cluster.is_none() {
             return Err(CaseError::NotJudged("a PostgreSQL that the server can reach".to_owned()));
         }
         Ok(installation)
-    }
-
-    /// The KMS for all cases, with the documents' key. The first case that needs it starts it.
-    pub(super) async fn kms(&self) -> Checked<Arc<AwsKms>> {
-        let started = self.kms.get_or_init(|| async {
-            let kms = AwsKms::start(&self.private).await;
-            kms.map(Arc::new).map_err(|error| CaseError::NotJudged(error.to_string()))
-        });
-        started.await.clone()
     }
 
     /// Stops everything that was started. On a server that already ran, removes everything with a name of

@@ -65,8 +65,10 @@ pub struct ServiceUnderTest {
     /// Held during an outage, so that there is only one at a time.
     pub(super) disturbing: Mutex<()>,
     /// Each happens once, when the first case needs it, and all cases use its record.
-    pub(super) outage: OnceCell<Result<Outage>>,
-    pub(super) leader_loss: OnceCell<Result<LeaderLoss>>,
+    /// That of the outage has the responses before, during and after it, by name.
+    pub(super) outage: OnceCell<Result<HashMap<&'static str, Received>>>,
+    /// The facts about the loss of the leader, without any values.
+    pub(super) leader_loss: OnceCell<Result<Value>>,
     // The order matters: fields are dropped from top to bottom, and the process needs the ones below it.
     process: Option<ChildProcess>,
     _redis: Option<Redis>,
@@ -247,14 +249,4 @@ impl ServiceUnderTest {
             CaseError::NotJudged("a cluster that may be stopped: use --config-service-command".into())
         })
     }
-}
-
-/// The responses before, during and after the outage, by name.
-pub struct Outage {
-    pub(super) answers: HashMap<&'static str, Received>,
-}
-
-/// The facts about the loss of the leader, without any values.
-pub struct LeaderLoss {
-    pub(super) facts: Value,
 }

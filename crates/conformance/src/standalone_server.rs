@@ -25,6 +25,7 @@ const LISTENS_WITHIN: Duration = Duration::from_secs(20);
 const CONNECTS_WITHIN: Duration = Duration::from_secs(45);
 const ASK_EVERY: Duration = Duration::from_millis(20);
 
+#[derive(Default)]
 pub(super) struct SpareServers {
     /// Absent if only an image or an address is known.
     binary: Option<PathBuf>,
@@ -84,14 +85,7 @@ pub struct StandaloneServer {
 
 impl SpareServers {
     pub fn new(binary: Option<PathBuf>, folder: PathBuf, logs: PathBuf) -> Self {
-        Self {
-            binary,
-            folder,
-            logs,
-            count: AtomicUsize::new(0),
-            running: Mutex::default(),
-            common: Mutex::default(),
-        }
+        Self { binary, folder, logs, ..Self::default() }
     }
 
     /// The server's program, which is also its command line client.

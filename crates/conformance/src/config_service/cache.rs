@@ -3,6 +3,7 @@
 use super::add;
 use super::concurrent_clients::{Writes, numbered, race};
 use super::service_client::{Service, value};
+use crate::predicates::integer_in;
 use crate::{Cases, Checked};
 use std::time::Duration;
 
@@ -37,9 +38,7 @@ pub fn register(cases: &mut Cases) {
         quiet.delete("api_key").await?.succeeds()?;
         service.in_redis(&canary).await?.has("/holds", false)?;
         let heard = service.heard(watch, &canary).await?;
-        heard.has("/sent", false)?.that("/bytes", "is above 0, so the recording worked", |bytes| {
-            bytes.as_u64().is_some_and(|bytes| bytes > 0)
-        })?;
+        heard.has("/sent", false)?.that("/bytes", "is above 0, so the recording worked", integer_in(1..))?;
         Ok(())
     });
     let meaning = "when a configuration becomes encrypted, Redis holds neither its old nor its new value";
@@ -90,13 +89,13 @@ pub fn register(cases: &mut Cases) {
         cases,
         "config-service/cache/no-old-value-among-readers",
         "under concurrent reads, no read that begins after an acknowledged update returns an older value",
-        |service| async move { among_readers(service, Writes::Updates).await },
+        |service| among_readers(service, Writes::Updates),
     );
     add(
         cases,
         "config-service/cache/nothing-deleted-comes-back-among-readers",
         "under concurrent reads, no read that begins after an acknowledged deletion returns the value",
-        |service| async move { among_readers(service, Writes::DeletionsAndCreations).await },
+        |service| among_readers(service, Writes::DeletionsAndCreations),
     );
 }
 
@@ -118,9 +117,7 @@ async fn among_readers(service: Service, writes: Writes) -> Checked {
     service.quietly().create("raced", &numbered(&canary, 1), false).await?.succeeds()?;
     let raced = race(&service, "raced", &canary, writes, READERS, ROUNDS).await?;
     let seen = service.ctx.seen("reads during writes", raced.facts());
-    seen.that("/reads", "is at least three per write", |reads| {
-        reads.as_u64().is_some_and(|reads| reads >= 3 * ROUNDS)
-    })?;
+    seen.that("/reads", "is at least three per write", integer_in(3 * ROUNDS..))?;
     seen.has("/acknowledged", ROUNDS)?.lacks("/old")?.lacks("/from_nowhere")?;
     Ok(())
 }

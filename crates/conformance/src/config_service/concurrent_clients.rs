@@ -4,8 +4,8 @@ use super::service_client::Service;
 use crate::{CaseError, Checked};
 use reqwest::Method;
 use serde_json::{Value, json};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The pause between two requests of a reader.
@@ -101,64 +101,59 @@ pub async fn race(
     readers: usize,
     rounds: u64,
 ) -> Checked<Traffic> {
-    let path = format!("/{key}?environment={}&service_name={}", service.environment, service.service_name);
-    let reads: Arc<Mutex<Vec<Read>>> = Arc::default();
+    let path = format!("/{key}?{}", service.owner());
     let is_over = Arc::new(AtomicBool::new(false));
     let reading: Vec<_> = (0..readers)
         .map(|_| {
             let (service, path, canary) = (service.clone(), path.clone(), canary.to_owned());
-            let (reads, is_over) = (reads.clone(), is_over.clone());
+            let is_over = is_over.clone();
             tokio::spawn(async move {
+                let mut reads = Vec::new();
                 while !is_over.load(Ordering::Relaxed) {
                     let began = Instant::now();
                     let response = service.under_test.ask(Method::GET, &path, None).await;
-                    let found = found_in(&response, &canary);
-                    reads.lock().unwrap_or_else(PoisonError::into_inner).push(Read { began, found });
+                    reads.push(Read { began, found: found_in(&response, &canary) });
                     tokio::time::sleep(READS_EVERY).await;
                 }
+                reads
             })
         })
         .collect();
-    let mut done = vec![Write {
-        began: Instant::now(),
+    let acknowledged = |began, became| Write {
+        began,
         ended: Instant::now(),
-        became: KeyState::Number(1),
+        became,
         is_encrypted: false,
         fate: Fate::Acknowledged,
         error: String::new(),
-    }];
+    };
+    let mut done = vec![acknowledged(Instant::now(), KeyState::Number(1))];
     let mut failed = None;
     for round in 0..rounds {
         let began = Instant::now();
-        let (became, error) = write(service, key, &path, canary, writes, round).await;
-        let fate = if error.is_empty() { Fate::Acknowledged } else { Fate::Unknown };
-        done.push(Write {
-            began,
-            ended: Instant::now(),
-            became,
-            is_encrypted: false,
-            fate,
-            error: error.clone(),
-        });
-        if fate == Fate::Unknown {
-            failed = Some(error);
-            break;
+        match write(service, key, &path, canary, writes, round).await {
+            Ok(became) => done.push(acknowledged(began, became)),
+            Err(error) => {
+                failed = Some(error);
+                break;
+            }
         }
         // Gives the readers time to see the result of the write.
         tokio::time::sleep(READS_EVERY * 4).await;
     }
     is_over.store(true, Ordering::Relaxed);
+    let mut reads = Vec::new();
     for reader in reading {
-        reader.await.map_err(CaseError::broken)?;
+        reads.extend(reader.await.map_err(CaseError::broken)?);
     }
-    let reads = std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner));
+    reads.sort_by_key(|read| read.began);
     match failed {
         None => Ok(Traffic { writes: done, reads }),
         Some(error) => Err(CaseError::differs("a write during reads is acknowledged", error)),
     }
 }
 
-/// Sends the write of one round. Returns what the key becomes, and why the write failed, which is empty if it succeeded.
+/// Sends the write of one round. Returns what the key becomes, or why the write failed.
 async fn write(
     service: &Service,
     key: &str,
@@ -166,7 +161,7 @@ async fn write(
     canary: &str,
     writes: Writes,
     round: u64,
-) -> (KeyState, String) {
+) -> Result<KeyState, String> {
     let (became, response) = match writes {
         Writes::DeletionsAndCreations if round.is_multiple_of(2) => {
             (KeyState::Gone, service.under_test.ask(Method::DELETE, path, None).await)
@@ -180,12 +175,10 @@ async fn write(
             (KeyState::Number(round + 2), service.under_test.ask(Method::PUT, path, Some(&body)).await)
         }
     };
-    let error = match response {
-        Ok((200..300, _)) => String::new(),
-        Ok((status, body)) => format!("status {status}: {body}"),
-        Err(why) => why,
-    };
-    (became, error)
+    match response? {
+        (200..300, _) => Ok(became),
+        (status, body) => Err(format!("status {status}: {body}")),
+    }
 }
 
 impl Traffic {

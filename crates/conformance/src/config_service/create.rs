@@ -2,6 +2,7 @@
 
 use super::add;
 use super::service_client::value;
+use crate::predicates::is_time;
 use crate::{Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -106,9 +107,7 @@ pub fn register(cases: &mut Cases) {
 /// Expects both times, in the document's format.
 pub fn has_times(response: &Response) -> Checked {
     for time in ["/created_at", "/updated_at"] {
-        response.that(time, "is a time like 2024-01-01T00:00:00Z", |value| {
-            value.as_str().is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok())
-        })?;
+        response.that(time, "is a time like 2024-01-01T00:00:00Z", is_time)?;
     }
     Ok(())
 }

@@ -2,9 +2,10 @@
 //! check the same record.
 
 use super::add_alone;
-use super::concurrent_clients::{Fate, KeyState, Read, Traffic, Write, first, found_in, numbered};
+use super::concurrent_clients::{Fate, Found, KeyState, Read, Traffic, Write, first, found_in, numbered};
 use super::service_client::{Service, found, value};
-use crate::service_under_test::{LeaderLoss, ServiceUnderTest};
+use crate::predicates::integer_in;
+use crate::service_under_test::ServiceUnderTest;
 use crate::{CaseError, Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -27,32 +28,12 @@ const WRITTEN_AGAIN_WITHIN: Duration = Duration::from_secs(60);
 /// The record needs at least this many acknowledged writes before and after the kill.
 const AT_LEAST: usize = 10;
 
-/// Which of a key's numbered writes are encrypted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
-    Plain,
-    Encrypted,
-    /// Every second write.
-    Flipping,
-}
-
-impl Kind {
-    fn is_encrypted(self, number: u64) -> bool {
-        match self {
-            Kind::Plain => false,
-            Kind::Encrypted => true,
-            Kind::Flipping => number.is_multiple_of(2),
-        }
-    }
-}
-
 pub fn register(cases: &mut Cases) {
     let meaning =
         "when the leader is killed, no read that begins after an acknowledged write returns an older value";
     add_alone(cases, "config-service/leader-lost/no-old-value", meaning, |service| async move {
         let lost = seen(&service).await?;
-        lost.lacks("/old")?
-            .that("/reads", "is at least 100", |reads| reads.as_u64().is_some_and(|n| n >= 100))?;
+        lost.lacks("/old")?.that("/reads", "is at least 100", integer_in(100..))?;
         Ok(())
     });
     let meaning =
@@ -90,21 +71,18 @@ pub fn register(cases: &mut Cases) {
 }
 
 async fn seen(service: &Service) -> Checked<Response> {
-    let under_test = service.under_test.clone();
+    let Service { under_test, environment, .. } = service;
     under_test.behind()?;
-    let environment = service.environment.clone();
-    let lost = under_test
-        .leader_loss
-        .get_or_init(|| async { kill_leader_under_load(&under_test, &environment).await })
-        .await;
+    let lost = under_test.leader_loss.get_or_init(|| kill_leader_under_load(under_test, environment)).await;
     let lost = lost.as_ref().map_err(CaseError::broken)?;
-    Ok(service.ctx.seen("the loss of the leader", lost.facts.clone()))
+    Ok(service.ctx.seen("the loss of the leader", lost.clone()))
 }
 
 /// A key with one writer and several readers.
 struct Key {
     name: &'static str,
-    kind: Kind,
+    /// Whether the write with this number is encrypted.
+    is_encrypted: fn(u64) -> bool,
     canary: String,
 }
 
@@ -128,7 +106,7 @@ impl Clients {
         let mut writes = Vec::new();
         let mut number = 1;
         while self.goes_on() {
-            let is_encrypted = key.kind.is_encrypted(number);
+            let is_encrypted = (key.is_encrypted)(number);
             let text = numbered(&key.canary_of(number), number);
             let change = json!({ "value": text, "is_encrypted": is_encrypted });
             let began = Instant::now();
@@ -192,13 +170,13 @@ struct Status {
 impl Key {
     /// Encrypted and plain values begin differently, so that a search can tell them apart.
     fn canary_of(&self, number: u64) -> String {
-        match self.kind.is_encrypted(number) {
+        match (self.is_encrypted)(number) {
             true => format!("encrypted-{}", self.canary),
             false => format!("plain-{}", self.canary),
         }
     }
 
-    fn found_in(&self, response: &Result<(u16, Value), String>) -> super::concurrent_clients::Found {
+    fn found_in(&self, response: &Result<(u16, Value), String>) -> Found {
         let begins = |canary: &str| {
             let value = response.as_ref().ok().and_then(|(_, body)| body["value"].as_str());
             value.is_some_and(|value| value.starts_with(canary))
@@ -208,7 +186,7 @@ impl Key {
     }
 }
 
-async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &str) -> Result<LeaderLoss> {
+async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &str) -> Result<Value> {
     let in_words = |stop: CaseError| format!("{stop:?}");
     let behind = service.behind().map_err(in_words)?;
     let _alone = service.disturbing.lock().await;
@@ -217,8 +195,12 @@ async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &s
         Clients { service: service.clone(), environment: environment.to_owned(), is_over: Arc::default() };
     let watch = RedisWatch::begin(&address).await?;
     let canary = value("loss");
-    let keys = [("plain", Kind::Plain), ("encrypted", Kind::Encrypted), ("flipping", Kind::Flipping)];
-    let keys = keys.map(|(name, kind)| Arc::new(Key { name, kind, canary: canary.clone() }));
+    let key = |name, is_encrypted| Arc::new(Key { name, is_encrypted, canary: canary.clone() });
+    let keys = [
+        key("plain", |_| false),
+        key("encrypted", |_| true),
+        key("flipping", |number| number.is_multiple_of(2)),
+    ];
     let writing: Vec<_> = keys.iter().map(|key| tokio::spawn(clients.clone().write(key.clone()))).collect();
     let reading: Vec<Vec<_>> = keys
         .iter()
@@ -229,14 +211,11 @@ async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &s
     tokio::time::sleep(BEFORE).await;
     let leader = behind.leader().await;
     let killed = Instant::now();
-    let lost = match &leader {
-        Ok(leader) => behind.kill(leader).await,
-        Err(why) => Err(why.clone()),
-    };
-    let again = match lost {
-        Ok(()) => written_again(&clients).await,
-        Err(why) => Err(why.into()),
-    };
+    let again = async {
+        behind.kill(&leader.clone()?).await?;
+        written_again(&clients).await
+    }
+    .await;
     tokio::time::sleep(AFTER).await;
     clients.is_over.store(true, Ordering::Relaxed);
     let mut traffics = Vec::new();
@@ -271,7 +250,7 @@ async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &s
     facts["holds_secret"] = json!(found(&secret, &stored).map_err(in_words)?);
     // If no plain value was recorded, nothing was cached, and the missing encrypted values prove nothing.
     facts["sent_plain"] = json!(found(&plain, &heard.bytes).map_err(in_words)?);
-    Ok(LeaderLoss { facts })
+    Ok(facts)
 }
 
 /// Waits until the service accepts a write.
@@ -329,18 +308,14 @@ fn judged(traffics: &[Traffic], statuses: &[Status], killed: Instant) -> Result<
 }
 
 /// Describes a value that should be there at the end and is not.
-fn missing_at_the_end(
-    traffic: &Traffic,
-    key: &str,
-    found: &super::concurrent_clients::Found,
-) -> Option<String> {
+fn missing_at_the_end(traffic: &Traffic, key: &str, found: &Found) -> Option<String> {
     let last = traffic.writes.iter().rposition(|write| write.fate == Fate::Acknowledged)?;
     let may_be = |number: u64| {
         let later = traffic.writes[last..].iter().filter(|write| write.fate != Fate::Refused);
         later.into_iter().any(|write| write.became == KeyState::Number(number))
     };
     match found {
-        super::concurrent_clients::Found::Number(number, _) if may_be(*number) => None,
+        Found::Number(number, _) if may_be(*number) => None,
         other => Some(format!(
             "{key}: {:?} was acknowledged, but {other:?} was found",
             traffic.writes[last].became
@@ -350,7 +325,6 @@ fn missing_at_the_end(
 
 #[cfg(test)]
 mod tests {
-    use super::super::concurrent_clients::Found;
     use super::*;
 
     fn record(outage_ms: u64) -> (Traffic, Instant) {

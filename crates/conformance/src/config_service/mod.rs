@@ -32,7 +32,6 @@ pub use crate::service_under_test::{BackingCluster, ServiceChoice, ServiceUnderT
 
 use crate::{Case, Cases, Checked, Source};
 use service_client::Service;
-use std::sync::Arc;
 
 /// All cases about the configuration service.
 pub fn cases() -> Vec<Case> {
@@ -44,7 +43,7 @@ pub fn cases() -> Vec<Case> {
     status_endpoint::register(&mut cases);
     outage::register(&mut cases);
     leader_loss::register(&mut cases);
-    cases.into_cases()
+    cases.cases
 }
 
 /// Adds a case about the service. Its configurations are deleted when it ends.
@@ -52,19 +51,15 @@ fn add<F>(
     cases: &mut Cases,
     id: &'static str,
     meaning: &'static str,
-    run: impl Fn(Service) -> F + Send + Sync + 'static,
+    run: impl Fn(Service) -> F + Copy + Send + Sync + 'static,
 ) where
     F: Future<Output = Checked> + Send + 'static,
 {
-    let run = Arc::new(run);
-    cases.add(id, Source::ConfigService, meaning, move |ctx| {
-        let run = run.clone();
-        async move {
-            let service = Service::new(ctx)?;
-            let checked = run(service.clone()).await;
-            service.clean_up().await;
-            checked
-        }
+    cases.add(id, Source::ConfigService, meaning, move |ctx| async move {
+        let service = Service::new(ctx)?;
+        let checked = run(service.clone()).await;
+        service.clean_up().await;
+        checked
     });
 }
 
@@ -73,13 +68,14 @@ fn add_alone<F>(
     cases: &mut Cases,
     id: &'static str,
     meaning: &'static str,
-    run: impl Fn(Service) -> F + Send + Sync + 'static,
+    run: impl Fn(Service) -> F + Copy + Send + Sync + 'static,
 ) where
     F: Future<Output = Checked> + Send + 'static,
 {
-    let run = Arc::new(run);
-    cases.add_alone(id, Source::ConfigService, meaning, move |ctx| {
-        let run = run.clone();
-        async move { run(Service::new(ctx)?).await }
-    });
+    cases.add_alone(
+        id,
+        Source::ConfigService,
+        meaning,
+        move |ctx| async move { run(Service::new(ctx)?).await },
+    );
 }

@@ -3,14 +3,15 @@
 
 use super::add_alone;
 use super::service_client::{Service, found, says, value};
+use crate::predicates::integer_in;
 use crate::response_mutation::{Received, request_name};
-use crate::service_under_test::{Outage, ServiceUnderTest};
+use crate::service_under_test::ServiceUnderTest;
 use crate::{CaseError, Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
-use vaultquake_cluster::services::{RedisSession, RedisWatch};
+use vaultquake_cluster::services::{RedisAddress, RedisSession, RedisWatch};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
@@ -106,9 +107,7 @@ pub fn register(cases: &mut Cases) {
     add_alone(cases, "config-service/unavailable/nothing-written-to-redis", meaning, |service| async move {
         let redis = seen(&service, "redis").await?;
         redis.has("/sent_refused", false)?.has("/holds_refused", false)?;
-        redis.that("/bytes", "is above 0, so the recording worked", |bytes| {
-            bytes.as_u64().is_some_and(|bytes| bytes > 0)
-        })?;
+        redis.that("/bytes", "is above 0, so the recording worked", integer_in(1..))?;
         Ok(())
     });
     let meaning = "no encrypted value is sent to Redis while the cluster is down or when it returns";
@@ -138,14 +137,12 @@ pub fn register(cases: &mut Cases) {
 
 /// A recorded response, as if it had just arrived.
 async fn seen(service: &Service, name: &'static str) -> Checked<Response> {
-    let under_test = service.under_test.clone();
+    let Service { under_test, environment, .. } = service;
     under_test.behind()?;
-    let environment = service.environment.clone();
-    let outage =
-        under_test.outage.get_or_init(|| async { run_outage(&under_test, &environment).await }).await;
+    let outage = under_test.outage.get_or_init(|| run_outage(under_test, environment)).await;
     let outage = outage.as_ref().map_err(CaseError::broken)?;
     let received =
-        outage.answers.get(name).ok_or_else(|| CaseError::broken(format!("`{name}` was not requested")))?;
+        outage.get(name).ok_or_else(|| CaseError::broken(format!("`{name}` was not requested")))?;
     Ok(Response::new(request_name("outage:", name, "\u{0}"), received.clone(), service.ctx.recorder.clone()))
 }
 
@@ -175,9 +172,10 @@ impl Requester<'_> {
         self.answers.entry(name).insert_entry(received).into_mut()
     }
 
-    fn creation(&self, key: &str, value: &str, is_encrypted: bool) -> Value {
-        json!({ "key": key, "value": value, "environment": self.environment, "service_name": "outage-service",
-                "is_encrypted": is_encrypted })
+    async fn create(&mut self, name: &'static str, key: &str, value: &str, is_encrypted: bool) -> &Received {
+        let body = json!({ "key": key, "value": value, "environment": self.environment,
+                           "service_name": "outage-service", "is_encrypted": is_encrypted });
+        self.ask(name, Method::POST, key, Some(body)).await
     }
 
     /// Polls the status until `vault_enabled` has this value, or the time is over.
@@ -193,7 +191,10 @@ impl Requester<'_> {
     }
 }
 
-async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Outage> {
+async fn run_outage(
+    service: &ServiceUnderTest,
+    environment: &str,
+) -> Result<HashMap<&'static str, Received>> {
     let in_words = |stop: CaseError| format!("{stop:?}");
     let behind = service.behind().map_err(in_words)?;
     let _alone = service.disturbing.lock().await;
@@ -208,8 +209,7 @@ async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Out
     for (key, value, is_encrypted) in
         [("plain", &values.plain, false), ("encrypted", &values.secret, true), ("kept", &values.plain, false)]
     {
-        let body = asking.creation(key, value, is_encrypted);
-        let made = asking.ask("prepare", Method::POST, key, Some(body)).await;
+        let made = asking.create("prepare", key, value, is_encrypted).await;
         if !(200..300).contains(&made.status) {
             bail!("before the outage, creating {key} returned {}", made.status);
         }
@@ -229,15 +229,13 @@ async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Out
     for key in ["plain", "encrypted", "kept"] {
         asking.ask("clean up", Method::DELETE, key, None).await;
     }
-    Ok(Outage { answers: asking.answers })
+    Ok(asking.answers)
 }
 
 async fn requests_during_outage(asking: &mut Requester<'_>, values: &Values) {
     asking.await_status("status while away", false, STATUS_WITHIN).await;
-    let body = asking.creation("new", &values.refused, false);
-    asking.ask("create while away", Method::POST, "new", Some(body)).await;
-    let body = asking.creation("new-encrypted", &values.refused_secret, true);
-    asking.ask("create encrypted while away", Method::POST, "new-encrypted", Some(body)).await;
+    asking.create("create while away", "new", &values.refused, false).await;
+    asking.create("create encrypted while away", "new-encrypted", &values.refused_secret, true).await;
     let change =
         |value: &str, is_encrypted: bool| Some(json!({ "value": value, "is_encrypted": is_encrypted }));
     asking.ask("update while away", Method::PUT, "plain", change(&values.refused, false)).await;
@@ -282,25 +280,13 @@ async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> R
 }
 
 /// What Redis received since the start of the outage, and what it holds now.
-async fn redis_facts(
-    watch: RedisWatch,
-    address: &vaultquake_cluster::services::RedisAddress,
-    values: &Values,
-) -> Result<Value> {
+async fn redis_facts(watch: RedisWatch, address: &RedisAddress, values: &Values) -> Result<Value> {
     let in_words = |stop: CaseError| format!("{stop:?}");
     let heard = watch.end().await?;
     let stored = RedisSession::open(address).await?.everything().await?;
-    let mut bytes = Vec::new();
-    for part in stored.into_iter().flat_map(|stored| stored.parts) {
-        bytes.extend(part);
-        bytes.push(b'\n');
-    }
-    let any = |values: [&String; 2], bytes: &[u8]| -> Result<bool> {
-        let mut any = false;
-        for value in values {
-            any |= found(value, bytes).map_err(in_words)?;
-        }
-        Ok(any)
+    let bytes = Vec::from_iter(stored.into_iter().flat_map(|stored| stored.parts)).join(&b'\n');
+    let any = |[one, other]: [&String; 2], bytes: &[u8]| -> Result<bool> {
+        Ok(found(one, bytes).map_err(in_words)? || found(other, bytes).map_err(in_words)?)
     };
     let refused = [&values.refused, &values.refused_secret];
     let secret = [&values.secret, &values.refused_secret];

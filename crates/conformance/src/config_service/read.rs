@@ -3,6 +3,7 @@
 use super::add;
 use super::create::has_times;
 use super::service_client::{Service, value};
+use crate::predicates::has_items;
 use crate::{Cases, Checked};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -127,9 +128,7 @@ fn lists(cases: &mut Cases) {
         for (offset, length) in [(0, 2), (2, 2), (4, 1)] {
             let page = service.list(&format!("&limit=2&offset={offset}")).await?;
             page.is(200)?.has("/total", 5)?.has("/limit", 2)?.has("/offset", offset)?;
-            page.that("/items", &format!("has {length} items"), |items| {
-                items.as_array().is_some_and(|items| items.len() == length)
-            })?;
+            page.that("/items", &format!("has {length} items"), has_items(length))?;
             let items = page.value("/items")?;
             let items = items.as_array().into_iter().flatten();
             seen.extend(items.filter_map(|item| item["key"].as_str().map(str::to_owned)));

@@ -52,7 +52,8 @@ impl Service {
         Self { ctx: self.ctx.quietly(), ..self.clone() }
     }
 
-    fn owner(&self) -> String {
+    /// The query that names the environment and the service.
+    pub fn owner(&self) -> String {
         format!("environment={}&service_name={}", self.environment, self.service_name)
     }
 
@@ -143,11 +144,8 @@ impl Service {
         let mut session = RedisSession::open(self.under_test.redis()?).await.map_err(CaseError::broken)?;
         let stored = session.everything().await.map_err(CaseError::broken)?;
         let keys = stored.len();
-        let mut bytes = Vec::new();
-        for part in stored.into_iter().flat_map(|stored| stored.parts.into_iter().chain([stored.key])) {
-            bytes.extend(part);
-            bytes.push(b'\n');
-        }
+        let parts = stored.into_iter().flat_map(|stored| stored.parts.into_iter().chain([stored.key]));
+        let bytes = Vec::from_iter(parts).join(&b'\n');
         Ok(self.ctx.seen("Redis", json!({ "holds": found(value, &bytes)?, "keys": keys })))
     }
 

@@ -29,10 +29,7 @@ pub fn register(cases: &mut Cases) {
     add(cases, "config-service/document/history-in-postgresql", meaning, |service| async move {
         let secret = value("secret");
         service.quietly().create("api_key", &secret, true).await?.succeeds()?;
-        let path = format!(
-            "/api_key/history?environment={}&service_name={}",
-            service.environment, service.service_name
-        );
+        let path = format!("/api_key/history?{}", service.owner());
         // The document does not say how to read the history. This is the most likely place.
         let asked = service.quietly().ask(Method::GET, &path, None).await?;
         if asked.status() == 404 || asked.status() == 405 {

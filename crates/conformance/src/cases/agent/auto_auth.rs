@@ -4,15 +4,13 @@ use super::process::{Agent, Method, RENDERS_WITHIN};
 use crate::{CaseContext, Cases, Checked, Source};
 use serde_json::json;
 
-/// A right that only the agent's policy gives.
-const RULES: &str = "path \"sys/mounts\" {\n  capabilities = [\"read\"]\n}\n";
-
 pub fn register(cases: &mut Cases) {
     let source = Source::Consciousness;
     let meaning =
         "an agent logs in with AppRole, writes a token with the role's policy and deletes the secret id file";
     cases.add("agent/auto-auth/approle", source, meaning, |ctx| async move {
-        let policy = ctx.policy("engine", RULES).await?;
+        // Only the agent's policy gives this right.
+        let policy = ctx.read_policy("engine", "sys/mounts").await?;
         let method = ctx.approle_for_agent(&policy, None).await?;
         let agent = ctx.agent(&method, "")?;
         let service = logged_in(&ctx, &agent).await?;
@@ -26,7 +24,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "with a wrong secret id, an agent logs the error and writes no token";
     cases.add("agent/auto-auth/wrong-secret-id", source, meaning, |ctx| async move {
-        let policy = ctx.policy("engine", RULES).await?;
+        let policy = ctx.read_policy("engine", "sys/mounts").await?;
         let wrong = "00000000-0000-0000-0000-000000000000";
         let method = ctx.approle_for_agent(&policy, Some(wrong)).await?;
         let agent = ctx.agent(&method, "")?;

@@ -18,17 +18,13 @@ pub fn register(cases: &mut Cases) {
         let standby = ctx.standby(0)?;
         let kv = ctx.quietly().kv2().await?;
         kv.put("engine", json!({ "api_key": "first" })).await?.is(200)?;
-        let rules = format!("path \"{}\" {{\n  capabilities = [\"read\"]\n}}\n", kv.data("*"));
-        let policy = ctx.policy("engine", &rules).await?;
+        let policy = ctx.read_policy("engine", &kv.data("*")).await?;
         let method = ctx.approle_for_agent(&policy, None).await?;
         let mut agent = ctx.agent(&method, &kv_template(&kv.data("engine"), "api_key", "key.txt"))?;
         agent.renders("key.txt", "first").await?;
         let judged = async {
             ctx.put("sys/step-down", json!({})).await?.succeeds()?;
-            ctx.eventually(ELECTED_WITHIN, || async {
-                ctx.anonymous().get("sys/health").await?.is(429).map(drop)
-            })
-            .await?;
+            ctx.anonymous().wait_for_status("sys/health", 429, ELECTED_WITHIN).await?;
             ctx.eventually(ELECTED_WITHIN, || async {
                 standby
                     .put(&kv.data("engine"), json!({ "data": { "api_key": "second" } }))

@@ -11,9 +11,7 @@ const SECRET: &str = "consciousness-engine/api";
 async fn with_secret(ctx: &CaseContext) -> Checked<(Kv2, String)> {
     let kv = ctx.quietly().kv2().await?;
     kv.put(SECRET, json!({ "api_key": "first" })).await?.is(200)?;
-    let path = kv.data("consciousness-engine/*");
-    let policy =
-        ctx.policy("engine", &format!("path \"{path}\" {{\n  capabilities = [\"read\"]\n}}\n")).await?;
+    let policy = ctx.read_policy("engine", &kv.data("consciousness-engine/*")).await?;
     Ok((kv, policy))
 }
 
@@ -70,8 +68,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("agent/template/database-credentials", source, meaning, |ctx| async move {
         let engine = ctx.quietly().workflow_database().await?;
         let path = engine.at("creds/workflow-readonly");
-        let rules = format!("path \"{path}\" {{\n  capabilities = [\"read\"]\n}}\n");
-        let policy = ctx.policy("engine", &rules).await?;
+        let policy = ctx.read_policy("engine", &path).await?;
         let method = ctx.approle_for_agent(&policy, None).await?;
         let line = format!(
             "{{{{ with secret {path:?} }}}}{{{{ .Data.username }}}} {{{{ .Data.password }}}}{{{{ end }}}}\n"

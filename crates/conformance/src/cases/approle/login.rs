@@ -1,6 +1,7 @@
 //! Logins, and the rights and the lifetime of the tokens that they return.
 
 use super::mount::ROLE;
+use crate::predicates::integer_in;
 use crate::{Cases, Source};
 use serde_json::json;
 use std::time::Duration;
@@ -138,9 +139,8 @@ fn the_token(cases: &mut Cases) {
         let renewed = theirs.post("auth/token/renew-self", renew("2h")).await?;
         renewed.is(200)?.has("/auth/lease_duration", 2 * 3600)?;
         let capped = theirs.post("auth/token/renew-self", renew("10h")).await?;
-        capped.is(200)?.that("/auth/lease_duration", "is at most four hours", |seconds| {
-            seconds.as_i64().is_some_and(|seconds| (4 * 3600 - 60..=4 * 3600).contains(&seconds))
-        })?;
+        let four_hours = integer_in(4 * 3600 - 60..=4 * 3600);
+        capped.is(200)?.that("/auth/lease_duration", "is at most four hours", four_hours)?;
         Ok(())
     });
     let meaning = "the pipeline's token can read `secret/ci/openai` and cannot write it";

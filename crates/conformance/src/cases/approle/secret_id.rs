@@ -1,6 +1,7 @@
 //! Secret ids: how often, how long and from where they can log in, and how they end.
 
 use super::mount::ROLE;
+use crate::predicates::{integer_in, other_than};
 use crate::{Cases, Source};
 use serde_json::json;
 use std::time::Duration;
@@ -17,13 +18,10 @@ pub fn register(cases: &mut Cases) {
         let made = ctx.post(&path, json!({})).await?;
         let first = made.is(200)?.text("/data/secret_id")?;
         made.has("/data/secret_id_num_uses", 0)?.has("/data/secret_id_ttl", 0)?;
-        made.that("/data/secret_id_accessor", "is a different string of the same length", |accessor| {
-            accessor.as_str().is_some_and(|text| text.len() == first.len() && text != first)
-        })?;
+        let words = "is a different string of the same length";
+        made.that("/data/secret_id_accessor", words, other_than(&first))?;
         let second = ctx.post(&path, json!({})).await?;
-        second.is(200)?.that("/data/secret_id", "is different", |id| {
-            id.as_str().is_some_and(|id| id.len() == first.len() && id != first)
-        })?;
+        second.is(200)?.that("/data/secret_id", "is different", other_than(&first))?;
         let role_id = approle.role_id().await?;
         for secret_id in [first.clone(), second.text("/data/secret_id")?] {
             let ids = json!({ "role_id": role_id, "secret_id": secret_id });
@@ -99,9 +97,7 @@ pub fn register(cases: &mut Cases) {
         let path = format!("{}/secret-id/destroy", approle.role(ROLE));
         ctx.post(&path, json!({ "secret_id": ids["secret_id"] })).await?.succeeds()?;
         let looked = ctx.as_token(&token).get("auth/token/lookup-self").await?;
-        looked.is(200)?.that("/data/ttl", "is nearly an hour", |ttl| {
-            ttl.as_i64().is_some_and(|ttl| (3500..=3600).contains(&ttl))
-        })?;
+        looked.is(200)?.that("/data/ttl", "is nearly an hour", integer_in(3500..=3600))?;
         Ok(())
     });
     let meaning = "a destroyed secret id cannot log in, and other secret ids of the role still can";

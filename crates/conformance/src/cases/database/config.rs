@@ -69,9 +69,7 @@ pub fn register(cases: &mut Cases) {
     let meaning = "a token that may only read credentials cannot rotate the root credentials";
     cases.add("database/rotate-root/needs-its-own-right", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let creds = engine.at(&format!("creds/{READ_ONLY}"));
-        let rules = format!("path \"{creds}\" {{\n  capabilities = [\"read\"]\n}}\n");
-        let policy = ctx.policy("creds", &rules).await?;
+        let policy = ctx.read_policy("creds", &engine.at(&format!("creds/{READ_ONLY}"))).await?;
         let reader = engine.through(ctx.as_token(&ctx.token(&[&policy]).await?));
         let rotated = reader.ctx.post(&engine.at(&format!("rotate-root/{CONNECTION}")), json!({})).await?;
         rotated.is(403)?.error_has("permission denied")?;

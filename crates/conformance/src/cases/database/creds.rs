@@ -1,6 +1,7 @@
 //! Credentials, tested with real logins.
 
-use super::engine::{DENIED, INSERT, Login, NO_LOGIN, READ_ONLY, READ_WRITE, SELECT, now_s};
+use super::engine::{DENIED, INSERT, Login, NO_LOGIN, READ_ONLY, READ_WRITE, SELECT};
+use crate::predicates::{near, now_s};
 use crate::{Cases, Source};
 use serde_json::json;
 
@@ -73,17 +74,14 @@ pub fn register(cases: &mut Cases) {
         let login = engine.quiet_login(READ_ONLY).await?;
         let expected = now_s() + 3600.0;
         let role = engine.in_database(&login).await?;
-        role.has("/role", "there")?.that("/valid_until_s", "is in an hour", |at| {
-            at.as_f64().is_some_and(|at| (at - expected).abs() < 60.0)
-        })?;
+        role.has("/role", "there")?.that("/valid_until_s", "is in an hour", near(expected, 60.0))?;
         Ok(())
     });
     let meaning =
         "a user name contains the kind of token and the full role name, as in the document's example";
     cases.add("database/creds/username-as-shown", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let creds = format!("path \"{}\" {{\n  capabilities = [\"read\"]\n}}\n", engine.at("creds/*"));
-        let policy = ctx.policy("creds", &creds).await?;
+        let policy = ctx.read_policy("creds", &engine.at("creds/*")).await?;
         let app = engine.through(ctx.as_token(&ctx.token(&[&policy]).await?));
         let creds = app.creds(READ_WRITE).await?;
         creds.is(200)?.that("/data/username", "begins with v-token-workflow-readwrite-", |name| {
@@ -119,9 +117,7 @@ pub fn register(cases: &mut Cases) {
         "a token for one role's credentials cannot read another role's credentials or change a role";
     cases.add("database/policy/one-role-only", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let path = engine.at(&format!("creds/{READ_ONLY}"));
-        let policy =
-            ctx.policy("ci", &format!("path \"{path}\" {{\n  capabilities = [\"read\"]\n}}\n")).await?;
+        let policy = ctx.read_policy("ci", &engine.at(&format!("creds/{READ_ONLY}"))).await?;
         let ci = engine.through(ctx.as_token(&ctx.token(&[&policy]).await?));
         let login = Login::parse(ci.creds(READ_ONLY).await?.is(200)?)?;
         engine.run_as("the pipeline", &login, INSERT).await?.has("/sqlstate", DENIED)?;

@@ -4,7 +4,7 @@ use crate::context::merged;
 use crate::{CaseContext, CaseError, Checked, Response};
 use serde_json::{Value, json};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use vaultquake_cluster::services::{SqlResult, TempDatabase};
 
 /// The names in the document.
@@ -62,10 +62,6 @@ pub fn statements(rights: &str) -> String {
         "CREATE ROLE \"{{{{name}}}}\" WITH LOGIN PASSWORD '{{{{password}}}}' VALID UNTIL \
          '{{{{expiration}}}}'; GRANT {rights} ON ALL TABLES IN SCHEMA public TO \"{{{{name}}}}\";"
     )
-}
-
-pub fn now_s() -> f64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64()
 }
 
 impl Engine {

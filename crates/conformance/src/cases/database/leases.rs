@@ -1,12 +1,9 @@
 //! Leases of credentials: how long they last, and how they end.
 
-use super::engine::{Login, READ_ONLY, READ_WRITE, SELECT, SOON, now_s};
+use super::engine::{Login, READ_ONLY, READ_WRITE, SELECT, SOON};
+use crate::predicates::{now_s, number_in};
 use crate::{Cases, Source};
-use serde_json::{Value, json};
-
-fn between(from: f64, to: f64) -> impl FnOnce(&Value) -> bool {
-    move |value| value.as_f64().is_some_and(|value| (from..=to).contains(&value))
-}
+use serde_json::json;
 
 pub fn register(cases: &mut Cases) {
     let source = Source::Workflow;
@@ -20,7 +17,7 @@ pub fn register(cases: &mut Cases) {
         renewed.has("/lease_id", login.lease_id.as_str())?;
         let until = now_s() + 7200.0;
         let role = engine.in_database(&login).await?;
-        role.that("/valid_until_s", "is in two hours", between(until - 60.0, until + 60.0))?;
+        role.that("/valid_until_s", "is in two hours", number_in(until - 60.0..=until + 60.0))?;
         engine.run_as("after the renewal", &login, SELECT).await?.has("/done", true)?;
         Ok(())
     });
@@ -31,10 +28,10 @@ pub fn register(cases: &mut Cases) {
         engine.quietly().role(READ_WRITE, "SELECT", more).await?.succeeds()?;
         let login = engine.quiet_login(READ_WRITE).await?;
         let renewed = engine.renew(&login, 86_400).await?;
-        renewed.is(200)?.that("/lease_duration", "is at most two hours", between(7140.0, 7200.0))?;
+        renewed.is(200)?.that("/lease_duration", "is at most two hours", number_in(7140.0..=7200.0))?;
         let until = now_s() + 7200.0;
         let role = engine.in_database(&login).await?;
-        role.that("/valid_until_s", "is in two hours", between(until - 60.0, until + 10.0))?;
+        role.that("/valid_until_s", "is in two hours", number_in(until - 60.0..=until + 10.0))?;
         Ok(())
     });
     let meaning = "a lease can be looked up with its remaining TTL, and is listed under its role";
@@ -43,7 +40,7 @@ pub fn register(cases: &mut Cases) {
         let login = engine.quiet_login(READ_ONLY).await?;
         let found = ctx.post("sys/leases/lookup", json!({ "lease_id": login.lease_id })).await?;
         found.is(200)?.has("/data/id", login.lease_id.as_str())?.has("/data/renewable", true)?;
-        found.that("/data/ttl", "is at most an hour", between(3500.0, 3600.0))?;
+        found.that("/data/ttl", "is at most an hour", number_in(3500.0..=3600.0))?;
         let id = login.lease_id.rsplit('/').next().unwrap_or_default();
         engine.leases(READ_ONLY).await?.is(200)?.lists_drawn("/data/keys", id)?;
         Ok(())
@@ -99,8 +96,7 @@ pub fn register(cases: &mut Cases) {
     let meaning = "credentials are dropped when the token that requested them is revoked";
     cases.add("database/lease/ends-with-its-token", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let rules = format!("path \"{}\" {{\n  capabilities = [\"read\"]\n}}\n", engine.at("creds/*"));
-        let policy = ctx.policy("creds", &rules).await?;
+        let policy = ctx.read_policy("creds", &engine.at("creds/*")).await?;
         let token = ctx.token(&[&policy]).await?;
         let app = engine.through(ctx.as_token(&token));
         let login = Login::parse(app.creds(READ_ONLY).await?.is(200)?)?;

@@ -1,6 +1,7 @@
 //! Outages of the database. Each case stops a PostgreSQL of its own.
 
-use super::engine::{CONNECTION, Engine, INSERT, Login, READ_ONLY, READ_WRITE, SELECT, now_s};
+use super::engine::{CONNECTION, Engine, INSERT, Login, READ_ONLY, READ_WRITE, SELECT};
+use crate::predicates::now_s;
 use crate::{CaseContext, CaseError, Cases, Checked, Source};
 use serde_json::json;
 use std::sync::Arc;

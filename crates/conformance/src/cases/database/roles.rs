@@ -1,6 +1,7 @@
 //! The engine's roles.
 
-use super::engine::{CONNECTION, Login, READ_ONLY, READ_WRITE, SELECT, now_s, statements};
+use super::engine::{CONNECTION, Login, READ_ONLY, READ_WRITE, SELECT, statements};
+use crate::predicates::{near, now_s};
 use crate::{Cases, Source};
 use serde_json::json;
 
@@ -65,9 +66,7 @@ pub fn register(cases: &mut Cases) {
         let login = Login::parse(&creds)?;
         engine.run_as("the holder", &login, SELECT).await?.has("/done", true)?;
         let role = engine.in_database(&login).await?;
-        role.that("/valid_until_s", "is in 24 hours", |at| {
-            at.as_f64().is_some_and(|at| (at - expected).abs() < 60.0)
-        })?;
+        role.that("/valid_until_s", "is in 24 hours", near(expected, 60.0))?;
         Ok(())
     });
 }

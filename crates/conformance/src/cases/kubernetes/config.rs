@@ -24,9 +24,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("kubernetes/config/absent", source, meaning, |ctx| async move {
         let auth = ctx.unconfigured_kubernetes_auth().await?;
         auth.quietly().role(ROLE, json!({})).await?.succeeds()?;
-        let refused = auth.login(ROLE, &auth.service_token()?).await?;
-        refused.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
-        Ok(())
+        auth.refuses(&auth.service_token()?, &[400, 403, 500]).await
     });
     let meaning = "logins are refused if the configured CA did not sign the cluster's certificate";
     cases.add("kubernetes/config/authority-is-checked", source, meaning, |ctx| async move {
@@ -35,9 +33,7 @@ pub fn register(cases: &mut Cases) {
         auth.quietly().role(ROLE, json!({})).await?.succeeds()?;
         let another = Kubernetes::start(None).await.map_err(CaseError::Broken)?;
         auth.configure(json!({ "kubernetes_ca_cert": another.ca_pem })).await?.succeeds()?;
-        let refused = auth.login(ROLE, &auth.service_token()?).await?;
-        refused.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
-        Ok(())
+        auth.refuses(&auth.service_token()?, &[400, 403, 500]).await
     });
     let meaning = "logins are refused if the reviewer token may not review tokens";
     cases.add("kubernetes/config/reviewer-needs-the-right", source, meaning, |ctx| async move {
@@ -45,9 +41,7 @@ pub fn register(cases: &mut Cases) {
         auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
         let weak = auth.service_token()?;
         auth.configure(json!({ "token_reviewer_jwt": weak })).await?.succeeds()?;
-        let refused = auth.login(ROLE, &auth.service_token()?).await?;
-        refused.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
-        Ok(())
+        auth.refuses(&auth.service_token()?, &[400, 403, 500]).await
     });
     let meaning = "while the Kubernetes API is unavailable, logins are refused";
     cases.add("kubernetes/config/cluster-away", source, meaning, |ctx| async move {
@@ -56,9 +50,7 @@ pub fn register(cases: &mut Cases) {
         let config = json!({ "kubernetes_host": gone.url, "kubernetes_ca_cert": gone.ca_pem });
         drop(gone);
         auth.configure(config).await?.succeeds()?;
-        let refused = auth.login(ROLE, &auth.service_token()?).await?;
-        refused.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
-        Ok(())
+        auth.refuses(&auth.service_token()?, &[400, 403, 500]).await
     });
     let meaning = "a role is listed and can be read back with its bindings, policies and TTL";
     cases.add("kubernetes/role/read-back", source, meaning, |ctx| async move {

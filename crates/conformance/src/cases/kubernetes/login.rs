@@ -1,6 +1,7 @@
 //! Successful logins, and their tokens.
 
 use super::mount::{ACCOUNT, NAMESPACE, ROLE};
+use crate::predicates::number_in;
 use crate::{Cases, Source};
 use serde_json::json;
 use std::time::Duration;
@@ -52,9 +53,8 @@ pub fn register(cases: &mut Cases) {
         let token = auth.login(ROLE, &auth.service_token()?).await?.text("/auth/client_token")?;
         let service = ctx.as_token(&token);
         let about = service.get("auth/token/lookup-self").await?;
-        about.is(200)?.has("/data/creation_ttl", 3600)?.that("/data/ttl", "is within the hour", |ttl| {
-            ttl.as_f64().is_some_and(|ttl| (3500.0..=3600.0).contains(&ttl))
-        })?;
+        about.is(200)?.has("/data/creation_ttl", 3600)?;
+        about.that("/data/ttl", "is within the hour", number_in(3500.0..=3600.0))?;
         let renewed = service.post("auth/token/renew-self", json!({})).await?;
         renewed.is(200)?.has("/auth/lease_duration", 3600)?;
         Ok(())
@@ -67,10 +67,7 @@ pub fn register(cases: &mut Cases) {
         login.is(200)?.has("/auth/lease_duration", 2)?;
         let service = ctx.as_token(&login.text("/auth/client_token")?);
         service.get("sys/mounts").await?.is(200)?;
-        ctx.eventually(EXPIRED_WITHIN, || async {
-            service.get("auth/token/lookup-self").await?.is(403).map(drop)
-        })
-        .await?;
+        service.wait_for_status("auth/token/lookup-self", 403, EXPIRED_WITHIN).await?;
         auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
         Ok(())
     });
@@ -80,8 +77,7 @@ pub fn register(cases: &mut Cases) {
         let auth = ctx.kubernetes_auth().await?;
         let kv = ctx.quietly().kv2().await?;
         kv.put("config/api-keys", json!({ "openai_key": "made-up" })).await?.is(200)?;
-        let rules = format!("path \"{}\" {{\n  capabilities = [\"read\"]\n}}\n", kv.data("config/*"));
-        let policy = ctx.policy("voicecore", &rules).await?;
+        let policy = ctx.read_policy("voicecore", &kv.data("config/*")).await?;
         auth.cluster.add_account("voicecore", "voicecore");
         let role = json!({
             "bound_service_account_names": "voicecore", "bound_service_account_namespaces": "voicecore",

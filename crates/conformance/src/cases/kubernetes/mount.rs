@@ -12,6 +12,7 @@ pub const ACCOUNT: &str = "workflow-service";
 pub const NAMESPACE: &str = "production";
 pub const HOUR_S: i64 = 3600;
 
+#[derive(Clone)]
 pub struct KubernetesAuth {
     pub ctx: CaseContext,
     /// The mount's path below `auth/`.
@@ -36,8 +37,7 @@ impl CaseContext {
         let cluster = self.kubernetes().await?;
         cluster.add_account(NAMESPACE, ACCOUNT);
         let path = self.auth("kubernetes", "kubernetes", json!({})).await?;
-        let rules = "path \"sys/mounts\" {\n  capabilities = [\"read\"]\n}\n";
-        let policy = self.policy("workflow-service-policy", rules).await?;
+        let policy = self.read_policy("workflow-service-policy", "sys/mounts").await?;
         Ok(KubernetesAuth { ctx: self.clone(), path, cluster, policy })
     }
 }
@@ -45,12 +45,7 @@ impl CaseContext {
 impl KubernetesAuth {
     /// The same mount, for requests that prepare the case and are not checked.
     pub fn quietly(&self) -> Self {
-        Self {
-            ctx: self.ctx.quietly(),
-            path: self.path.clone(),
-            cluster: self.cluster.clone(),
-            policy: self.policy.clone(),
-        }
+        Self { ctx: self.ctx.quietly(), ..self.clone() }
     }
 
     pub fn at(&self, below: &str) -> String {
@@ -83,6 +78,11 @@ impl KubernetesAuth {
 
     pub fn token(&self, namespace: &str, account: &str, ends_in_s: i64) -> Checked<String> {
         self.cluster.token(namespace, account, ends_in_s).map_err(CaseError::Broken)
+    }
+
+    /// Expects that a login for the document's role gets one of these statuses and no token.
+    pub(super) async fn refuses(&self, jwt: &str, statuses: &[u16]) -> Checked {
+        self.login(ROLE, jwt).await?.is_one_of(statuses)?.lacks("/auth/client_token").map(drop)
     }
 
     /// The document's login request, without a server token, as a pod sends it.

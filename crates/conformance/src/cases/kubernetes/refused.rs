@@ -41,8 +41,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("kubernetes/refused/expired", source, meaning, |ctx| async move {
         let auth = ctx.kubernetes_auth().await?;
         let expired = auth.token(NAMESPACE, ACCOUNT, -HOUR_S)?;
-        let refused = auth.login(ROLE, &expired).await?;
-        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
+        auth.refuses(&expired, &[400, 403]).await?;
         auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
         Ok(())
     });
@@ -51,8 +50,7 @@ pub fn register(cases: &mut Cases) {
         let auth = ctx.kubernetes_auth().await?;
         let forger = Kubernetes::start(None).await.map_err(CaseError::Broken)?;
         let forged = forger.token(NAMESPACE, ACCOUNT, HOUR_S).map_err(CaseError::Broken)?;
-        let refused = auth.login(ROLE, &forged).await?;
-        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
+        auth.refuses(&forged, &[400, 403]).await?;
         auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
         Ok(())
     });
@@ -66,9 +64,7 @@ pub fn register(cases: &mut Cases) {
             claims["kubernetes.io"]["serviceaccount"]["name"] = json!(ACCOUNT);
         });
         let changed = changed.ok_or_else(|| CaseError::broken("the test's own token has no claims"))?;
-        let refused = auth.login(ROLE, &changed).await?;
-        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
-        Ok(())
+        auth.refuses(&changed, &[400, 403]).await
     });
     let meaning = "an unsigned token (`alg: none`) is refused";
     cases.add("kubernetes/refused/unsigned", source, meaning, |ctx| async move {
@@ -76,15 +72,12 @@ pub fn register(cases: &mut Cases) {
         let jwt = auth.service_token()?;
         let claims = jwt.split('.').nth(1).unwrap_or_default();
         let header = URL_SAFE_NO_PAD.encode(json!({ "alg": "none", "typ": "JWT" }).to_string());
-        let refused = auth.login(ROLE, &format!("{header}.{claims}.")).await?;
-        refused.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
-        Ok(())
+        auth.refuses(&format!("{header}.{claims}."), &[400, 403, 500]).await
     });
     let meaning = "a malformed or missing service account token is refused";
     cases.add("kubernetes/refused/no-token-at-all", source, meaning, |ctx| async move {
         let auth = ctx.kubernetes_auth().await?;
-        let garbage = auth.login(ROLE, "garbage").await?;
-        garbage.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
+        auth.refuses("garbage", &[400, 403, 500]).await?;
         is_refused(&auth, "", &[400], "missing jwt").await
     });
     let meaning = "a valid token with an unknown role or without a role is refused";
@@ -108,9 +101,7 @@ pub fn register(cases: &mut Cases) {
         let jwt = auth.token(NAMESPACE, &account, HOUR_S)?;
         auth.login(ROLE, &jwt).await?.is(200)?;
         auth.cluster.delete_account(NAMESPACE, &account);
-        let refused = auth.login(ROLE, &jwt).await?;
-        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
-        Ok(())
+        auth.refuses(&jwt, &[400, 403]).await
     });
     let meaning = "a service account's token is not accepted in place of a token of the server";
     cases.add("kubernetes/refused/as-a-server-token", source, meaning, |ctx| async move {

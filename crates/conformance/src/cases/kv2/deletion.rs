@@ -1,6 +1,6 @@
 //! Soft deletion, undeletion, destruction, and deletion of everything.
 
-use super::mount::is_time;
+use crate::predicates::is_time;
 use crate::{Cases, Source};
 use serde_json::json;
 

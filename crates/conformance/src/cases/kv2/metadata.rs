@@ -1,6 +1,6 @@
 //! Metadata: everything that is stored about a secret apart from its values.
 
-use super::mount::is_time;
+use crate::predicates::is_time;
 use crate::{Cases, Source};
 use serde_json::json;
 

@@ -2,6 +2,7 @@
 
 use crate::{CaseContext, CaseError, Checked, Response};
 use serde_json::{Value, json};
+use std::time::Duration;
 
 pub struct Kv2 {
     pub ctx: CaseContext,
@@ -28,8 +29,7 @@ impl CaseContext {
                     .into(),
             ));
         }
-        let within = std::time::Duration::from_secs(10);
-        self.quietly().eventually(within, || async { quiet.config().await?.is(200).map(drop) }).await?;
+        quiet.ctx.wait_for_status(&format!("{path}/config"), 200, Duration::from_secs(10)).await?;
         Ok(Kv2 { ctx: self.clone(), path })
     }
 }
@@ -74,6 +74,13 @@ impl Kv2 {
     /// Reads the newest version.
     pub async fn get(&self, secret: &str) -> Checked<Response> {
         self.ctx.get(&self.data(secret)).await
+    }
+
+    /// Waits until a field of the newest version has this value.
+    pub(crate) async fn wait_for(&self, secret: &str, field: &str, value: &str, within: Duration) -> Checked {
+        let pointer = format!("/data/data/{field}");
+        let read = || async { self.get(secret).await?.is(200)?.has(&pointer, value).map(drop) };
+        self.ctx.eventually(within, read).await
     }
 
     pub async fn get_version(&self, secret: &str, version: u32) -> Checked<Response> {
@@ -121,9 +128,4 @@ impl Kv2 {
     pub fn quietly(&self) -> Self {
         self.by(&self.ctx.quietly())
     }
-}
-
-/// Whether this is a time in the server's format.
-pub fn is_time(value: &Value) -> bool {
-    value.as_str().is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok())
 }

@@ -1,6 +1,6 @@
 //! How many versions are kept and for how long, and how large a value may be.
 
-use super::mount::is_time;
+use crate::predicates::is_time;
 use crate::{Cases, Source};
 use serde_json::json;
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! Writing, reading and rolling back.
 
-use super::mount::is_time;
+use crate::predicates::is_time;
 use crate::{Cases, Source};
 use serde_json::json;
 

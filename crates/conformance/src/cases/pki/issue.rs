@@ -2,6 +2,7 @@
 
 use super::mount::{HOST, HOUR_S, SERVICE, SLACK_S};
 use super::x509;
+use crate::predicates::near;
 use crate::{CaseContext, Cases, Checked, Response, Source};
 use serde_json::json;
 
@@ -13,11 +14,7 @@ fn expect_lifetime(ctx: &CaseContext, issued: &Response, hours: f64) -> Checked 
     let life = to.zip(from).map(|(to, from)| to - from);
     let seen = ctx.seen("the certificate's lifetime", json!({ "life_s": life, "not_after_s": to }));
     let words = format!("is {hours} hours");
-    let expected = hours * HOUR_S;
-    let near = move |found: Option<f64>, expected: f64| {
-        found.is_some_and(|found| (found - expected).abs() < SLACK_S)
-    };
-    seen.that("/life_s", &words, |found| near(found.as_f64(), expected))?;
+    seen.that("/life_s", &words, near(hours * HOUR_S, SLACK_S))?;
     issued.that("/data/expiration", "is the end of the certificate", |at| at.as_f64() == to)?;
     Ok(())
 }

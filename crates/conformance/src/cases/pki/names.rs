@@ -77,8 +77,8 @@ pub fn register(cases: &mut Cases) {
         let policy = ctx.policy("services", &rules).await?;
         let service = ctx.as_token(&ctx.token(&[&policy]).await?);
         let issued = service.post(&issue, json!({ "common_name": HOST })).await?;
-        issued.is(200)?.that("/data/certificate", "is a certificate", |it| {
-            it.as_str().is_some_and(|it| it.starts_with("-----BEGIN CERTIFICATE-----\n"))
+        issued.is(200)?.that("/data/certificate", "is a certificate", |text| {
+            text.as_str().is_some_and(|text| text.starts_with("-----BEGIN CERTIFICATE-----\n"))
         })?;
         let role = pki.at(&format!("roles/{SERVICE}"));
         service.post(&role, json!({ "allow_any_name": true })).await?.is(403)?;

@@ -2,6 +2,7 @@
 
 use super::mount::{HOST, SLACK_S};
 use super::x509;
+use crate::predicates::{near, now_s};
 use crate::{Cases, Source};
 use serde_json::json;
 
@@ -15,9 +16,7 @@ pub fn register(cases: &mut Cases) {
         let before = x509::read_revocation_list(&pki.revocation_list().await?, &root, &[&good, &bad])?;
         ctx.seen("the revocation list before", before).has("/names", json!([false, false]))?;
         let revoked = pki.revoke(&bad).await?;
-        revoked.is(200)?.that("/data/revocation_time", "is now", |at| {
-            at.as_f64().is_some_and(|at| (at - x509::now_s()).abs() < SLACK_S)
-        })?;
+        revoked.is(200)?.that("/data/revocation_time", "is now", near(now_s(), SLACK_S))?;
         let after = x509::read_revocation_list(&pki.revocation_list().await?, &root, &[&good, &bad])?;
         let after = ctx.seen("the revocation list after", after);
         after.has("/signed_by_authority", true)?.has("/names", json!([false, true]))?;
@@ -46,9 +45,7 @@ pub fn register(cases: &mut Cases) {
         ctx.get(&stored).await?.is(200)?.has("/data/revocation_time", 0)?;
         pki.quietly().revoke(&serial).await?.is(200)?;
         let revoked = ctx.get(&stored).await?;
-        revoked.is(200)?.that("/data/revocation_time", "is now", |at| {
-            at.as_f64().is_some_and(|at| (at - x509::now_s()).abs() < SLACK_S)
-        })?;
+        revoked.is(200)?.that("/data/revocation_time", "is now", near(now_s(), SLACK_S))?;
         ctx.list(&pki.at("certs/revoked")).await?.is(200)?.lists_drawn("/data/keys", &serial)?;
         Ok(())
     });

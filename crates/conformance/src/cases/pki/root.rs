@@ -2,6 +2,7 @@
 
 use super::mount::{HOST, HOUR_S, Pki, ROOT_NAME, SERVICE, SLACK_S};
 use super::x509;
+use crate::predicates::{near, now_s};
 use crate::{Cases, Source};
 use serde_json::{Value, json};
 
@@ -11,8 +12,7 @@ const TEN_YEARS_S: f64 = 87_600.0 * HOUR_S;
 
 /// Whether a time is about this far in the future.
 fn ends_in(seconds: f64) -> impl FnOnce(&Value) -> bool {
-    let expected = x509::now_s() + seconds;
-    move |value| value.as_f64().is_some_and(|at| (at - expected).abs() < SLACK_S)
+    near(now_s() + seconds, SLACK_S)
 }
 
 pub fn register(cases: &mut Cases) {

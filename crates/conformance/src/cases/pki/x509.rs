@@ -4,17 +4,11 @@ use crate::{CaseError, Checked};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use serde_json::{Value, json};
-use std::time::{SystemTime, UNIX_EPOCH};
 use webpki::{
     BorrowedCertRevocationList, CertRevocationList, EndEntityCert, KeyUsage, RevocationCheckDepth,
     RevocationOptionsBuilder, UnknownStatusPolicy, anchor_from_trusted_cert,
 };
 use x509_parser::prelude::*;
-
-/// The current time in seconds since 1970.
-pub fn now_s() -> f64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64()
-}
 
 /// The data came from the server, so an error in it is a difference from the document.
 fn bad(what: &str, why: impl std::fmt::Display) -> CaseError {

@@ -66,10 +66,7 @@ pub fn register(cases: &mut Cases) {
         let mut standbys = Vec::new();
         for number in 0..2 {
             let theirs = kv.by(&ctx.standby(number)?.as_token(&token));
-            ctx.eventually(within, || async {
-                theirs.get("a").await?.is(200)?.has("/data/data/color", "red").map(drop)
-            })
-            .await?;
+            theirs.wait_for("a", "color", "red", within).await?;
             standbys.push(theirs);
         }
         let rules = format!("path \"{}/data/*\" {{ capabilities = [\"deny\"] }}", kv.path);

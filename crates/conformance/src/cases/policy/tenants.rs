@@ -3,7 +3,9 @@
 
 use crate::cases::kv2::Kv2;
 use crate::{CaseContext, Cases, Checked, Response, Source};
-use serde_json::json;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use serde_json::{Value, json};
 use std::time::Duration;
 
 const SOURCE: Source = Source::AlphaPulse;
@@ -41,6 +43,7 @@ const TENANTS: [&str; 3] = [
     "00000000-0000-0000-0000-0000000000022",
 ];
 
+const SECRET: &str = "exchanges/binance";
 /// A standby must have new data within this time.
 const REPLICATED_WITHIN: Duration = Duration::from_secs(5);
 
@@ -54,70 +57,33 @@ async fn tenant(ctx: &CaseContext, template: &str, tenant: &str) -> Checked<Stri
     ctx.token(&[&policy]).await
 }
 
-/// All kinds of request to a path of KV version 2.
-#[derive(Clone, Copy)]
-enum Verb {
-    Read,
-    ReadVersion,
-    Create,
-    Update,
-    Patch,
-    Delete,
-    DeleteVersions,
-    Undelete,
-    Destroy,
-    ReadMetadata,
-    WriteMetadata,
-    DeleteAll,
-    List,
-}
+/// Sends a request to a path.
+type Request = for<'a> fn(&'a Kv2, &'a str) -> BoxFuture<'a, Checked<Response>>;
 
-impl Verb {
-    async fn send(self, kv: &Kv2, tenant: &str) -> Checked<Response> {
-        let secret = place(tenant, "exchanges/binance");
-        let data = json!({ "tenant": "somebody else" });
-        match self {
-            Verb::Read => kv.get(&secret).await,
-            Verb::ReadVersion => kv.get_version(&secret, 1).await,
-            Verb::Create => kv.put(&place(tenant, "exchanges/new"), data).await,
-            Verb::Update => kv.put(&secret, data).await,
-            Verb::Patch => kv.patch(&secret, data).await,
-            Verb::Delete => kv.delete(&secret).await,
-            Verb::DeleteVersions => kv.versions("delete", &secret, &[1]).await,
-            Verb::Undelete => kv.versions("undelete", &secret, &[1]).await,
-            Verb::Destroy => kv.versions("destroy", &secret, &[1]).await,
-            Verb::ReadMetadata => kv.read_metadata(&secret).await,
-            Verb::WriteMetadata => kv.set_metadata(&secret, json!({ "max_versions": 1 })).await,
-            Verb::DeleteAll => kv.delete_all(&secret).await,
-            Verb::List => kv.list(&place(tenant, "exchanges/")).await,
-        }
-    }
+fn foreign() -> Value {
+    json!({ "tenant": "somebody else" })
 }
 
 /// Tests each tenant's token on every node. It can read its own secret, all others are refused, and no secret
 /// is changed.
-async fn every_other_tenant_refused(ctx: &CaseContext, verb: Verb) -> Checked {
+async fn every_other_tenant_refused(ctx: CaseContext, what: &str, send: Request) -> Checked {
     let kv = ctx.kv2_at("secret").await?;
     let mut tokens = Vec::new();
     for id in TENANTS {
-        kv.quiet_put(&place(id, "exchanges/binance"), json!({ "tenant": id })).await?;
-        tokens.push(tenant(ctx, TEMPLATE_FOR_VERSION_2, id).await?);
+        kv.quiet_put(&place(id, SECRET), json!({ "tenant": id })).await?;
+        tokens.push(tenant(&ctx, TEMPLATE_FOR_VERSION_2, id).await?);
     }
     for node in [ctx.clone(), ctx.standby(0)?, ctx.standby(1)?] {
         for (id, token) in TENANTS.iter().zip(&tokens) {
             let theirs = kv.by(&node.as_token(token));
-            ctx.eventually(REPLICATED_WITHIN, || async {
-                let own = theirs.get(&place(id, "exchanges/binance")).await?;
-                own.is(200)?.has("/data/data/tenant", *id).map(drop)
-            })
-            .await?;
+            theirs.wait_for(&place(id, SECRET), "tenant", id, REPLICATED_WITHIN).await?;
             for other in TENANTS.iter().filter(|other| *other != id) {
-                verb.send(&theirs, other).await?.is(403)?.lacks("/data")?;
+                send(&theirs, &place(other, what)).await?.is(403)?.lacks("/data")?;
             }
         }
     }
     for id in TENANTS {
-        let untouched = kv.get(&place(id, "exchanges/binance")).await?;
+        let untouched = kv.get(&place(id, SECRET)).await?;
         untouched.is(200)?.has("/data/data/tenant", id)?.has("/data/metadata/version", 1)?;
     }
     Ok(())
@@ -128,82 +94,47 @@ pub fn register(cases: &mut Cases) {
     the_template(cases);
 }
 
+/// All kinds of request to a path of KV version 2.
 fn every_verb(cases: &mut Cases) {
-    let verbs = [
-        (
-            Verb::Read,
-            "policy/tenants/no-foreign-read",
-            "a tenant cannot read another tenant's secret on any node",
-        ),
-        (
-            Verb::ReadVersion,
-            "policy/tenants/no-foreign-old-version",
-            "a tenant cannot read an old version of another tenant's secret on any node",
-        ),
-        (
-            Verb::Create,
-            "policy/tenants/no-foreign-create",
-            "a tenant cannot create a secret below another tenant's path on any node",
-        ),
-        (
-            Verb::Update,
-            "policy/tenants/no-foreign-update",
-            "a tenant cannot overwrite another tenant's secret on any node",
-        ),
-        (
-            Verb::Patch,
-            "policy/tenants/no-foreign-patch",
-            "a tenant cannot patch another tenant's secret on any node",
-        ),
-        (
-            Verb::Delete,
-            "policy/tenants/no-foreign-delete",
-            "a tenant cannot delete another tenant's secret on any node",
-        ),
-        (
-            Verb::DeleteVersions,
-            "policy/tenants/no-foreign-delete-of-versions",
-            "a tenant cannot delete versions of another tenant's secret on any node",
-        ),
-        (
-            Verb::Undelete,
-            "policy/tenants/no-foreign-undelete",
-            "a tenant cannot undelete versions of another tenant's secret on any node",
-        ),
-        (
-            Verb::Destroy,
-            "policy/tenants/no-foreign-destroy",
-            "a tenant cannot destroy versions of another tenant's secret on any node",
-        ),
-        (
-            Verb::ReadMetadata,
-            "policy/tenants/no-foreign-metadata",
-            "a tenant cannot read the metadata of another tenant's secret on any node",
-        ),
-        (
-            Verb::WriteMetadata,
-            "policy/tenants/no-foreign-settings",
-            "a tenant cannot change the settings of another tenant's secret on any node",
-        ),
-        (
-            Verb::DeleteAll,
-            "policy/tenants/no-foreign-delete-all",
-            "a tenant cannot delete another tenant's secret with all its versions on any node",
-        ),
-        (
-            Verb::List,
-            "policy/tenants/no-foreign-list",
-            "a tenant cannot list another tenant's secrets on any node",
-        ),
-    ];
-    for (verb, id, meaning) in verbs {
-        cases.add(
-            id,
-            SOURCE,
-            meaning,
-            move |ctx| async move { every_other_tenant_refused(&ctx, verb).await },
-        );
-    }
+    let mut add = |id, meaning, what, send: Request| {
+        cases.add(id, SOURCE, meaning, move |ctx| every_other_tenant_refused(ctx, what, send));
+    };
+    let meaning = "a tenant cannot read another tenant's secret on any node";
+    add("policy/tenants/no-foreign-read", meaning, SECRET, |kv, path| kv.get(path).boxed());
+    let meaning = "a tenant cannot read an old version of another tenant's secret on any node";
+    add("policy/tenants/no-foreign-old-version", meaning, SECRET, |kv, path| kv.get_version(path, 1).boxed());
+    let meaning = "a tenant cannot create a secret below another tenant's path on any node";
+    add("policy/tenants/no-foreign-create", meaning, "exchanges/new", |kv, path| {
+        kv.put(path, foreign()).boxed()
+    });
+    let meaning = "a tenant cannot overwrite another tenant's secret on any node";
+    add("policy/tenants/no-foreign-update", meaning, SECRET, |kv, path| kv.put(path, foreign()).boxed());
+    let meaning = "a tenant cannot patch another tenant's secret on any node";
+    add("policy/tenants/no-foreign-patch", meaning, SECRET, |kv, path| kv.patch(path, foreign()).boxed());
+    let meaning = "a tenant cannot delete another tenant's secret on any node";
+    add("policy/tenants/no-foreign-delete", meaning, SECRET, |kv, path| kv.delete(path).boxed());
+    let meaning = "a tenant cannot delete versions of another tenant's secret on any node";
+    add("policy/tenants/no-foreign-delete-of-versions", meaning, SECRET, |kv, path| {
+        kv.versions("delete", path, &[1]).boxed()
+    });
+    let meaning = "a tenant cannot undelete versions of another tenant's secret on any node";
+    add("policy/tenants/no-foreign-undelete", meaning, SECRET, |kv, path| {
+        kv.versions("undelete", path, &[1]).boxed()
+    });
+    let meaning = "a tenant cannot destroy versions of another tenant's secret on any node";
+    add("policy/tenants/no-foreign-destroy", meaning, SECRET, |kv, path| {
+        kv.versions("destroy", path, &[1]).boxed()
+    });
+    let meaning = "a tenant cannot read the metadata of another tenant's secret on any node";
+    add("policy/tenants/no-foreign-metadata", meaning, SECRET, |kv, path| kv.read_metadata(path).boxed());
+    let meaning = "a tenant cannot change the settings of another tenant's secret on any node";
+    add("policy/tenants/no-foreign-settings", meaning, SECRET, |kv, path| {
+        kv.set_metadata(path, json!({ "max_versions": 1 })).boxed()
+    });
+    let meaning = "a tenant cannot delete another tenant's secret with all its versions on any node";
+    add("policy/tenants/no-foreign-delete-all", meaning, SECRET, |kv, path| kv.delete_all(path).boxed());
+    let meaning = "a tenant cannot list another tenant's secrets on any node";
+    add("policy/tenants/no-foreign-list", meaning, "exchanges/", |kv, path| kv.list(path).boxed());
 }
 
 fn the_template(cases: &mut Cases) {
@@ -211,7 +142,7 @@ fn the_template(cases: &mut Cases) {
         "with the template `secret/tenants/{tenant_id}/*`, a tenant's application can read its own secret";
     cases.add("policy/tenants/template-as-documented", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let secret = place(TENANTS[0], "exchanges/binance");
+        let secret = place(TENANTS[0], SECRET);
         kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
         let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
         theirs.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
@@ -221,7 +152,7 @@ fn the_template(cases: &mut Cases) {
         "with KV version 2, that template gives access to no data or metadata: they have paths of their own";
     cases.add("policy/tenants/template-opens-nothing", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let secret = place(TENANTS[0], "exchanges/binance");
+        let secret = place(TENANTS[0], SECRET);
         kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
         let documented = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
         documented.get(&secret).await?.is(403)?.lacks("/data")?;
@@ -234,7 +165,7 @@ fn the_template(cases: &mut Cases) {
     let meaning = "with the paths of KV version 2, a tenant can do everything with its own secrets";
     cases.add("policy/tenants/own-path-by-every-verb", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let secret = place(TENANTS[0], "exchanges/binance");
+        let secret = place(TENANTS[0], SECRET);
         let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
         theirs.put(&secret, json!({ "api_key": "1" })).await?.is(200)?.has("/data/version", 1)?;
         theirs.patch(&secret, json!({ "api_key": "2" })).await?.is(200)?.has("/data/version", 2)?;

@@ -2,6 +2,7 @@
 
 use super::documented_policies::{NOTHING, NOTIFICATION, WORKFLOW_SERVICE};
 use crate::cases::kv2::Kv2;
+use crate::predicates::integer_in;
 use crate::{CaseContext, Cases, Checked, Source, SpareConfig, Storage};
 use serde_json::json;
 
@@ -191,9 +192,8 @@ fn beyond_the_policy(cases: &mut Cases) {
         for verb in ["revoke", "lookup"] {
             service.put(&format!("sys/leases/{verb}"), lease.clone()).await?.is(403)?.lacks("/data")?;
         }
-        ctx.put("sys/leases/lookup", lease).await?.is(200)?.that("/data/ttl", "is above 23 h", |ttl| {
-            ttl.as_i64().is_some_and(|ttl| (23 * 3600..=24 * 3600).contains(&ttl))
-        })?;
+        let found = ctx.put("sys/leases/lookup", lease).await?;
+        found.is(200)?.that("/data/ttl", "is above 23 h", integer_in(23 * 3600..=24 * 3600))?;
         Ok(())
     });
     let meaning = "the document's client can rotate its key with `rotateKey()`, under the document's policy";
@@ -210,9 +210,7 @@ fn beyond_the_policy(cases: &mut Cases) {
         let body = json!({ "policies": [policy], "ttl": "1h" });
         let token = ctx.quietly().post("auth/token/create", body).await?.text("/auth/client_token")?;
         let looked = ctx.as_token(&token).get("auth/token/lookup-self").await?;
-        looked.is(200)?.that("/data/ttl", "is nearly an hour", |ttl| {
-            ttl.as_i64().is_some_and(|ttl| (3500..=3600).contains(&ttl))
-        })?;
+        looked.is(200)?.that("/data/ttl", "is nearly an hour", integer_in(3500..=3600))?;
         looked.lists("/data/policies", "default")?;
         ctx.under(WORKFLOW_SERVICE).await?.get("auth/token/lookup-self").await?.is(403)?.lacks("/data")?;
         Ok(())
@@ -230,11 +228,7 @@ fn the_policy_itself(cases: &mut Cases) {
             quiet.post(&format!("sys/mounts/{mount}"), json!({ "type": engine })).await?.succeeds()?;
         }
         quiet.post("transit/keys/workflow-data", json!({})).await?.succeeds()?;
-        quiet
-            .eventually(std::time::Duration::from_secs(10), || async {
-                quiet.get("secret/config").await?.is(200).map(drop)
-            })
-            .await?;
+        quiet.wait_for_status("secret/config", 200, std::time::Duration::from_secs(10)).await?;
         for secret in ["openai", "smtp"] {
             let body = json!({ "data": { "api_key": secret } });
             quiet.post(&format!("secret/data/{secret}"), body).await?.is(200)?;

@@ -1,11 +1,51 @@
 //! The documented behaviour of every auto-unseal, whichever system keeps the key.
 
 use crate::cases::sys::five_distinct;
-use crate::{CaseContext, CaseError, Checked, SpareConfig, StandaloneServer, Storage};
+use crate::{CaseContext, Checked, SpareConfig, StandaloneServer, Storage};
 use serde_json::json;
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(25);
+
+/// Adds the cases that hold for every auto-unseal. `$seal` returns its configuration. This is a macro because
+/// ids and meanings are static texts.
+macro_rules! add_cases {
+    ($cases:ident, $source:expr, $kind:literal, $title:literal, $seal:ident) => {
+        $cases.add(
+            concat!("seals/", $kind, "/gives-recovery-keys"),
+            $source,
+            concat!(
+                "with ",
+                $title,
+                " auto-unseal, initialisation returns recovery keys instead of unseal keys"
+            ),
+            |ctx| async move { auto::gives_recovery_keys(&ctx, &$seal(&ctx).await?).await },
+        );
+        $cases.add(
+            concat!("seals/", $kind, "/gives-no-unseal-keys"),
+            $source,
+            concat!("with ", $title, " auto-unseal, initialisation refuses a request for unseal keys"),
+            |ctx| async move { auto::gives_no_unseal_keys(&ctx, &$seal(&ctx).await?).await },
+        );
+        $cases.add(
+            concat!("seals/", $kind, "/says-its-kind"),
+            $source,
+            concat!(
+                "with ",
+                $title,
+                " auto-unseal, a server is unsealed after initialisation and reports its seal type"
+            ),
+            |ctx| async move { auto::says_its_kind(&ctx, &$seal(&ctx).await?, $kind).await },
+        );
+        $cases.add(
+            concat!("seals/", $kind, "/opens-itself"),
+            $source,
+            concat!("with ", $title, " auto-unseal, a restart needs no manual unsealing"),
+            |ctx| async move { auto::opens_itself(&ctx, &$seal(&ctx).await?).await },
+        );
+    };
+}
+pub(super) use add_cases;
 
 /// Starts a server with this seal. The case is not applicable if the server does not know the seal.
 pub async fn sealed_by(ctx: &CaseContext, seal: &str) -> Checked<StandaloneServer> {
@@ -37,8 +77,7 @@ pub async fn opens_itself(ctx: &CaseContext, seal: &str) -> Checked {
     let root = keyed.root();
     let kv = root.kv2().await?;
     kv.quiet_put("a", json!({ "color": "red" })).await?;
-    server.kill();
-    server.start().await.map_err(CaseError::Broken)?;
+    keyed.restart().await?;
     let open = || async { keyed.lab.get("sys/health").await?.is(200)?.has("/standby", false).map(drop) };
     keyed.lab.eventually(SOON, open).await?;
     kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;

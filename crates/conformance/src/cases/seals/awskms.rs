@@ -6,31 +6,7 @@ use vaultquake_cluster::backend::aws_stanza;
 use vaultquake_cluster::services::AWS_KEY;
 
 pub fn register(cases: &mut Cases) {
-    let source = Source::Workflow;
-    cases.add(
-        "seals/awskms/gives-recovery-keys",
-        source,
-        "with AWS KMS auto-unseal, initialisation returns recovery keys instead of unseal keys",
-        |ctx| async move { auto::gives_recovery_keys(&ctx, &seal(&ctx).await?).await },
-    );
-    cases.add(
-        "seals/awskms/gives-no-unseal-keys",
-        source,
-        "with AWS KMS auto-unseal, initialisation refuses a request for unseal keys",
-        |ctx| async move { auto::gives_no_unseal_keys(&ctx, &seal(&ctx).await?).await },
-    );
-    cases.add(
-        "seals/awskms/says-its-kind",
-        source,
-        "with AWS KMS auto-unseal, a server is unsealed after initialisation and reports its seal type",
-        |ctx| async move { auto::says_its_kind(&ctx, &seal(&ctx).await?, "awskms").await },
-    );
-    cases.add(
-        "seals/awskms/opens-itself",
-        source,
-        "with AWS KMS auto-unseal, a restart needs no manual unsealing",
-        |ctx| async move { auto::opens_itself(&ctx, &seal(&ctx).await?).await },
-    );
+    auto::add_cases!(cases, Source::Workflow, "awskms", "AWS KMS", seal);
 }
 
 /// The documents' configuration of the seal.

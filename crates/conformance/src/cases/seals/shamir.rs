@@ -1,6 +1,7 @@
 //! Shamir seals: people hold shares of the key.
 
-use crate::{CaseError, Cases, Source, SpareConfig, Storage};
+use crate::predicates::has_items;
+use crate::{Cases, Source, SpareConfig, Storage};
 use serde_json::json;
 
 pub fn register(cases: &mut Cases) {
@@ -15,18 +16,15 @@ pub fn register(cases: &mut Cases) {
         let server = ctx.spare(SpareConfig::new(Storage::Memory)).await?;
         let body = json!({ "secret_shares": 5, "secret_threshold": 3 });
         let init = ctx.of(&server).put("sys/init", body).await?;
-        init.is(200)?
-            .that("/keys", "has five items", |keys| keys.as_array().is_some_and(|keys| keys.len() == 5))?;
+        init.is(200)?.that("/keys", "has five items", has_items(5))?;
         init.lacks("/recovery_keys")?;
         Ok(())
     });
     let meaning = "after a restart, a server stays sealed until it gets three of its five keys";
     cases.add("seals/shamir/restart-stays-sealed", Source::Workflow, meaning, |ctx| async move {
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 5, 3).await?;
+        let keyed = ctx.sealed(Storage::Raft, 5, 3).await?;
         keyed.open().await?;
-        server.kill();
-        server.start().await.map_err(CaseError::Broken)?;
+        keyed.restart().await?;
         keyed.lab.get("sys/health").await?.is(503)?.has("/initialized", true)?.has("/sealed", true)?;
         let root = keyed.open().await?;
         root.get("auth/token/lookup-self").await?.is(200)?.lists("/data/policies", "root")?;

@@ -3,36 +3,11 @@
 use super::auto;
 use crate::{CaseContext, CaseError, Cases, Checked, InitialisedServer, Source};
 use serde_json::json;
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
+use vaultquake_model::record::put_whole;
 
 pub fn register(cases: &mut Cases) {
     let source = Source::Workflow;
-    cases.add(
-        "seals/static/gives-recovery-keys",
-        source,
-        "with static key auto-unseal, initialisation returns recovery keys instead of unseal keys",
-        |ctx| async move { auto::gives_recovery_keys(&ctx, &seal(&ctx)?.0).await },
-    );
-    cases.add(
-        "seals/static/gives-no-unseal-keys",
-        source,
-        "with static key auto-unseal, initialisation refuses a request for unseal keys",
-        |ctx| async move { auto::gives_no_unseal_keys(&ctx, &seal(&ctx)?.0).await },
-    );
-    cases.add(
-        "seals/static/says-its-kind",
-        source,
-        "with static key auto-unseal, a server is unsealed after initialisation and reports its seal type",
-        |ctx| async move { auto::says_its_kind(&ctx, &seal(&ctx)?.0, "static").await },
-    );
-    cases.add(
-        "seals/static/opens-itself",
-        source,
-        "with static key auto-unseal, a restart needs no manual unsealing",
-        |ctx| async move { auto::opens_itself(&ctx, &seal(&ctx)?.0).await },
-    );
+    auto::add_cases!(cases, source, "static", "static key", seal_with_new_key);
     let meaning = "a server stays sealed if its static key was replaced";
     cases.add("seals/static/another-key-stays-closed", source, meaning, |ctx| async move {
         let keyed = exchanged(&ctx).await?;
@@ -51,28 +26,20 @@ pub fn register(cases: &mut Cases) {
     });
 }
 
-/// The configuration of the seal, and its key file.
-fn seal(ctx: &CaseContext) -> Checked<(String, PathBuf)> {
-    let file = ctx.folder()?.join("static.key");
-    write_key(&file)?;
+/// The configuration of the seal. Each call writes a new key into the same file.
+async fn seal_with_new_key(ctx: &CaseContext) -> Checked<String> {
+    let (file, key) = (ctx.folder()?.join("static.key"), rand::random::<[u8; 32]>());
+    put_whole(&file, &key, 0o600).map_err(CaseError::broken)?;
     let path = format!("file://{}", file.display());
-    Ok((format!("seal \"static\" {{\n  current_key_id = \"first\"\n  current_key = {path:?}\n}}"), file))
-}
-
-fn write_key(file: &Path) -> Checked {
-    let key: [u8; 32] = rand::random();
-    let mut options = std::fs::File::options();
-    let opened = options.write(true).create(true).truncate(true).mode(0o600).open(file);
-    opened.and_then(|mut file| file.write_all(&key)).map_err(CaseError::broken)
+    Ok(format!("seal \"static\" {{\n  current_key_id = \"first\"\n  current_key = {path:?}\n}}"))
 }
 
 /// A server that was restarted after its key was replaced.
 async fn exchanged(ctx: &CaseContext) -> Checked<InitialisedServer> {
-    let (seal, file) = seal(ctx)?;
-    let server = auto::sealed_by(ctx, &seal).await?;
+    let server = auto::sealed_by(ctx, &seal_with_new_key(ctx).await?).await?;
     let keyed = ctx.self_unsealing(&server).await?;
     server.kill();
-    write_key(&file)?;
+    seal_with_new_key(ctx).await?;
     server.start().await.map_err(CaseError::Broken)?;
     Ok(keyed)
 }

@@ -6,30 +6,7 @@ use serde_json::{Value, json};
 
 pub fn register(cases: &mut Cases) {
     let source = Source::AlphaPulse;
-    cases.add(
-        "seals/transit/gives-recovery-keys",
-        source,
-        "with transit auto-unseal, initialisation returns recovery keys instead of unseal keys",
-        |ctx| async move { auto::gives_recovery_keys(&ctx, &shared_keeper(&ctx).await?).await },
-    );
-    cases.add(
-        "seals/transit/gives-no-unseal-keys",
-        source,
-        "with transit auto-unseal, initialisation refuses a request for unseal keys",
-        |ctx| async move { auto::gives_no_unseal_keys(&ctx, &shared_keeper(&ctx).await?).await },
-    );
-    cases.add(
-        "seals/transit/says-its-kind",
-        source,
-        "with transit auto-unseal, a server is unsealed after initialisation and reports its seal type",
-        |ctx| async move { auto::says_its_kind(&ctx, &shared_keeper(&ctx).await?, "transit").await },
-    );
-    cases.add(
-        "seals/transit/opens-itself",
-        source,
-        "with transit auto-unseal, a restart needs no manual unsealing",
-        |ctx| async move { auto::opens_itself(&ctx, &shared_keeper(&ctx).await?).await },
-    );
+    auto::add_cases!(cases, source, "transit", "transit", shared_keeper);
     let meaning = "a running server keeps serving while the server that holds its seal key is down";
     cases.add("seals/transit/goes-on-without", source, meaning, |ctx| async move {
         let (keeper, seal) = own_keeper(&ctx).await?;

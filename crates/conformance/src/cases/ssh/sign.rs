@@ -2,6 +2,7 @@
 
 use super::certificate::{new_public_key, read};
 use super::mount::{ROLE, Ssh, USER};
+use crate::predicates::number_in;
 use crate::{Cases, Source};
 use serde_json::{Value, json};
 
@@ -18,9 +19,7 @@ pub fn register(cases: &mut Cases) {
         seen.has("/taken", true)?.has("/of_this_key", true)?.has("/user", true)?;
         seen.has("/principals", json!([USER]))?.has("/extensions", json!(["permit-pty"]))?;
         seen.has("/taken_in_two_hours", false)?;
-        seen.that("/life_s", "is 30 minutes", |life| {
-            life.as_f64().is_some_and(|life| (1680.0..=1830.0).contains(&life))
-        })?;
+        seen.that("/life_s", "is 30 minutes", number_in(1680.0..=1830.0))?;
         Ok(())
     });
     let meaning = "a host that trusts another CA rejects the signed key";

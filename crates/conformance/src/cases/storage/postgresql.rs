@@ -62,11 +62,7 @@ pub fn register(cases: &mut Cases) {
         let standby = ctx.of(&second).as_token(&keyed.root_token);
         let active = || async { standby.get("sys/health").await?.is(200)?.has("/standby", false).map(drop) };
         standby.eventually(SOON, active).await?;
-        let read = || async {
-            let read = standby.get(&kv.data("a")).await?;
-            read.is(200)?.has("/data/data/color", "red").map(drop)
-        };
-        standby.eventually(SOON, read).await
+        kv.by(&standby).wait_for("a", "color", "red", SOON).await
     });
     let meaning = "written data is still there after the only server was stopped, restarted and unsealed";
     cases.add("storage/postgresql/survives-a-restart", source, meaning, |ctx| async move {
@@ -146,7 +142,6 @@ async fn standby_of(
     let second = ctx.spare(SpareConfig::new(Storage::Stanza(stanza))).await?;
     let quiet = ctx.of(&second).quietly();
     quiet.put("sys/unseal", json!({ "key": keyed.keys[0] })).await?.is(200)?;
-    let standby = || async { quiet.get("sys/health").await?.is(429).map(drop) };
-    quiet.eventually(SOON, standby).await?;
+    quiet.wait_for_status("sys/health", 429, SOON).await?;
     Ok(second)
 }

@@ -15,13 +15,10 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "written data is still there after the server was killed, restarted and unsealed";
     cases.add("storage/raft/survives-a-restart", source, meaning, |ctx| async move {
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 1, 1).await?;
-        let root = keyed.open().await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
-        server.kill();
-        server.start().await.map_err(CaseError::Broken)?;
+        keyed.restart().await?;
         keyed.open().await?;
         kv.get("a").await?.is(200)?.has("/data/data/color", "red")?.has("/data/metadata/version", 1)?;
         Ok(())

@@ -20,8 +20,7 @@ fn trail(cases: &mut Cases) {
     let source = Source::Workflow;
     let meaning = "each request is logged as a request entry and a response entry with the same id";
     cases.add("sys/audit/request-and-response", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         kv.quiet_put("a", json!({ "api_key": CANARY })).await?;
         audited.root.quietly().get(&kv.data("a")).await?.is(200)?;
         let (request, response) = audited.pair("read", &kv.data("a")).await?;
@@ -37,8 +36,7 @@ fn trail(cases: &mut Cases) {
         ("sys/audit/deletion-logged", "deleting a secret is logged", "delete"),
     ] {
         cases.add(id, Source::AlphaPulse, meaning, move |ctx| async move {
-            let audited = ctx.audited().await?;
-            let kv = audited.root.kv2().await?;
+            let (audited, kv) = ctx.audited_kv2().await?;
             let (quiet, path) = (audited.root.quietly(), kv.data("a"));
             kv.quiet_put("a", json!({ "color": "red" })).await?;
             kv.quiet_put("a", json!({ "color": "blue" })).await?;
@@ -52,8 +50,7 @@ fn trail(cases: &mut Cases) {
     }
     let meaning = "listing secrets is logged";
     cases.add("sys/audit/listing-logged", Source::AlphaPulse, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         let path = format!("{}/metadata/", kv.path);
         audited.root.quietly().list(&path).await?.is(200)?;
@@ -64,8 +61,7 @@ fn trail(cases: &mut Cases) {
     });
     let meaning = "a denied request is logged with its client and the permission error";
     cases.add("sys/audit/denied-logged", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         let token = audited.root.powerless_token().await?;
         audited.root.as_token(&token).quietly().get(&kv.data("a")).await?.is(403)?;
         let (request, response) = audited.pair("read", &kv.data("a")).await?;
@@ -76,8 +72,7 @@ fn trail(cases: &mut Cases) {
     });
     let meaning = "denied requests are found with grep '\"error\":\"permission denied\"'";
     cases.add("sys/audit/denied-found-by-grep", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         let token = audited.root.powerless_token().await?;
         audited.root.as_token(&token).quietly().get(&kv.data("a")).await?.is(403)?;
         let (request, _) = audited.raw_pair("read", &kv.data("a")).await?;
@@ -89,8 +84,7 @@ fn trail(cases: &mut Cases) {
     });
     let meaning = "accesses to a path are found with grep '\"path\":\"secret/data/openai\"'";
     cases.add("sys/audit/path-found-by-grep", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         kv.quiet_put("openai", json!({ "api_key": CANARY })).await?;
         audited.root.quietly().get(&kv.data("openai")).await?.is(200)?;
         let (request, response) = audited.raw_pair("read", &kv.data("openai")).await?;
@@ -101,8 +95,7 @@ fn trail(cases: &mut Cases) {
     });
     let meaning = "a request without a token is logged";
     cases.add("sys/audit/without-token-logged", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         audited.root.anonymous().quietly().get(&kv.data("a")).await?.is(403)?;
         let (request, response) = audited.pair("read", &kv.data("a")).await?;
         request.lacks("/auth/client_token")?;
@@ -142,8 +135,7 @@ fn secrecy(cases: &mut Cases) {
     let source = Source::Workflow;
     let meaning = "the log never contains the value of a secret, whether it is written or read";
     cases.add("sys/audit/no-plaintext", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         let secret = format!("{CANARY}-{}", kv.path);
         kv.quiet_put("a", json!({ "api_key": secret })).await?;
         audited
@@ -162,8 +154,7 @@ fn secrecy(cases: &mut Cases) {
     });
     let meaning = "the log never contains a token in plaintext, whether it is created or used";
     cases.add("sys/audit/no-token", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         let token = audited.root.powerless_token().await?;
         audited.root.as_token(&token).quietly().get(&kv.data("a")).await?.is(403)?;
         audited.raw_pair("read", &kv.data("a")).await?;
@@ -174,8 +165,7 @@ fn secrecy(cases: &mut Cases) {
     });
     let meaning = "the hash of a known value can be computed and found in the log";
     cases.add("sys/audit/hash-can-be-computed", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         kv.quiet_put("a", json!({ "api_key": CANARY })).await?;
         audited.root.quietly().get(&kv.data("a")).await?.is(200)?;
         let (_, response) = audited.pair("read", &kv.data("a")).await?;

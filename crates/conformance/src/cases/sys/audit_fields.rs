@@ -1,6 +1,7 @@
 //! The fields of an audit entry that the documents show.
 
 use super::audit_log::is_hash;
+use crate::predicates::is_time;
 use crate::{CaseContext, Cases, Checked, Response, Source};
 use serde_json::{Value, json};
 
@@ -40,8 +41,7 @@ fn request(cases: &mut Cases) {
         Ok(())
     });
     cases.add("sys/audit/request-id-unique", source, "each request has a unique id", |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         for secret in ["a", "b"] {
             audited.root.quietly().get(&kv.data(secret)).await?.is(404)?;
         }
@@ -66,8 +66,7 @@ fn request(cases: &mut Cases) {
     });
     let meaning = "the request entry of a write contains hashed values and readable field names";
     cases.add("sys/audit/written-values-hashed", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let kv = audited.root.kv2().await?;
+        let (audited, kv) = ctx.audited_kv2().await?;
         kv.quiet_put("openai", json!({ "api_key": "sk-proj-1", "organization": "org-1" })).await?;
         let (request, _) = audited.pair("create", &kv.data("openai")).await?;
         request.that("/request/data/data/api_key", "is hashed", is_hash)?;
@@ -132,9 +131,7 @@ fn response(cases: &mut Cases) {
     });
     let meaning = "the response entry of a read shows when the secret was created";
     cases.add("sys/audit/created-time-readable", source, meaning, |ctx| async move {
-        read(&ctx).await?.that("/response/data/metadata/created_time", "is a time", |time| {
-            time.as_str().is_some_and(|time| time.parse::<jiff::Timestamp>().is_ok())
-        })?;
+        read(&ctx).await?.that("/response/data/metadata/created_time", "is a time", is_time)?;
         Ok(())
     });
     let meaning =
@@ -152,8 +149,7 @@ fn response(cases: &mut Cases) {
 
 /// The response entry for a read of `openai`, by a token like those in the documents.
 async fn read(ctx: &CaseContext) -> Checked<Response> {
-    let audited = ctx.audited().await?;
-    let kv = audited.root.kv2().await?;
+    let (audited, kv) = ctx.audited_kv2().await?;
     kv.quiet_put("openai", json!({ "api_key": "sk-proj-1" })).await?;
     let rules = format!("path \"{}\" {{ capabilities = [\"read\"] }}", kv.data("openai"));
     let policy = audited.root.policy("read", &rules).await?;

@@ -1,5 +1,6 @@
 //! A server with an audit device that its configuration declares, and the audit file.
 
+use crate::cases::kv2::Kv2;
 use crate::{CaseContext, CaseError, Checked, Response, SpareConfig, Storage};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -33,6 +34,13 @@ impl CaseContext {
         let (spares, token) = self.common_of("audited", start).await?;
         let (server, root) = (&spares[0], spares[0].context(self, &token));
         Ok(Audited { root, file: server.folder.join("audit.log") })
+    }
+
+    /// Like `audited`, with a mount for this case.
+    pub(super) async fn audited_kv2(&self) -> Checked<(Audited, Kv2)> {
+        let audited = self.audited().await?;
+        let kv = audited.root.kv2().await?;
+        Ok((audited, kv))
     }
 }
 

@@ -1,20 +1,15 @@
 //! Failed recoveries, which must not cause any harm. The cases that check every node share a cluster of three
 //! nodes. With a correct server, none of them disturbs another.
 
-use super::peers::joined;
-use super::snapshot::{RESTORE, RESTORE_BY_FORCE, restore, save};
-use crate::{
-    CaseContext, CaseError, Cases, Checked, Response, Source, SpareConfig, StandaloneServer, Storage,
-};
-use serde_json::{Value, json};
+use super::peers::{JOIN, JOINS_WITHIN, PEERS, joined};
+use super::snapshot::{RESTORE, RESTORE_BY_FORCE, damaged, restore, save, truncated};
+use super::unseal::FOREIGN_SHARE;
+use crate::predicates::has_items;
+use crate::{CaseContext, CaseError, Cases, Checked, Source, SpareConfig, StandaloneServer, Storage};
+use serde_json::json;
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(20);
-const JOINS_WITHIN: Duration = Duration::from_secs(30);
-const PEERS: &str = "sys/storage/raft/configuration";
-const JOIN: &str = "sys/storage/raft/join";
-/// Has the length of a real key share, but is not one.
-const FOREIGN_SHARE: &str = "abababababababababababababababababababababababababababababababab01";
 
 pub fn register(cases: &mut Cases) {
     snapshots(cases);
@@ -26,20 +21,11 @@ fn snapshots(cases: &mut Cases) {
     let source = Source::Workflow;
     let meaning = "a three-node cluster refuses a truncated snapshot and keeps its data on every node";
     cases.add("sys/recovery/truncated-snapshot-harms-no-node", source, meaning, |ctx| async move {
-        expect_no_harm(&ctx, |mut bytes| {
-            bytes.truncate(bytes.len() / 2);
-            bytes
-        })
-        .await
+        expect_no_harm(&ctx, truncated).await
     });
     let meaning = "a three-node cluster refuses a damaged snapshot and keeps its data on every node";
     cases.add("sys/recovery/damaged-snapshot-harms-no-node", source, meaning, |ctx| async move {
-        expect_no_harm(&ctx, |mut bytes| {
-            let middle = bytes.len() / 2;
-            bytes[middle] ^= 0xff;
-            bytes
-        })
-        .await
+        expect_no_harm(&ctx, damaged).await
     });
     let meaning =
         "a three-node cluster refuses the snapshot of another cluster and keeps its data on every node";
@@ -51,9 +37,7 @@ fn snapshots(cases: &mut Cases) {
     let meaning = "a forced restore of another cluster's snapshot replaces all data and the unseal keys";
     cases.add("sys/recovery/forced-snapshot-replaces-all", source, meaning, |ctx| async move {
         let (theirs, foreign) = foreign(&ctx, 1, 1).await?;
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 1, 1).await?;
-        let root = keyed.open().await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
@@ -67,17 +51,13 @@ fn snapshots(cases: &mut Cases) {
             .is(200)?
             .has("/sealed", false)?;
         let as_them = keyed.lab.as_token(&theirs.root_token);
-        let gone = || async { as_them.get(&kv.data("a")).await?.is(404).map(drop) };
-        as_them.eventually(SOON, gone).await?;
-        let unknown = || async { root.get("auth/token/lookup-self").await?.is(403).map(drop) };
-        root.eventually(SOON, unknown).await
+        as_them.wait_for_status(&kv.data("a"), 404, SOON).await?;
+        root.wait_for_status("auth/token/lookup-self", 403, SOON).await
     });
     let meaning = "after a forced restore, the server requires as many keys as the snapshot's cluster did";
     cases.add("sys/recovery/forced-snapshot-brings-its-threshold", source, meaning, |ctx| async move {
         let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 1, 1).await?;
-        let root = keyed.open().await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
         sealed_by_itself(&keyed.lab).await?;
         keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?;
@@ -87,13 +67,10 @@ fn snapshots(cases: &mut Cases) {
         "after a forced restore and a restart, the keys of the snapshot's cluster unseal the server";
     cases.add("sys/recovery/forced-snapshot-opens-after-a-restart", source, meaning, |ctx| async move {
         let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 1, 1).await?;
-        let root = keyed.open().await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
         sealed_by_itself(&keyed.lab.quietly()).await?;
-        server.kill();
-        server.start().await.map_err(CaseError::Broken)?;
+        keyed.restart().await?;
         keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?.has("/sealed", true)?;
         opens_with(&keyed.lab, &theirs.keys).await
     });
@@ -104,29 +81,26 @@ fn keys(cases: &mut Cases) {
     let meaning =
         "with two of three keys, a server stays sealed despite a wrong or repeated key, a token or a restart";
     cases.add("sys/recovery/lost-keys-are-final", source, meaning, |ctx| async move {
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 5, 3).await?;
+        let keyed = ctx.sealed(Storage::Raft, 5, 3).await?;
         let stays_sealed = || async {
             keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
             keyed.root().get("auth/token/lookup-self").await?.is(503)?.error_has("sealed")?;
             Checked::Ok(())
         };
-        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        keyed.lab.send_keys(&keyed.keys[..2]).await?;
         keyed.lab.put("sys/unseal", json!({ "key": FOREIGN_SHARE })).await?.is(400)?.error_has("key")?;
         stays_sealed().await?;
-        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        keyed.lab.send_keys(&keyed.keys[..2]).await?;
         keyed.give(1).await?.is(200)?.has("/sealed", true)?.has("/progress", 2)?;
-        server.kill();
-        server.start().await.map_err(CaseError::Broken)?;
+        keyed.restart().await?;
         keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?.has("/progress", 0)?;
-        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        keyed.lab.send_keys(&keyed.keys[..2]).await?;
         stays_sealed().await
     });
     let meaning = "a sealed server refuses new keys, a new root token, a second initialisation and a restore";
     cases.add("sys/recovery/lost-keys-cannot-be-made-anew", source, meaning, |ctx| async move {
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 5, 3).await?;
-        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        let keyed = ctx.sealed(Storage::Raft, 5, 3).await?;
+        keyed.lab.send_keys(&keyed.keys[..2]).await?;
         let root = keyed.root();
         let one_share = json!({ "secret_shares": 1, "secret_threshold": 1 });
         root.put("sys/init", one_share.clone())
@@ -152,9 +126,7 @@ fn addresses(cases: &mut Cases) {
     cases.add("sys/recovery/member-stays-where-it-is", source, meaning, |ctx| async move {
         let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 1, 1).await?;
-        let root = keyed.open().await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         keyed
@@ -163,9 +135,8 @@ fn addresses(cases: &mut Cases) {
             .post(JOIN, json!({ "leader_api_addr": there }))
             .await?
             .is_one_of(&[200, 400, 500])?;
-        let one = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 1);
-        other.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
-        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
+        other.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", has_items(1))?;
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", has_items(1))?;
         kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;
         Ok(())
     });
@@ -173,9 +144,7 @@ fn addresses(cases: &mut Cases) {
     cases.add("sys/recovery/member-is-told-that-it-did-not-join", source, meaning, |ctx| async move {
         let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 1, 1).await?;
-        keyed.open().await?;
+        let (keyed, _) = ctx.raft_leader().await?;
         let response = keyed.lab.post(JOIN, json!({ "leader_api_addr": there })).await?;
         response.is_one_of(&[400, 500])?.lacks("/joined")?;
         Ok(())
@@ -191,17 +160,14 @@ fn addresses(cases: &mut Cases) {
     });
     let meaning = "a node configured with one unreachable and one reachable peer joins by itself";
     cases.add("sys/recovery/one-right-address-is-enough", source, meaning, |ctx| async move {
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let leader = ctx.keyed(&server, 1, 1).await?;
-        let root = leader.open().await?;
-        let second = ctx.spare(joining(&ctx, &["http://127.0.0.1:9", &server.endpoint.url])?).await?;
+        let (leader, root) = ctx.raft_leader().await?;
+        let second = ctx.spare(joining(&ctx, &["http://127.0.0.1:9", &leader.spare.endpoint.url])?).await?;
         let asked = ctx.of(&second);
         let heard = || async { asked.get("sys/health").await?.is(503)?.has("/initialized", true).map(drop) };
         asked.eventually(JOINS_WITHIN, heard).await?;
         asked.quietly().put("sys/unseal", json!({ "key": leader.keys[0] })).await?.is(200)?;
-        asked.eventually(JOINS_WITHIN, || async { asked.get("sys/health").await?.is(429).map(drop) }).await?;
-        let two = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 2);
-        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
+        asked.wait_for_status("sys/health", 429, JOINS_WITHIN).await?;
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", has_items(2))?;
         Ok(())
     });
 }
@@ -228,11 +194,10 @@ async fn foreign(
     shares: usize,
     threshold: usize,
 ) -> Checked<(crate::InitialisedServer, Vec<u8>)> {
-    let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-    let keyed = ctx.keyed(&server, shares, threshold).await?;
+    let keyed = ctx.sealed(Storage::Raft, shares, threshold).await?;
     let root = keyed.open().await?;
     let bytes = save(&root.quietly()).await?;
-    server.kill();
+    keyed.spare.kill();
     Ok((keyed, bytes))
 }
 
@@ -242,17 +207,9 @@ async fn sealed_by_itself(ctx: &CaseContext) -> Checked {
     ctx.eventually(SOON, sealed).await
 }
 
-/// Sends the first two of three required keys, as a preparation.
-async fn send_two_keys(ctx: &CaseContext, keys: &[String]) -> Checked {
-    for key in &keys[..2] {
-        ctx.quietly().put("sys/unseal", json!({ "key": key })).await?.is(200)?;
-    }
-    Ok(())
-}
-
 /// The server opens with the third key.
 async fn opens_with(ctx: &CaseContext, keys: &[String]) -> Checked {
-    send_two_keys(ctx, keys).await?;
+    ctx.send_keys(&keys[..2]).await?;
     ctx.put("sys/unseal", json!({ "key": keys[2] })).await?.is(200)?.has("/sealed", false)?;
     Ok(())
 }
@@ -260,10 +217,8 @@ async fn opens_with(ctx: &CaseContext, keys: &[String]) -> Checked {
 /// A three-node cluster that several cases share: access to the leader and to the standbys, as root.
 async fn three_nodes(ctx: &CaseContext) -> Checked<(CaseContext, [CaseContext; 2])> {
     let start = async {
-        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let keyed = ctx.keyed(&server, 1, 1).await?;
-        keyed.open().await?;
-        let mut spares = vec![server];
+        let (keyed, _) = ctx.raft_leader().await?;
+        let mut spares = vec![keyed.spare.clone()];
         for _ in 0..2 {
             let next = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
             joined(&ctx.quietly(), &keyed, &next).await?;
@@ -282,7 +237,7 @@ async fn expect_no_harm(ctx: &CaseContext, spoil: impl FnOnce(Vec<u8>) -> Vec<u8
     let kv = leader.kv2().await?;
     let bytes = save(&leader.quietly()).await?;
     kv.quiet_put("a", json!({ "color": "red" })).await?;
-    refused(&restore(&leader, RESTORE, spoil(bytes)).await?)?;
+    restore(&leader, RESTORE, spoil(bytes)).await?.is_one_of(&[400, 500])?.error_has("snapshot")?;
     let red = async |node: &CaseContext, status: u16| {
         let read = || async {
             node.get("sys/health").await?.is(status)?.has("/sealed", false)?;
@@ -294,12 +249,7 @@ async fn expect_no_harm(ctx: &CaseContext, spoil: impl FnOnce(Vec<u8>) -> Vec<u8
     for standby in &standbys {
         red(standby, 429).await?;
     }
-    let three = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 3);
-    leader.get(PEERS).await?.is(200)?.that("/data/config/servers", "has three items", three)?;
+    leader.get(PEERS).await?.is(200)?.that("/data/config/servers", "has three items", has_items(3))?;
     kv.put("b", json!({ "color": "blue" })).await?.is(200)?.has("/data/version", 1)?;
     Ok(())
-}
-
-fn refused(response: &Response) -> Checked {
-    response.is_one_of(&[400, 500])?.error_has("snapshot").map(drop)
 }

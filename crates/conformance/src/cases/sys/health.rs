@@ -1,6 +1,6 @@
 //! `sys/health`, the endpoint for load balancers and probes.
 
-use crate::{CaseContext, CaseError, Cases, Checked, InitialisedServer, Source, SpareConfig, Storage};
+use crate::{CaseContext, CaseError, Cases, Checked, Source, SpareConfig, Storage};
 use serde_json::json;
 use std::time::Instant;
 
@@ -60,13 +60,13 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "a sealed server returns 503 to a health check";
     cases.add("sys/health/sealed-503", source, meaning, |ctx| async move {
-        let keyed = sealed(&ctx).await?;
+        let keyed = ctx.sealed(Storage::Memory, 1, 1).await?;
         keyed.lab.get("sys/health").await?.is(503)?.has("/initialized", true)?.has("/sealed", true)?;
         Ok(())
     });
     let meaning = "the probes' parameters do not make a sealed server look healthy";
     cases.add("sys/health/probes-find-sealed", source, meaning, |ctx| async move {
-        let keyed = sealed(&ctx).await?;
+        let keyed = ctx.sealed(Storage::Memory, 1, 1).await?;
         keyed.lab.get("sys/health?standbyok=true").await?.is(503)?;
         keyed.lab.get("sys/health?standbyok=true&perfstandbyok=true").await?.is(503)?;
         Ok(())
@@ -116,9 +116,4 @@ async fn in_time(ctx: &CaseContext, status: u16) -> Checked {
         ms.as_f64().is_some_and(|ms| ms > 0.0 && ms < 100.0)
     })?;
     Ok(())
-}
-
-async fn sealed(ctx: &CaseContext) -> Checked<InitialisedServer> {
-    let server = ctx.spare(SpareConfig::new(Storage::Memory)).await?;
-    ctx.keyed(&server, 1, 1).await
 }

@@ -31,8 +31,7 @@ pub fn register(cases: &mut Cases) {
     let meaning =
         "a second initialisation is refused, and the keys and root token of the first one stay valid";
     cases.add("sys/init/second-refused", source, meaning, |ctx| async move {
-        let server = ctx.spare(SpareConfig::new(Storage::Memory)).await?;
-        let keyed = ctx.keyed(&server, 5, 3).await?;
+        let keyed = ctx.sealed(Storage::Memory, 5, 3).await?;
         let body = json!({ "secret_shares": 5, "secret_threshold": 3 });
         let refused = keyed.lab.put("sys/init", body).await?;
         refused.is(400)?.error_has("already initialized")?.lacks("/root_token")?;

@@ -1,15 +1,11 @@
 //! Leases: lookup, renewal and expiry.
 
+use crate::predicates::{is_time, number_in};
 use crate::{Cases, Source};
 use serde_json::{Value, json};
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(15);
-
-/// Whether a number is in this range, including both ends.
-pub(super) fn between(low: f64, high: f64) -> impl FnOnce(&Value) -> bool {
-    move |value| value.as_f64().is_some_and(|value| (low..=high).contains(&value))
-}
 
 pub fn register(cases: &mut Cases) {
     let source = Source::Workflow;
@@ -30,9 +26,9 @@ pub fn register(cases: &mut Cases) {
         let lease = leases.lease("app").await?;
         let found = leases.lookup(&lease).await?;
         found.is(200)?.has("/data/id", lease.as_str())?.has("/data/renewable", true)?;
-        found.that("/data/ttl", "is the rest of an hour", between(3500.0, 3600.0))?;
-        let time = |value: &Value| value.as_str().is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok());
-        found.that("/data/issue_time", "is a time", time)?.that("/data/expire_time", "is a time", time)?;
+        found.that("/data/ttl", "is the rest of an hour", number_in(3500.0..=3600.0))?;
+        found.that("/data/issue_time", "is a time", is_time)?;
+        found.that("/data/expire_time", "is a time", is_time)?;
         Ok(())
     });
     let meaning = "looking up an unknown lease returns an error";
@@ -50,7 +46,7 @@ pub fn register(cases: &mut Cases) {
         renewed.is(200)?.has("/lease_id", lease.as_str())?.has("/lease_duration", 3600)?;
         renewed.has("/renewable", true)?;
         let found = leases.lookup(&lease).await?;
-        found.that("/data/ttl", "is the rest of an hour", between(3500.0, 3600.0))?;
+        found.that("/data/ttl", "is the rest of an hour", number_in(3500.0..=3600.0))?;
         Ok(())
     });
     let meaning = "a renewal beyond the maximum TTL is reduced to the maximum";
@@ -58,9 +54,9 @@ pub fn register(cases: &mut Cases) {
         let leases = ctx.leases("1m", "5m").await?;
         let lease = leases.lease("app").await?;
         let renewed = leases.renew(&lease, 3600).await?;
-        renewed.is(200)?.that("/lease_duration", "is the rest of 5 minutes", between(200.0, 300.0))?;
+        renewed.is(200)?.that("/lease_duration", "is the rest of 5 minutes", number_in(200.0..=300.0))?;
         let found = leases.lookup(&lease).await?;
-        found.that("/data/ttl", "is the rest of 5 minutes", between(200.0, 300.0))?;
+        found.that("/data/ttl", "is the rest of 5 minutes", number_in(200.0..=300.0))?;
         Ok(())
     });
     let meaning = "a lease can also be renewed with its id in the request path";
@@ -108,7 +104,7 @@ pub fn register(cases: &mut Cases) {
             quiet.put("sys/leases/lookup", body.clone()).await?.is(200)?;
             tokio::time::sleep(Duration::from_millis(250)).await;
         }
-        leases.lookup(&lease).await?.is(200)?.that("/data/ttl", "is below 30 s", between(1.0, 29.0))?;
+        leases.lookup(&lease).await?.is(200)?.that("/data/ttl", "is below 30 s", number_in(1.0..=29.0))?;
         Ok(())
     });
     cases.add("sys/leases/list", source, "the leases below a path can be listed", |ctx| async move {

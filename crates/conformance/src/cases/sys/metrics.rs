@@ -1,6 +1,6 @@
 //! Metrics in the Prometheus format, with the names from the documents.
 
-use crate::{CaseContext, Cases, Checked, Response, Source, SpareConfig, Storage};
+use crate::{CaseContext, Cases, Checked, Response, Source, Storage};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -10,62 +10,28 @@ const SOON: Duration = Duration::from_secs(3);
 /// The number of similar names that are shown if a metric does not exist.
 const ALIKE: usize = 3;
 
-/// Case, source, meaning, and the name of the metric.
+/// The id, the source and the meaning of the case that a metric exists, and the name of the metric.
+macro_rules! metric {
+    ($id:literal, $source:ident, $name:literal $(, $remark:literal)?) => {
+        ($id, Source::$source, concat!("there is a metric `", $name, "`", $($remark)?), $name)
+    };
+}
+
 const DOCUMENTED: [(&str, Source, &str, &str); 9] = [
-    (
-        "sys/metrics/core-unsealed",
-        Source::Workflow,
-        "there is a metric `vault_core_unsealed`",
-        "vault_core_unsealed",
-    ),
-    (
-        "sys/metrics/core-active",
-        Source::Workflow,
-        "there is a metric `vault_core_active`",
-        "vault_core_active",
-    ),
-    (
-        "sys/metrics/runtime-alloc-bytes",
-        Source::Workflow,
-        "there is a metric `vault_runtime_alloc_bytes`",
-        "vault_runtime_alloc_bytes",
-    ),
-    (
-        "sys/metrics/runtime-sys-bytes",
-        Source::Workflow,
-        "there is a metric `vault_runtime_sys_bytes`",
-        "vault_runtime_sys_bytes",
-    ),
-    (
-        "sys/metrics/expire-num-leases",
-        Source::Workflow,
-        "there is a metric `vault_expire_num_leases`",
-        "vault_expire_num_leases",
-    ),
-    (
-        "sys/metrics/audit-request-duration",
-        Source::Workflow,
-        "there is a metric `vault_audit_log_request_duration_seconds`",
-        "vault_audit_log_request_duration_seconds",
-    ),
-    (
+    metric!("sys/metrics/core-unsealed", Workflow, "vault_core_unsealed"),
+    metric!("sys/metrics/core-active", Workflow, "vault_core_active"),
+    metric!("sys/metrics/runtime-alloc-bytes", Workflow, "vault_runtime_alloc_bytes"),
+    metric!("sys/metrics/runtime-sys-bytes", Workflow, "vault_runtime_sys_bytes"),
+    metric!("sys/metrics/expire-num-leases", Workflow, "vault_expire_num_leases"),
+    metric!("sys/metrics/audit-request-duration", Workflow, "vault_audit_log_request_duration_seconds"),
+    metric!(
         "sys/metrics/audit-request-errors",
-        Source::Workflow,
-        "there is a metric `vault_audit_log_request_errors`, which an alert uses",
+        Workflow,
         "vault_audit_log_request_errors",
+        ", which an alert uses"
     ),
-    (
-        "sys/metrics/raft-leader",
-        Source::AlphaPulse,
-        "there is a metric `vault_raft_leader`",
-        "vault_raft_leader",
-    ),
-    (
-        "sys/metrics/secret-kv-count",
-        Source::AlphaPulse,
-        "there is a metric `vault_secret_kv_count`",
-        "vault_secret_kv_count",
-    ),
+    metric!("sys/metrics/raft-leader", AlphaPulse, "vault_raft_leader"),
+    metric!("sys/metrics/secret-kv-count", AlphaPulse, "vault_secret_kv_count"),
 ];
 
 pub fn register(cases: &mut Cases) {
@@ -96,8 +62,7 @@ pub fn register(cases: &mut Cases) {
     );
     let meaning = "`vault_core_unsealed` is 0 on a sealed server, which an alert uses";
     cases.add("sys/metrics/sealed-is-0", source, meaning, |ctx| async move {
-        let server = ctx.spare(SpareConfig::new(Storage::Memory)).await?;
-        let keyed = ctx.keyed(&server, 5, 3).await?;
+        let keyed = ctx.sealed(Storage::Memory, 5, 3).await?;
         keyed.lab.get(SCRAPE).await?.is(200)?.that("", "shows that the server is sealed", |text| {
             sample(text.as_str().unwrap_or_default(), "vault_core_unsealed") == Some(0.0)
         })?;

@@ -1,13 +1,14 @@
 //! Joining and leaving a raft cluster, with servers that belong to one case.
 
+use crate::predicates::has_items;
 use crate::{CaseContext, Cases, Checked, InitialisedServer, Source, SpareConfig, StandaloneServer, Storage};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 /// The limit in the document.
-const JOINS_WITHIN: Duration = Duration::from_secs(30);
-const PEERS: &str = "sys/storage/raft/configuration";
-const JOIN: &str = "sys/storage/raft/join";
+pub(super) const JOINS_WITHIN: Duration = Duration::from_secs(30);
+pub(super) const PEERS: &str = "sys/storage/raft/configuration";
+pub(super) const JOIN: &str = "sys/storage/raft/join";
 const REMOVE: &str = "sys/storage/raft/remove-peer";
 
 pub fn register(cases: &mut Cases) {
@@ -15,7 +16,7 @@ pub fn register(cases: &mut Cases) {
     let meaning =
         "a joining node gets a confirmation, unseals with the cluster's keys and becomes one of its servers";
     cases.add("sys/raft/join-adds-a-node", source, meaning, |ctx| async move {
-        let (keyed, root) = leader(&ctx).await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = ctx.of(&second);
         asked
@@ -24,12 +25,11 @@ pub fn register(cases: &mut Cases) {
             .is(200)?
             .has("/joined", true)?;
         unsealed(&keyed, &asked).await?;
-        let two = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 2);
-        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", has_items(2))?;
         Ok(())
     });
     cases.add("sys/raft/joins-under-30-s", source, "a node joins in less than 30 s", |ctx| async move {
-        let (keyed, _root) = leader(&ctx).await?;
+        let (keyed, _root) = ctx.raft_leader().await?;
         let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let began = Instant::now();
         joined(&ctx, &keyed, &second).await?;
@@ -40,20 +40,16 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "a node that joined has the data that was written before";
     cases.add("sys/raft/joined-node-serves", source, meaning, |ctx| async move {
-        let (keyed, root) = leader(&ctx).await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = joined(&ctx, &keyed, &second).await?.as_token(&keyed.root_token);
-        let read = || async {
-            let read = asked.get(&kv.data("a")).await?;
-            read.is(200)?.has("/data/data/color", "red").map(drop)
-        };
-        asked.eventually(JOINS_WITHIN, read).await
+        kv.by(&asked).wait_for("a", "color", "red", JOINS_WITHIN).await
     });
     let meaning = "a removed peer is no longer part of the cluster, which keeps working";
     cases.add("sys/raft/remove-peer-removes", source, meaning, |ctx| async move {
-        let (keyed, root) = leader(&ctx).await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let kv = root.kv2().await?;
         let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         joined(&ctx, &keyed, &second).await?;
@@ -96,7 +92,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "after a failed attempt at a wrong address, a node can join at the right one";
     cases.add("sys/raft/wrong-address-then-right", source, meaning, |ctx| async move {
-        let (keyed, _root) = leader(&ctx).await?;
+        let (keyed, _root) = ctx.raft_leader().await?;
         let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = ctx.of(&server);
         let wrong = json!({ "leader_api_addr": "http://127.0.0.1:9" });
@@ -108,24 +104,16 @@ pub fn register(cases: &mut Cases) {
     let meaning =
         "a joining node that gets the keys of another cluster stays sealed and does not become a server";
     cases.add("sys/raft/join-with-wrong-keys", source, meaning, |ctx| async move {
-        let (keyed, root) = leader(&ctx).await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = ctx.of(&server);
         asked.quietly().post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url })).await?.is(200)?;
         let foreign = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
         asked.put("sys/unseal", foreign).await?.is_one_of(&[400, 500])?;
         asked.get("sys/seal-status").await?.has("/sealed", true)?;
-        let one = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 1);
-        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", has_items(1))?;
         Ok(())
     });
-}
-
-async fn leader(ctx: &CaseContext) -> Checked<(InitialisedServer, CaseContext)> {
-    let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-    let keyed = ctx.keyed(&server, 1, 1).await?;
-    let root = keyed.open().await?;
-    Ok((keyed, root))
 }
 
 /// Makes a node join, as a preparation, waits until it is a standby, and returns access without a token.
@@ -148,7 +136,7 @@ async fn unsealed(leader: &InitialisedServer, asked: &CaseContext) -> Checked {
     let key = json!({ "key": leader.keys[0] });
     let taken = || async { quiet.put("sys/unseal", key.clone()).await?.is(200).map(drop) };
     quiet.eventually(JOINS_WITHIN, taken).await?;
-    asked.eventually(JOINS_WITHIN, || async { asked.get("sys/health").await?.is(429).map(drop) }).await
+    asked.wait_for_status("sys/health", 429, JOINS_WITHIN).await
 }
 
 async fn only_peer(root: &CaseContext) -> Checked<String> {

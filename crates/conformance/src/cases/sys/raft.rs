@@ -1,5 +1,6 @@
 //! The leader, and the voters.
 
+use crate::predicates::number_in;
 use crate::{CaseContext, Cases, Checked, Source};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -39,8 +40,7 @@ pub fn register(cases: &mut Cases) {
             let words = "has reached what the leader had committed";
             let follows = || async {
                 let leader = standby.get("sys/leader").await?;
-                let index = |value: &Value| value.as_f64().is_some_and(|index| index >= committed);
-                leader.that("/raft_applied_index", words, index).map(drop)
+                leader.that("/raft_applied_index", words, number_in(committed..)).map(drop)
             };
             standby.eventually(SOON, follows).await?;
         }
@@ -113,12 +113,7 @@ pub fn register(cases: &mut Cases) {
         let kv = ctx.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         for number in [0, 1] {
-            let standby = ctx.standby(number)?;
-            let read = || async {
-                let read = standby.get(&kv.data("a")).await?;
-                read.is(200)?.has("/data/data/color", "red").map(drop)
-            };
-            standby.eventually(SOON, read).await?;
+            kv.by(&ctx.standby(number)?).wait_for("a", "color", "red", SOON).await?;
         }
         Ok(())
     });

@@ -1,6 +1,7 @@
 //! Raft snapshots: saving, restoring, and refusing invalid ones.
 
-use crate::{CaseContext, Cases, Checked, InitialisedServer, Response, Source, SpareConfig, Storage};
+use crate::predicates::number_in;
+use crate::{CaseContext, Cases, Checked, Response, Source, SpareConfig, Storage};
 use reqwest::Method;
 use serde_json::json;
 use std::time::Duration;
@@ -20,14 +21,12 @@ pub fn register(cases: &mut Cases) {
     cases.add("sys/snapshot/saves", source, meaning, |ctx| async move {
         let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let (response, _) = root.download(SNAPSHOT).await?;
-        response.is(200)?.that("/bytes", "is between 1 kB and 100 MB", |bytes| {
-            bytes.as_f64().is_some_and(|bytes| (1e3..1e8).contains(&bytes))
-        })?;
+        response.is(200)?.that("/bytes", "is between 1 kB and 100 MB", number_in(1e3..1e8))?;
         Ok(())
     });
     let meaning = "restoring a snapshot brings back the data from when it was saved, and removes later data";
     cases.add("sys/snapshot/restores", source, meaning, |ctx| async move {
-        let (keyed, root) = opened(&ctx).await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         let (_, bytes) = root.quietly().download(SNAPSHOT).await?;
@@ -47,12 +46,12 @@ pub fn register(cases: &mut Cases) {
     let meaning =
         "after a total loss, a new cluster can restore the snapshot, and the old keys and data work again";
     cases.add("sys/snapshot/into-a-new-cluster", source, meaning, |ctx| async move {
-        let (keyed, root) = opened(&ctx).await?;
+        let (keyed, root) = ctx.raft_leader().await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         let (_, bytes) = root.quietly().download(SNAPSHOT).await?;
         keyed.spare.kill();
-        let (new, new_root) = opened(&ctx).await?;
+        let (new, new_root) = ctx.raft_leader().await?;
         restore(&new_root, RESTORE_BY_FORCE, bytes).await?.is(204)?;
         // The new cluster seals itself some time after it has responded, because its own key does not fit
         // the restored data.
@@ -92,15 +91,13 @@ pub fn register(cases: &mut Cases) {
         let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "value": CANARY })).await?;
-        let (response, bytes) = root.quietly().download(SNAPSHOT).await?;
-        response.is(200)?;
-        let path = kv.path.clone();
+        let bytes = save(&root.quietly()).await?;
         let found = tokio::task::spawn_blocking(move || {
             let state = unpacked(&bytes);
             // `core/` must be found, which shows that the search covered the data.
-            (find(&state, b"core/"), find(&state, CANARY.as_bytes()), find(&state, path.as_bytes()))
+            (find(&state, b"core/"), find(&state, CANARY.as_bytes()))
         });
-        let (searched, canary, _) = found.await.map_err(crate::CaseError::broken)?;
+        let (searched, canary) = found.await.map_err(crate::CaseError::broken)?;
         let seen = root.seen("snapshot", json!({ "paths_found": searched, "value_found": canary }));
         seen.has("/paths_found", true)?.has("/value_found", false)?;
         Ok(())
@@ -109,41 +106,21 @@ pub fn register(cases: &mut Cases) {
 
 fn refusals(cases: &mut Cases, source: Source) {
     let meaning = "a truncated snapshot is refused, and no data is lost";
-    cases.add("sys/snapshot/truncated-refused", source, meaning, |ctx| async move {
-        refused(&ctx, |mut bytes| {
-            bytes.truncate(bytes.len() / 2);
-            bytes
-        })
-        .await
-    });
+    cases.add("sys/snapshot/truncated-refused", source, meaning, |ctx| refused(ctx, truncated));
     let meaning = "a snapshot with a changed byte is refused, and no data is lost";
-    cases.add("sys/snapshot/altered-refused", source, meaning, |ctx| async move {
-        refused(&ctx, |mut bytes| {
-            let middle = bytes.len() / 2;
-            bytes[middle] ^= 0xff;
-            bytes
-        })
-        .await
-    });
+    cases.add("sys/snapshot/altered-refused", source, meaning, |ctx| refused(ctx, damaged));
     cases.add(
         "sys/snapshot/no-snapshot-refused",
         source,
         "a file that is not a snapshot is refused, and no data is lost",
-        |ctx| async move { refused(&ctx, |bytes| vec![b'x'; bytes.len()]).await },
+        |ctx| refused(ctx, |bytes| vec![b'x'; bytes.len()]),
     );
     let meaning = "a snapshot of another cluster is refused unless it is forced, and no data is lost";
     cases.add("sys/snapshot/foreign-refused", source, meaning, |ctx| async move {
         let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let (_, foreign) = other.quietly().download(SNAPSHOT).await?;
-        refused(&ctx, |_| foreign).await
+        refused(ctx, |_| foreign).await
     });
-}
-
-async fn opened(ctx: &CaseContext) -> Checked<(InitialisedServer, CaseContext)> {
-    let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-    let keyed = ctx.keyed(&server, 1, 1).await?;
-    let root = keyed.open().await?;
-    Ok((keyed, root))
 }
 
 /// Saves a snapshot.
@@ -158,19 +135,15 @@ pub(super) async fn restore(root: &CaseContext, path: &str, bytes: Vec<u8>) -> C
 }
 
 /// Expects that the server refuses a spoiled snapshot and keeps its data.
-async fn refused(ctx: &CaseContext, spoil: impl FnOnce(Vec<u8>) -> Vec<u8>) -> Checked {
-    let (keyed, root) = opened(ctx).await?;
+async fn refused(ctx: CaseContext, spoil: impl FnOnce(Vec<u8>) -> Vec<u8>) -> Checked {
+    let (keyed, root) = ctx.raft_leader().await?;
     let kv = root.kv2().await?;
     let (_, bytes) = root.quietly().download(SNAPSHOT).await?;
     kv.quiet_put("a", json!({ "color": "red" })).await?;
     let response = restore(&root, SNAPSHOT, spoil(bytes)).await?;
     response.is_one_of(&[400, 500])?.error_has("snapshot")?;
     keyed.lab.get("sys/seal-status").await?.has("/sealed", false)?;
-    let read = || async {
-        let read = root.get(&kv.data("a")).await?;
-        read.is(200)?.has("/data/data/color", "red").map(drop)
-    };
-    root.eventually(SOON, read).await
+    kv.wait_for("a", "color", "red", SOON).await
 }
 
 /// The state in a snapshot, decompressed if necessary.
@@ -183,4 +156,14 @@ fn unpacked(bytes: &[u8]) -> Vec<u8> {
 
 fn find(bytes: &[u8], word: &[u8]) -> bool {
     bytes.windows(word.len()).any(|window| window == word)
+}
+
+pub(super) fn truncated(snapshot: Vec<u8>) -> Vec<u8> {
+    snapshot[..snapshot.len() / 2].to_vec()
+}
+
+pub(super) fn damaged(mut snapshot: Vec<u8>) -> Vec<u8> {
+    let middle = snapshot.len() / 2;
+    snapshot[middle] ^= 0xff;
+    snapshot
 }

@@ -1,6 +1,7 @@
 //! Replacing a certificate on a running server with SIGHUP.
 
 use super::listener::Listener;
+use crate::predicates::other_than;
 use crate::{CaseContext, CaseError, Cases, Checked, Source};
 use reqwest::Method;
 use rustix::process::Signal;
@@ -42,10 +43,8 @@ pub fn register(cases: &mut Cases) {
     cases.add("tls/rotation/no-request-dropped", source, meaning, |ctx| async move {
         let listener = Arc::new(Listener::open(&ctx, "").await?);
         let over = Arc::new(AtomicBool::new(false));
-        let asking: Vec<_> = [true, false]
-            .map(|keeps| tokio::spawn(request_until(listener.clone(), keeps, over.clone())))
-            .into_iter()
-            .collect();
+        let asking =
+            [true, false].map(|keeps| tokio::spawn(request_until(listener.clone(), keeps, over.clone())));
         let quiet = ctx.quietly();
         let rotated = async {
             for _ in 0..3 {
@@ -94,9 +93,7 @@ async fn served(listener: &Listener, ctx: &CaseContext) -> Checked<String> {
 async fn another(listener: &Listener, ctx: &CaseContext, before: &str) -> Checked {
     let shown = || async {
         let shaken = listener.shake(ctx, All).await?;
-        shaken.has("/served", true)?.that("/certificate", "is different", |shown| {
-            shown.as_str().is_some_and(|shown| shown != before && shown.len() == before.len())
-        })?;
+        shaken.has("/served", true)?.that("/certificate", "is different", other_than(before))?;
         Ok(())
     };
     ctx.eventually(SOON, shown).await

@@ -1,6 +1,7 @@
 //! Renewing tokens: up to a maximum, or forever.
 
 use super::fixture::is_about;
+use crate::predicates::integer_in;
 use crate::{Cases, Source};
 use serde_json::json;
 use std::time::{Duration, Instant};
@@ -13,15 +14,12 @@ pub fn register(cases: &mut Cases) {
         let holder = ctx.holder(json!({ "policies": [ctx.minimal_policy().await?], "ttl": "8s" })).await?;
         ctx.eventually(Duration::from_secs(4), || async {
             let looked = holder.look_at_itself().await?;
-            looked
-                .is(200)?
-                .that("/data/ttl", "is below 7 s", |ttl| matches!(ttl.as_i64(), Some(0..7)))
-                .map(drop)
+            looked.is(200)?.that("/data/ttl", "is below 7 s", integer_in(0..7)).map(drop)
         })
         .await?;
         holder.operator("renew").await?.is(200)?.has("/auth/lease_duration", 8)?;
         let looked = holder.look_at_itself().await?;
-        looked.is(200)?.that("/data/ttl", "is 7 s or more", |ttl| matches!(ttl.as_i64(), Some(7..=8)))?;
+        looked.is(200)?.that("/data/ttl", "is 7 s or more", integer_in(7..=8))?;
         Ok(())
     });
     let meaning = "the `default` policy lets a token renew itself for the time that it requests";
@@ -87,7 +85,7 @@ pub fn register(cases: &mut Cases) {
             holder.operator("renew").await?.is(200)?.has("/auth/lease_duration", 3)?;
         }
         let looked = holder.look_at_itself().await?;
-        looked.is(200)?.that("/data/ttl", "is at most 3 s", |ttl| matches!(ttl.as_i64(), Some(0..=3)))?;
+        looked.is(200)?.that("/data/ttl", "is at most 3 s", integer_in(0..=3))?;
         Ok(())
     });
     let meaning = "a periodic token that is not renewed expires after its period";

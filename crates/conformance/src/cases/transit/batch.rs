@@ -1,6 +1,6 @@
 //! Batches: several values in one request.
 
-use super::mount::{PLAINTEXT, is_ciphertext};
+use super::mount::PLAINTEXT;
 use crate::{Cases, Source};
 use serde_json::json;
 
@@ -40,7 +40,7 @@ pub fn register(cases: &mut Cases) {
         })?;
         for (number, plaintext) in [(0, "YQ=="), (2, "Yg==")] {
             let place = format!("/data/batch_results/{number}/ciphertext");
-            encrypted.that(&place, "is a ciphertext of version 1", |value| is_ciphertext(value, 1))?;
+            encrypted.has_ciphertext(&place, 1)?;
             let ciphertext = encrypted.text(&place)?;
             transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
         }
@@ -51,11 +51,7 @@ pub fn register(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         let input = json!([{ "plaintext": "YQ==" }, {}]);
         let encrypted = ctx.post(&transit.path_to("encrypt"), json!({ "batch_input": input })).await?;
-        encrypted.is(400)?.that(
-            "/data/batch_results/0/ciphertext",
-            "is a ciphertext of version 1",
-            |value| is_ciphertext(value, 1),
-        )?;
+        encrypted.is(400)?.has_ciphertext("/data/batch_results/0/ciphertext", 1)?;
         encrypted.lacks("/data/batch_results/1/ciphertext")?;
         Ok(())
     });
@@ -85,7 +81,7 @@ pub fn register(cases: &mut Cases) {
         rewrapped.is(200)?;
         for (number, plaintext) in ["YQ==", "Yg=="].into_iter().enumerate() {
             let place = format!("/data/batch_results/{number}/ciphertext");
-            rewrapped.that(&place, "is a ciphertext of version 2", |value| is_ciphertext(value, 2))?;
+            rewrapped.has_ciphertext(&place, 2)?;
             let ciphertext = rewrapped.text(&place)?;
             transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
         }

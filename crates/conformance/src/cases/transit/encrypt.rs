@@ -17,9 +17,7 @@ fn good(cases: &mut Cases) {
     cases.add("transit/encrypt/prefix-names-the-version", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         let encrypted = transit.encrypt(PLAINTEXT).await?;
-        encrypted
-            .is(200)?
-            .that("/data/ciphertext", "is a ciphertext of version 1", |v| is_ciphertext(v, 1))?;
+        encrypted.is(200)?.has_ciphertext("/data/ciphertext", 1)?;
         encrypted.lacks("/data/plaintext")?;
         Ok(())
     });

@@ -91,6 +91,15 @@ impl Transit {
     }
 }
 
+impl Response {
+    /// Expects a ciphertext of this key version at `pointer`.
+    pub(super) fn has_ciphertext(&self, pointer: &str, version: u32) -> Checked<&Self> {
+        self.that(pointer, &format!("is a ciphertext of version {version}"), |value| {
+            is_ciphertext(value, version)
+        })
+    }
+}
+
 /// Whether this is a ciphertext of this key version: `vault:v1:` and base64.
 pub fn is_ciphertext(value: &Value, version: u32) -> bool {
     use base64::Engine;

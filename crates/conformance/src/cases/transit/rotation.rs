@@ -1,6 +1,6 @@
 //! New key versions, and what happens to old ciphertexts.
 
-use super::mount::{PLAINTEXT, documented_settings, is_ciphertext};
+use super::mount::{PLAINTEXT, documented_settings};
 use crate::{Cases, Source};
 use serde_json::json;
 
@@ -18,10 +18,7 @@ fn rotating(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         transit.rotate().await?.succeeds()?;
         transit.read().await?.is(200)?.has("/data/latest_version", 2)?;
-        let encrypted = transit.encrypt(PLAINTEXT).await?;
-        encrypted
-            .is(200)?
-            .that("/data/ciphertext", "is a ciphertext of version 2", |v| is_ciphertext(v, 2))?;
+        transit.encrypt(PLAINTEXT).await?.is(200)?.has_ciphertext("/data/ciphertext", 2)?;
         Ok(())
     });
     let meaning = "ciphertexts of every key version can be decrypted after several rotations";
@@ -45,8 +42,7 @@ fn rotating(cases: &mut Cases) {
         transit.quietly().rotate().await?.succeeds()?;
         let rewrapped = transit.rewrap(&old).await?;
         rewrapped.is(200)?.lacks("/data/plaintext")?;
-        rewrapped
-            .that("/data/ciphertext", "is a ciphertext of version 2", |value| is_ciphertext(value, 2))?;
+        rewrapped.has_ciphertext("/data/ciphertext", 2)?;
         let new = rewrapped.text("/data/ciphertext")?;
         for ciphertext in [old, new] {
             transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", PLAINTEXT)?;
@@ -101,7 +97,7 @@ fn minimum_versions(cases: &mut Cases) {
         let refused = transit.encrypt_with(PLAINTEXT, 1).await?;
         refused.is(400)?.error_has("less than the minimum")?.lacks("/data/ciphertext")?;
         let allowed = transit.encrypt_with(PLAINTEXT, 2).await?;
-        allowed.is(200)?.that("/data/ciphertext", "is a ciphertext of version 2", |v| is_ciphertext(v, 2))?;
+        allowed.is(200)?.has_ciphertext("/data/ciphertext", 2)?;
         Ok(())
     });
     let meaning = "encrypting with a version that does not exist yet is refused";
