@@ -117,29 +117,15 @@ impl AcceptFile {
         match kind {
             "code" => {
                 let codes = [Code::CONFIGURATION, Code::DEPLOYMENT, Code::ASSESSMENT].concat();
-                let code = find(
-                    &name,
-                    &codes,
-                    |it| it.name(),
-                    "no finding has this code",
-                    "each finding shows its code in brackets",
-                )?;
-                self.findings.push(AcceptedFinding {
-                    code: *code,
-                    object: get("object"),
-                    text,
-                    reason,
-                    line,
-                });
+                let help = "each finding shows its code in brackets";
+                let names = codes.iter().map(|code| code.name());
+                let code = codes[find(&name, names, "no finding has this code", help)?];
+                self.findings.push(AcceptedFinding { code, object: get("object"), text, reason, line });
             }
             "violation" => {
-                let code = *find(
-                    &name,
-                    ViolationCode::ALL,
-                    |it| it.name(),
-                    "no violation has this code",
-                    "reports show the codes",
-                )?;
+                let names = ViolationCode::ALL.iter().map(|code| code.name());
+                let index = find(&name, names, "no violation has this code", "reports show the codes")?;
+                let code = ViolationCode::ALL[index];
                 let server = server(get("server"))?;
                 self.violations.push(KnownFinding {
                     id: format!("accepted-{}", self.violations.len() + 1),
@@ -153,15 +139,9 @@ impl AcceptFile {
                 });
             }
             "case" => {
-                let cases =
-                    Vec::from_iter(vaultquake_conformance::all().into_iter().chain(config_service::cases()));
-                find(
-                    &name,
-                    &cases,
-                    |it| it.id,
-                    "there is no such case",
-                    "`vaultquake conform --list` lists them",
-                )?;
+                let cases = vaultquake_conformance::all().into_iter().chain(config_service::cases());
+                let help = "`vaultquake conform --list` lists them";
+                find(&name, cases.map(|case| case.id), "there is no such case", help)?;
                 self.cases.push((name, server(get("server"))?, reason));
             }
             "finding" => {
@@ -169,7 +149,7 @@ impl AcceptFile {
                     bail!("write the finding as the report does, in quotes: \"LAW: SUBJECT\"");
                 };
                 let help = "the report lists the laws";
-                find(law, &vaultquake_explore::Law::ALL, |law| law.name(), "there is no such law", help)?;
+                find(law, vaultquake_explore::Law::ALL.map(|law| law.name()), "there is no such law", help)?;
                 self.explored.push((name, server(get("server"))?, reason));
             }
             "check" => {
@@ -188,13 +168,7 @@ impl AcceptFile {
                         .map(|criterion| criterion.id)
                         .chain(BenchmarkMetric::ALL.map(BenchmarkMetric::name));
                     let help = "each finding of a night shows its check in brackets";
-                    find(
-                        &name,
-                        &Vec::from_iter(ids.chain(others)),
-                        |id| *id,
-                        "there is no such check",
-                        help,
-                    )?;
+                    find(&name, ids.chain(others), "there is no such check", help)?;
                 }
                 let product = get("product")
                     .map(|name| Product::from_name(&name).ok_or("`product` is `vault` or `openbao`"));
@@ -206,14 +180,14 @@ impl AcceptFile {
                 });
             }
             "ends" => {
-                let kinds = format!("it is one of {}", EndingKind::ALL.map(EndingKind::name).join(", "));
-                let kind =
-                    find(&name, &EndingKind::ALL, |it| it.name(), "a calendar has no such kind", &kinds)?;
+                let names = EndingKind::ALL.map(EndingKind::name);
+                let help = format!("it is one of {}", names.join(", "));
+                let kind = EndingKind::ALL[find(&name, names, "a calendar has no such kind", &help)?];
                 let [path, client] = ["path", "client"].map(get);
                 if path.iter().chain(&client).all(|pattern| fits_everything(pattern)) {
                     bail!("this would accept everything of its kind; add `path` or `client`");
                 }
-                self.endings.push(AcceptedEnding { kind: Some(*kind), path, client, reason });
+                self.endings.push(AcceptedEnding { kind: Some(kind), path, client, reason });
             }
             "uncovered" if fits_everything(&name) => bail!("this would accept everything; name the part"),
             "uncovered" => {
@@ -252,19 +226,16 @@ fn kind(entry: &Entry, line: u64) -> Result<&'static str, (u64, String)> {
     }
 }
 
-fn find<'k, T>(
-    name: &str,
-    known: &'k [T],
-    name_of: fn(&T) -> &'static str,
-    error: &str,
-    help: &str,
-) -> Result<&'k T> {
-    known.iter().find(|it| name_of(it) == name).ok_or_else(|| {
-        match nearest(name, known.iter().map(name_of)) {
-            Some(similar) => format!("{error}; did you mean `{similar}`?").into(),
-            None => format!("{error}; {help}").into(),
-        }
-    })
+/// The position of a name among the known ones.
+fn find(name: &str, known: impl IntoIterator<Item = &'static str>, error: &str, help: &str) -> Result<usize> {
+    let known = Vec::from_iter(known);
+    if let Some(index) = known.iter().position(|other| *other == name) {
+        return Ok(index);
+    }
+    match nearest(name, known.iter().copied()) {
+        Some(similar) => bail!("{error}; did you mean `{similar}`?"),
+        None => bail!("{error}; {help}"),
+    }
 }
 
 fn server(text: Option<String>) -> Result<Server> {

@@ -75,9 +75,7 @@ fn look_for(
     way: &str,
 ) -> Result<PathBuf> {
     if word == "{server}" {
-        return server
-            .map(Path::to_path_buf)
-            .ok_or_else(|| "the server's own program is not on this machine".into());
+        return Ok(server.ok_or("the server's own program is not on this machine")?.to_owned());
     }
     if word.contains('/') {
         // The file was found when the scenario was checked. The program may run in another folder, so the path must be
@@ -95,10 +93,8 @@ pub fn check_requirement(program: &Path, arguments: &[String], folder: &Path) ->
     if !folder.as_os_str().is_empty() {
         command.current_dir(folder);
     }
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime?;
-    let ended = runtime.block_on(run_program(command, Vec::new(), CHECKED_WITHIN, OUTPUT_BYTES));
-    let ended = ended?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let ended = runtime.block_on(run_program(command, Vec::new(), CHECKED_WITHIN, OUTPUT_BYTES))?;
     let output = String::from_utf8_lossy(&ended.output);
     let last = output.trim().lines().last().unwrap_or_default();
     match ended.status {

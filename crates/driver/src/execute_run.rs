@@ -146,29 +146,20 @@ pub fn execute_run(
         let planned = LoadedScenario { scenario, ..planned.clone() };
         lines.finish();
         let _ = std::fs::remove_dir_all(folder.root());
-        return execute_run(
-            options,
-            &Job { planned: &planned, ..*job },
-            target,
-            snapshot,
-            terminal,
-            siblings,
-            stop,
-        );
+        let job = Job { planned: &planned, ..*job };
+        return execute_run(options, &job, target, snapshot, terminal, siblings, stop);
     }
     let judged = judge_with_details(&folder);
+    let with_folder = |text: &str| format!("{text}\n  files of the run: {}", folder.root().display());
     if let Some(error) = setup_error {
         if !error.last_lines().is_empty() {
             lines.last(|| errln!("the last lines of the hook:\n  {}", error.last_lines().join("\n  ")));
         }
         if let Ok(Some(leak)) = leak(&folder) {
-            return harness_error(format!(
-                "the setup failed, and {leak}\n  files of the run: {}",
-                folder.root().display()
-            ));
+            return harness_error(with_folder(&format!("the setup failed, and {leak}")));
         }
         // Nothing was measured. The reports say so, and the terminal shows only the reason.
-        let text = format!("{error}\n  files of the run: {}", folder.root().display());
+        let text = with_folder(&error.to_string());
         let outcome =
             report(HarnessError { message: text.clone(), cause: cause_of(&error), is_of_setup: true });
         return if records.failure.is_some() {
@@ -185,8 +176,7 @@ pub fn execute_run(
                 Some(StopReason::Trouble(why)) => format!("{why}\n  then {error}"),
                 _ => error.to_string(),
             };
-            let message = format!("{cause}\n  files of the run: {}", folder.root().display());
-            return report(HarnessError { message, cause, is_of_setup: false });
+            return report(HarnessError { message: with_folder(&cause), cause, is_of_setup: false });
         }
     };
     print_verdict(judged, &folder, &lines, stop)

@@ -1,5 +1,6 @@
 //! `vaultquake remote-runner`: sends a share of the reads for a run on another machine, which has started this command.
 
+use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::runtime::runtime;
@@ -38,11 +39,5 @@ pub fn on_standard_streams(talk: impl AsyncFnOnce(File, File) -> Result<()>) -> 
         runtime.shutdown_background();
         talked
     });
-    match talked {
-        Ok(()) => Exit::Pass,
-        Err(why) => {
-            errln!("vaultquake: {why}");
-            Exit::Trouble
-        }
-    }
+    talked.map_or_else(|why| CommandError::setup(why).report(), |()| Exit::Pass)
 }

@@ -201,15 +201,14 @@ fn find_requirements(
         let target = servers.for_scenario(&planned.scenario);
         let is_in_kubernetes =
             matches!(&target.backend, BackendChoice::Attach { file, .. } if pod_command(file).is_some());
-        storage::check_consul(&planned.scenario, target)
-            .and_then(
-                |()| {
-                    if is_in_kubernetes { place_clients_in_pods(&mut planned.scenario) } else { Ok(()) }
-                },
-            )
-            .and_then(|()| find_programs(&mut planned.scenario, target.program.as_deref(), &search_path))
-            .inspect_err(|why| skip(planned, why))
-            .is_ok()
+        let mut find = || {
+            storage::check_consul(&planned.scenario, target)?;
+            if is_in_kubernetes {
+                place_clients_in_pods(&mut planned.scenario)?;
+            }
+            find_programs(&mut planned.scenario, target.program.as_deref(), &search_path)
+        };
+        find().inspect_err(|why| skip(planned, why)).is_ok()
     });
     if planned.is_empty() { Err(nothing_judged(options.deny_skips)) } else { Ok(servers) }
 }
@@ -235,28 +234,19 @@ fn run_rounds(
             // A stop of its own for each run: a stopped run must not stop the next ones.
             let stop = Stop::default();
             let _registered = interrupts.register(&stop)?;
-            Some(
-                match execute_run(
-                    options,
-                    job,
-                    servers.for_scenario(&job.planned.scenario),
-                    snapshot,
-                    terminal,
-                    &siblings,
-                    &stop,
-                ) {
-                    RunOutcome::Judged { result, exit, .. } => Some((Some(*result), exit)),
-                    RunOutcome::HarnessError(_) | RunOutcome::FileFailed(..) => Some((None, Exit::Trouble)),
-                    RunOutcome::WrongKeys(_) => Some((None, Exit::Usage)),
-                    // The backend does not support the scenario. This affects no exit code and is the same for every seed.
-                    RunOutcome::Unsupported(why) => {
-                        if unsupported.lock().unwrap().insert(path.clone()) {
-                            terminal.line(&format!("{}: {why}", job.planned.scenario.name));
-                        }
-                        None
+            let target = servers.for_scenario(&job.planned.scenario);
+            Some(match execute_run(options, job, target, snapshot, terminal, &siblings, &stop) {
+                RunOutcome::Judged { result, exit, .. } => Some((Some(*result), exit)),
+                RunOutcome::HarnessError(_) | RunOutcome::FileFailed(..) => Some((None, Exit::Trouble)),
+                RunOutcome::WrongKeys(_) => Some((None, Exit::Usage)),
+                // The backend does not support the scenario. This affects no exit code and is the same for every seed.
+                RunOutcome::Unsupported(why) => {
+                    if unsupported.lock().unwrap().insert(path.clone()) {
+                        terminal.line(&format!("{}: {why}", job.planned.scenario.name));
                     }
-                },
-            )
+                    None
+                }
+            })
         }));
         if interrupts.caught() {
             return None;
@@ -277,9 +267,10 @@ fn print_summary(results: &[RunResult]) {
 }
 
 /// The servers under test. Upgrade scenarios start with another version than the others.
-enum Servers {
-    One(Box<ServerUnderTest>),
-    Two { plain: Box<ServerUnderTest>, upgrading: Box<ServerUnderTest> },
+struct Servers {
+    first: ServerUnderTest,
+    /// Only if there are scenarios of both kinds.
+    upgrading: Option<ServerUnderTest>,
 }
 
 impl Servers {
@@ -290,33 +281,23 @@ impl Servers {
     ) -> Result<Self, CommandError> {
         let some_upgrade = planned.iter().any(|planned| planned.scenario.replaces_versions());
         let all_upgrade = planned.iter().all(|planned| planned.scenario.replaces_versions());
-        Ok(match (some_upgrade, all_upgrade) {
-            (false, _) => Self::One(resolve_server(options, progress)?.into()),
-            (true, true) => Self::One(resolve_versions(options, progress)?.into()),
-            (true, false) => Self::Two {
-                plain: resolve_server(options, progress)?.into(),
-                upgrading: resolve_versions(options, progress)?.into(),
-            },
-        })
+        if some_upgrade && all_upgrade {
+            return Ok(Self { first: resolve_versions(options, progress)?, upgrading: None });
+        }
+        let first = resolve_server(options, progress)?;
+        Ok(Self { first, upgrading: some_upgrade.then(|| resolve_versions(options, progress)).transpose()? })
     }
 
     fn for_scenario(&self, scenario: &Scenario) -> &ServerUnderTest {
-        match self {
-            Self::One(target) => target,
-            Self::Two { upgrading, .. } if scenario.replaces_versions() => upgrading,
-            Self::Two { plain, .. } => plain,
-        }
+        self.upgrading.as_ref().filter(|_| scenario.replaces_versions()).unwrap_or(&self.first)
     }
 
     fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {
-        match self {
-            Self::One(target) => target.find_postgres(progress),
-            Self::Two { plain, upgrading } => {
-                plain.find_postgres(progress)?;
-                upgrading.postgres.clone_from(&plain.postgres);
-                Ok(())
-            }
+        self.first.find_postgres(progress)?;
+        if let Some(upgrading) = &mut self.upgrading {
+            upgrading.postgres.clone_from(&self.first.postgres);
         }
+        Ok(())
     }
 }
 

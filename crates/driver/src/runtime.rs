@@ -15,6 +15,14 @@ pub fn runtime() -> Result<Runtime, RuntimeError> {
     Builder::new_multi_thread().enable_all().build().map_err(RuntimeError)
 }
 
+/// `None` if a stop is requested before the work is done.
+pub(crate) async fn until_stopped<T>(stop: &Stop, work: impl Future<Output = T>) -> Option<T> {
+    tokio::select! {
+        done = work => Some(done),
+        () = stop.asked() => None,
+    }
+}
+
 pub fn run_blocking(
     request: RunRequest,
     folder: &RunFolder,
@@ -26,7 +34,5 @@ pub fn run_blocking(
     let runtime =
         Builder::new_multi_thread().enable_all().on_thread_start(priority::raise_thread_priority).build();
     let runtime = runtime.map_err(|error| RunError::SetUp(RuntimeError(error).to_string()))?;
-    runtime.block_on(async {
-        runner::run(request, folder.clone(), started_at, zero, progress, stop.clone()).await.map(|_| ())
-    })
+    runtime.block_on(runner::run(request, folder.clone(), started_at, zero, progress, stop.clone())).map(drop)
 }

@@ -37,11 +37,8 @@ pub fn server_binary(
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerBinary, CommandError> {
     let spec: ServerSpec = choice.server.parse().map_err(|error| usage(format!("--server: {error}")))?;
-    let provisioned = ProvisionOptions::from_env().and_then(|options| {
-        let options = ProvisionOptions { allow_unpinned: choice.allow_unpinned, ..options };
-        provision(&spec, &options, progress)
-    });
-    let server = provisioned?;
+    let options = ProvisionOptions { allow_unpinned: choice.allow_unpinned, ..ProvisionOptions::from_env()? };
+    let server = provision(&spec, &options, progress)?;
     progress(&format!("{} {} from {}", server.product, server.version, server.path.display()));
     Ok(server)
 }

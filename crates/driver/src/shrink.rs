@@ -150,10 +150,7 @@ fn report_result(
             outln!("repeat it: vaultquake run {}", path.display());
             Exit::Pass
         }
-        Err(error) => {
-            errln!("vaultquake: {error}");
-            Exit::Trouble
-        }
+        Err(error) => CommandError::setup(error).report(),
     }
 }
 

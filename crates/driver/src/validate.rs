@@ -48,15 +48,18 @@ pub fn validate(
         errln!("vaultquake: --shard plans only a suite, and none was named: remove --shard");
         return Exit::Usage;
     }
-    let validate_one = |path: &PathBuf| {
-        if read_text(path).is_ok_and(|text| is_promises_file(path, &text)) {
-            return report(path, read_promises(path).map(|_| "the promises of a deployment, for `assess`"));
-        }
-        if let Some(text) = read_text(path).ok().filter(|text| Record::is_one(text)) {
-            return report(
-                path,
-                Record::parse(path, &text).map(|_| "the facts of a running cluster, for `assess`"),
-            );
+    let validate_one = |path: &PathBuf| -> Result<()> {
+        if let Ok(text) = read_text(path) {
+            if is_promises_file(path, &text) {
+                read_promises(path).map_err(error)?;
+                outln!("{}", valid(path, "the promises of a deployment, for `assess`"));
+                return Ok(());
+            }
+            if Record::is_one(&text) {
+                Record::parse(path, &text).map_err(error)?;
+                outln!("{}", valid(path, "the facts of a running cluster, for `assess`"));
+                return Ok(());
+            }
         }
         // Helm values and manifests have keys that Vaultquake's own files have too.
         let is_of_kubernetes = |text: String| {
@@ -64,24 +67,16 @@ pub fn validate(
         };
         let kind = FileKind::detect(path)
             .filter(|kind| *kind == FileKind::Rules || !read_text(path).is_ok_and(is_of_kubernetes));
-        let exit = match kind
-            .map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date, shard))
-        {
-            Ok(text) => {
-                outln!("{text}");
-                Exit::Pass
-            }
-            Err(errors) => {
-                errln!("{errors}");
-                return Exit::Usage;
-            }
-        };
+        let checked =
+            kind.map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date, shard));
+        outln!("{}", checked?);
         for warning in kind.map(|_| scenario::invisible_characters(path)).unwrap_or_default() {
             errln!("warning: {warning}");
         }
-        exit
+        Ok(())
     };
-    let exits = Vec::from_iter(files.iter().map(validate_one));
+    let validated = files.iter().map(|path| validate_one(path).inspect_err(|errors| errln!("{errors}")));
+    let exits = Vec::from_iter(validated.map(|result| result.map_or(Exit::Usage, |()| Exit::Pass)));
     let as_json = |(path, exit): (&PathBuf, &Exit)| serde_json::json!({ "file": path.to_string_lossy(), "valid": *exit == Exit::Pass });
     crate::frontend::print_json(&Vec::from_iter(files.iter().zip(&exits).map(as_json)));
     Exit::worst(exits)
@@ -98,19 +93,6 @@ fn valid(path: &Path, what: impl std::fmt::Display) -> String {
 
 fn error(cause: impl Into<Error>) -> Error {
     cause.into().context("error")
-}
-
-fn report(path: &Path, kind: Result<&str, vaultquake_input::InputError>) -> Exit {
-    match kind {
-        Ok(kind) => {
-            outln!("{}", valid(path, kind));
-            Exit::Pass
-        }
-        Err(why) => {
-            errln!("{}", error(why));
-            Exit::Usage
-        }
-    }
 }
 
 /// Reads it as `run` does, with its known findings.
@@ -134,17 +116,6 @@ fn check_runs<'p>(runs: impl Iterator<Item = (&'p LoadedScenario, u64)>) -> Resu
     if errors.is_empty() { Ok(()) } else { Err(Vec::from_iter(errors).join("\n").into()) }
 }
 
-fn check_suite(
-    path: &Path,
-    seed: Option<u64>,
-    date: Option<jiff::civil::Date>,
-    shard: Option<Shard>,
-) -> Checked {
-    let (description, tonight) = suite::preview(path, seed, date, shard, detail())?;
-    check_runs(tonight.iter().map(|(planned, seed)| (planned, *seed)))?;
-    Ok(description)
-}
-
 fn check_yaml(
     path: &Path,
     kind: FileKind,
@@ -155,12 +126,14 @@ fn check_yaml(
     let listed = |what: &str, entries: usize| valid(path, format!("a list of {what} (entries: {entries})"));
     match kind {
         FileKind::Scenario => return check_scenario(path, seed).map(|plan| plan + "\n"),
-        FileKind::Suite => return check_suite(path, seed, date, shard),
+        FileKind::Suite => {
+            let (description, tonight) = suite::preview(path, seed, date, shard, detail())?;
+            check_runs(tonight.iter().map(|(planned, seed)| (planned, *seed)))?;
+            Ok(description)
+        }
         FileKind::Blueprint => scenario::load_blueprint(path)
             .map(|it| valid(path, format!("the blueprint `{}` (nodes: {})", it.name, it.nodes))),
-        FileKind::Attach => {
-            return check_attach(path, &scenario::load_attach_file(path)?);
-        }
+        FileKind::Attach => return check_attach(path, &scenario::load_attach_file(path)?),
         FileKind::KnownFindings => {
             scenario::load_known_findings(path).map(|it| listed("known findings", it.len()))
         }

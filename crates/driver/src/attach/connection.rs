@@ -2,7 +2,6 @@
 //! clients. Messages never repeat a value, because it may be a secret that was put in the wrong place.
 
 use crate::error::{CommandError, usage};
-use crate::options::{AttachInitOptions, ConnectionOptions};
 use reqwest::Url;
 use std::path::{Path, PathBuf};
 use vaultquake_client::{Endpoint, EndpointError, ProxySettings, TlsMaterial, explain_unreachable};
@@ -49,17 +48,11 @@ pub(crate) struct TlsSettings {
 }
 
 impl<'a> Options<'a> {
-    pub fn from_init(args: &'a AttachInitOptions) -> Self {
-        Self {
-            addr: args.addr.as_deref(),
-            ca_cert: args.ca_cert.as_deref(),
-            token_file: args.token_file.as_deref(),
-            instead: None,
-        }
-    }
-
-    pub fn from_connection(args: &'a ConnectionOptions) -> Self {
-        let ConnectionOptions { addr, ca_cert, token_file } = args;
+    pub fn given(
+        addr: &'a Option<String>,
+        ca_cert: &'a Option<PathBuf>,
+        token_file: &'a Option<PathBuf>,
+    ) -> Self {
         Self {
             addr: addr.as_deref(),
             ca_cert: ca_cert.as_deref(),

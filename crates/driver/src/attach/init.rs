@@ -18,10 +18,7 @@ use vaultquake_scenario::{attach_file_from_text, fits_into_a_command};
 pub fn init(options: &AttachInitOptions) -> Exit {
     let runtime = match runtime() {
         Ok(runtime) => runtime,
-        Err(why) => {
-            errln!("vaultquake: {why}");
-            return Exit::Trouble;
-        }
+        Err(why) => return CommandError::setup(why).report(),
     };
     match runtime.block_on(write(options, &variable_of_this_process, &mut |text| errln!("{text}"))) {
         Ok(()) => {
@@ -55,7 +52,8 @@ async fn write(
     if let Some(path) = &options.unseal_keys_file {
         read_unseal_keys(path).map_err(|error| usage(format!("--keys: {error}")))?;
     }
-    let connection = Connection::resolve(&Options::from_init(options), variable, notify)?;
+    let given = Options::given(&options.addr, &options.ca_cert, &options.token_file);
+    let connection = Connection::resolve(&given, variable, notify)?;
     let discovery = discover(&connection).await?;
     let text = attach_file(options, &connection, &discovery);
     // `run` would refuse these errors later. Report them now, while the user can still change the options.

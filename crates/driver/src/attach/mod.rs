@@ -22,8 +22,8 @@ use vaultquake_client::{Client, DefaultHeaders};
 
 /// A client with a token, for commands that only read. `notify` reports which variables are used.
 pub fn client(options: &ConnectionOptions, notify: &mut dyn FnMut(&str)) -> Result<Client, CommandError> {
-    let connection =
-        Connection::resolve(&Options::from_connection(options), &variable_of_this_process, notify)?;
+    let given = Options::given(&options.addr, &options.ca_cert, &options.token_file);
+    let connection = Connection::resolve(&given, &variable_of_this_process, notify)?;
     let token = connection.token.as_deref();
     let token = token.ok_or_else(|| usage("there is no token: add --token-file FILE, or set VAULT_TOKEN"))?;
     let carried = DefaultHeaders::new(connection.namespace.as_deref(), []).map_err(usage)?;

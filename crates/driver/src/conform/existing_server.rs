@@ -2,7 +2,7 @@
 
 use crate::attach::connection::{Connection, Options, variable_of_this_process};
 use crate::error::{CommandError, usage};
-use crate::options::{ConformOptions, ConnectionOptions};
+use crate::options::ConformOptions;
 use vaultquake_client::{Client, Endpoint, explain_unreachable};
 use vaultquake_cluster::backend::attach::product_of;
 use vaultquake_conformance::SubjectChoice;
@@ -16,11 +16,10 @@ pub async fn connect(
     token_file: &std::path::Path,
     progress: &mut dyn FnMut(&str),
 ) -> Result<(SubjectChoice, Server), CommandError> {
-    let (ca_cert, file) = (options.ca_cert.clone(), Some(token_file.to_owned()));
-    let given = ConnectionOptions { addr: Some(addr.to_owned()), ca_cert, token_file: file };
+    let given = Options::given(&options.addr, &options.ca_cert, &options.token_file);
     // The cases run in the root namespace.
     let variable = |name: &str| variable_of_this_process(name).filter(|_| !name.ends_with("_NAMESPACE"));
-    let connection = Connection::resolve(&Options::from_connection(&given), &variable, progress)?;
+    let connection = Connection::resolve(&given, &variable, progress)?;
     let (endpoint, token) = (connection.endpoint.clone(), connection.token.clone().unwrap_or_default());
     if let Some(why) = explain_unreachable(&endpoint, "the server", &connection.tls.ca_name).await {
         return Err(CommandError::setup(why));
@@ -35,10 +34,8 @@ pub async fn connect(
         false => endpoint,
     };
     let product = options.product.as_deref().unwrap_or(product_of(&health.body));
-    let (product, version) = match product.split_once('@') {
-        Some((product, version)) => (product, version),
-        None => (product, health.body["version"].as_str().unwrap_or("unknown")),
-    };
+    let reported = health.body["version"].as_str().unwrap_or("unknown");
+    let (product, version) = product.split_once('@').unwrap_or((product, reported));
     let server = Server { product: product.to_owned(), version: version.to_owned() };
     let destructive = options.allow_disturbing;
     Ok((SubjectChoice::Address { endpoint, token, destructive }, server))

@@ -11,6 +11,7 @@ use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
 use crate::options::{Backend, ConformFormat, ConformOptions, ServerChoice, command_line};
 use crate::progress_output::{Console, TaskConsole};
+use crate::runtime::until_stopped;
 use crate::server_under_test::{in_containers, server_binary};
 use crate::writable_folders::check_out;
 use std::sync::Arc;
@@ -19,10 +20,10 @@ use vaultquake_cluster::machine::{self, FileLock};
 use vaultquake_cluster::server::ProvisionOptions;
 use vaultquake_cluster::services::{self, Installation};
 use vaultquake_conformance as conformance;
-use vaultquake_conformance::config_service::ServiceChoice;
 use vaultquake_conformance::{
     Case, Divergences, Limits, Proof, ServerUnderTest, SubjectChoice, SubjectError, matching,
 };
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     Blueprint, CaseOutcome, CaseResult, CaseStatus, ConformanceResult, Server, ServerConformance, Verdict,
@@ -118,27 +119,8 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
         command: command_line::for_shell("conform", args),
         servers,
     };
-    write_reports(&result, &folder).map_err(CommandError::setup)?;
-    print_result(&result, args.format, &folder)?;
+    write_reports(&result, args.format, &folder).map_err(CommandError::setup)?;
     Ok(exit_of(&result, args.deny_skips))
-}
-
-fn print_result(
-    result: &ConformanceResult,
-    format: ConformFormat,
-    folder: &RunFolder,
-) -> Result<(), CommandError> {
-    match format {
-        ConformFormat::Text => {
-            outln!("{}", report::conformance::terminal(result, wants_colour()).trim_end());
-            outln!("report: {}", folder.root().join("report.html").display());
-        }
-        ConformFormat::Json => outln!("{}", json(result).map_err(CommandError::setup)?),
-        ConformFormat::Junit => outln!("{}", report::conformance::junit(result)),
-        ConformFormat::Markdown => outln!("{}", report::conformance::markdown(result).trim_end()),
-        ConformFormat::Html => outln!("{}", report::conformance::html(result)),
-    }
-    Ok(())
 }
 
 struct Request<'a> {
@@ -158,15 +140,9 @@ impl Request<'_> {
         part: &TaskConsole,
         stop: &Stop,
     ) -> Result<Option<(ServerConformance, Vec<Proof>)>, CommandError> {
-        let server = column.server.clone();
-        let service = service::choice(self.args)?;
-        let Some(subject) = self.subject(column, service, place, part, stop).await? else { return Ok(None) };
+        let Some(subject) = self.subject(column, place, part, stop).await? else { return Ok(None) };
         let subject = Arc::new(subject);
-        let server = if subject.is_about_a_service() { subject.server.clone() } else { server };
-        let asked = tokio::select! {
-            asked = self.run_cases(&subject, server, part) => Some(asked),
-            () = stop.asked() => None,
-        };
+        let asked = until_stopped(stop, self.run_cases(&subject, part)).await;
         subject.tear_down().await.map_err(CommandError::setup)?;
         Ok(asked)
     }
@@ -175,11 +151,11 @@ impl Request<'_> {
     async fn subject(
         &self,
         column: Column,
-        service: Option<ServiceChoice>,
         place: &RunFolder,
         part: &TaskConsole,
         stop: &Stop,
     ) -> Result<Option<ServerUnderTest>, CommandError> {
+        let service = service::choice(self.args)?;
         let Some(choice) = column.choice else {
             let service =
                 service.ok_or_else(|| CommandError::setup("there is no server or service to test"))?;
@@ -206,34 +182,31 @@ impl Request<'_> {
     async fn run_cases(
         &self,
         subject: &Arc<ServerUnderTest>,
-        server: Server,
         part: &TaskConsole,
     ) -> (ServerConformance, Vec<Proof>) {
-        let case_within = service::case_within(&self.args.service);
-        let case_within = case_within.unwrap_or(Limits::default().case_within);
-        let limits = Limits { at_once: self.args.jobs.into(), case_within };
+        let limits =
+            Limits { at_once: self.args.jobs.into(), case_within: service::case_within(&self.args.service) };
+        let (server, backend) = (subject.server.clone(), subject.backend.clone());
         if self.args.prove {
             let proven = |proof: &Proof| part.line(&proof_line(proof));
             let proofs = conformance::prove(subject, self.cases, limits, &proven).await;
-            let backend = subject.backend.clone();
             return (ServerConformance { server, backend, cases: Vec::new() }, proofs);
         }
-        let finished = |case: &CaseResult| match (case.standing(), &case.outcome) {
-            (CaseStatus::Conforms | CaseStatus::KnownDivergence | CaseStatus::NotApplicable, _) => {}
-            (standing, CaseOutcome::Differs { documented, observed }) => {
-                part.line(&format!(
-                    "{}: {}: documented {documented}; observed {observed}",
-                    case.id,
-                    standing.words()
-                ));
-            }
-            (standing, CaseOutcome::NotJudged { missing: why } | CaseOutcome::Broken { why }) => {
-                part.line(&format!("{}: {}: {why}", case.id, standing.words()));
-            }
-            (standing, _) => part.line(&format!("{}: {}", case.id, standing.words())),
+        let finished = |case: &CaseResult| {
+            let detail = match (case.standing(), &case.outcome) {
+                (CaseStatus::Conforms | CaseStatus::KnownDivergence | CaseStatus::NotApplicable, _) => return,
+                (_, CaseOutcome::Differs { documented, observed }) => {
+                    format!(": documented {documented}; observed {observed}")
+                }
+                (_, CaseOutcome::NotJudged { missing: why } | CaseOutcome::Broken { why }) => {
+                    format!(": {why}")
+                }
+                _ => String::new(),
+            };
+            part.line(&format!("{}: {}{detail}", case.id, case.standing().words()));
         };
         let cases = conformance::run(subject, self.cases, self.divergences, limits, &finished).await;
-        (ServerConformance { server, backend: subject.backend.clone(), cases }, Vec::new())
+        (ServerConformance { server, backend, cases }, Vec::new())
     }
 }
 
@@ -251,45 +224,50 @@ fn columns(
         let server = Server { product: "config-service".to_owned(), version: "unknown".to_owned() };
         return Ok(vec![Column { choice: None, server }]);
     }
-    let choices = args
-        .server
-        .iter()
-        .map(|server| ServerChoice { server: server.clone(), allow_unpinned: args.allow_unpinned });
-    choices
-        .map(|choice| {
-            if args.backend == Backend::Process {
-                let binary = server_binary(&choice, progress)?;
-                let server = Server { product: binary.product.to_string(), version: binary.version };
-                Ok(Column { choice: Some(SubjectChoice::Process { binary: binary.path }), server })
-            } else {
-                let subject = in_containers(&choice, progress)?;
-                let BackendChoice::Docker { image, program, .. } = subject.backend else {
-                    return Err(CommandError::setup("containers were requested"));
-                };
-                // An image that was named by the user comes without a binary for the servers beside the cluster.
-                let binary = match choice.server.starts_with("image:") {
-                    true => None,
-                    false => Some(server_binary(&choice, &mut |_| {})?.path),
-                };
-                let choice = SubjectChoice::Docker { image, program, binary };
-                Ok(Column { choice: Some(choice), server: subject.server })
-            }
-        })
-        .collect()
+    let column = |server: &String| {
+        let choice = ServerChoice { server: server.clone(), allow_unpinned: args.allow_unpinned };
+        if args.backend == Backend::Process {
+            let binary = server_binary(&choice, progress)?;
+            let server = Server { product: binary.product.to_string(), version: binary.version };
+            Ok(Column { choice: Some(SubjectChoice::Process { binary: binary.path }), server })
+        } else {
+            let subject = in_containers(&choice, progress)?;
+            let BackendChoice::Docker { image, program, .. } = subject.backend else {
+                return Err(CommandError::setup("containers were requested"));
+            };
+            // An image that was named by the user comes without a binary for the servers beside the cluster.
+            let binary = match choice.server.starts_with("image:") {
+                true => None,
+                false => Some(server_binary(&choice, &mut |_| {})?.path),
+            };
+            let choice = SubjectChoice::Docker { image, program, binary };
+            Ok(Column { choice: Some(choice), server: subject.server })
+        }
+    };
+    args.server.iter().map(column).collect()
 }
 
-fn json(result: &ConformanceResult) -> Result<String, serde_json::Error> {
-    serde_json::to_string_pretty(result)
-}
-
-fn write_reports(result: &ConformanceResult, folder: &RunFolder) -> Result<(), Box<dyn std::error::Error>> {
-    folder.write_whole("conformance.json", json(result)?.as_bytes())?;
-    folder.write_whole("summary.md", report::conformance::markdown(result).as_bytes())?;
-    folder.write_whole("junit.xml", report::conformance::junit(result).as_bytes())?;
-    folder.write_whole("report.html", report::conformance::html(result).as_bytes())?;
+/// Writes the result in every format, and prints it in this one.
+fn write_reports(result: &ConformanceResult, format: ConformFormat, folder: &RunFolder) -> Result<()> {
+    let (json, markdown) = (serde_json::to_string_pretty(result)?, report::conformance::markdown(result));
+    let (junit, html) = (report::conformance::junit(result), report::conformance::html(result));
+    folder.write_whole("conformance.json", json.as_bytes())?;
+    folder.write_whole("summary.md", markdown.as_bytes())?;
+    folder.write_whole("junit.xml", junit.as_bytes())?;
+    folder.write_whole("report.html", html.as_bytes())?;
     if result.verdict == Verdict::Pass {
         let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
         let _ = std::fs::remove_dir_all(folder.private().join("spares"));
+    }
+    match format {
+        ConformFormat::Text => {
+            outln!("{}", report::conformance::terminal(result, wants_colour()).trim_end());
+            outln!("report: {}", folder.root().join("report.html").display());
+        }
+        ConformFormat::Json => outln!("{json}"),
+        ConformFormat::Junit => outln!("{junit}"),
+        ConformFormat::Markdown => outln!("{}", markdown.trim_end()),
+        ConformFormat::Html => outln!("{html}"),
     }
     Ok(())
 }

@@ -6,8 +6,9 @@ use std::time::Duration;
 use vaultquake_cluster::server::ProvisionOptions;
 use vaultquake_cluster::services::{RedisAddress, find_redis};
 use vaultquake_conformance::config_service::{self, ServiceChoice};
-use vaultquake_conformance::{Case, all};
+use vaultquake_conformance::{Case, Limits, all};
 use vaultquake_input::{read_password, shown};
+use vaultquake_model::error::Context;
 
 /// The default in the document of the service.
 const KV_MOUNT: &str = "secret";
@@ -28,9 +29,9 @@ pub fn is_about_a_service(args: &ServiceOptions) -> bool {
     args.config_service.is_some() || args.config_service_command.is_some()
 }
 
-/// The time limit for one case; `None` if the usual limit applies.
-pub fn case_within(args: &ServiceOptions) -> Option<Duration> {
-    is_about_a_service(args).then_some(CASE_WITHIN)
+/// The time limit for one case.
+pub fn case_within(args: &ServiceOptions) -> Duration {
+    if is_about_a_service(args) { CASE_WITHIN } else { Limits::default().case_within }
 }
 
 /// How to reach or start the service; `None` if none was requested.
@@ -43,23 +44,12 @@ pub fn choice(args: &ConformOptions) -> Result<Option<ServiceChoice>, CommandErr
         return Ok(Some(ServiceChoice::Command { command: command.clone(), redis }));
     }
     let Some(url) = &service.config_service else { return Ok(None) };
-    let password = match &service.redis_password_file {
-        None => None,
-        Some(file) => Some(
-            read_password(file)
-                .map_err(|error| usage(format!("--redis-password-file {}: {error}", shown(file))))?,
-        ),
-    };
-    let redis = match &service.redis {
-        None => None,
-        Some(url) => Some(
-            RedisAddress::new(url, password.as_deref().map(str::trim))
-                .map_err(|error| usage(error.to_string()))?,
-        ),
-    };
+    let read = |file| read_password(file).context(&format!("--redis-password-file {}", shown(file)));
+    let password = service.redis_password_file.as_deref().map(read).transpose().map_err(usage)?;
+    let redis = service.redis.as_ref().map(|url| RedisAddress::new(url, password.as_deref().map(str::trim)));
     Ok(Some(ServiceChoice::Url {
         url: url.clone(),
-        redis,
+        redis: redis.transpose().map_err(usage)?,
         // Without the address of the cluster, the data behind the service cannot be checked.
         kv_mount: args.addr.as_ref().map(|_| service.kv_mount.as_deref().unwrap_or(KV_MOUNT).to_owned()),
         events_in_redis: service.events_in_redis,

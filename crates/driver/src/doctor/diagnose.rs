@@ -75,12 +75,7 @@ pub fn diagnose(probes: &Probes) -> Vec<Diagnosis> {
         "allow a process to send signals to its own children and to read /proc; \
          without it the fault `pause` is not available",
     ));
-    all.push(links(probes));
-    all.push(postgres(probes));
-    all.push(clients(probes));
-    all.push(redis(probes));
-    all.push(kms(probes));
-    all.push(prometheus(probes));
+    all.extend([links, postgres, clients, redis, kms, prometheus].map(|diagnose| diagnose(probes)));
     all.push(match lacking.as_slice() {
         [] => works(PROCESS, "can run: nodes as child processes on 127.0.0.1"),
         lacking => missing(PROCESS, format!("cannot run; missing: {}", lacking.join(", ")), "see above"),
@@ -157,21 +152,18 @@ fn servers(probes: &Probes) -> Diagnosis {
     }
 }
 
-fn needed_for_servers(probes: &Probes) -> u64 {
-    let here = !probes.on_path.is_empty() || probes.listed.iter().any(|listed| listed.cached.is_some());
-    if here { 0 } else { needed_mib(Product::OpenBao) }
-}
-
 fn disk_for_servers(probes: &Probes) -> Diagnosis {
     const NAME: &str = "disk for servers";
     // A server on PATH is run in place and needs no room in the cache.
     let is_default = |product: &Product, version: &str| format!("{product}@{version}") == DEFAULT_SERVER;
     let needs_none = probes.on_path.iter().any(|(product, _, version)| is_default(product, version));
+    let is_here = !probes.on_path.is_empty() || probes.listed.iter().any(|listed| listed.cached.is_some());
+    let needed = if is_here { 0 } else { needed_mib(Product::OpenBao) };
     match &probes.cache_free_mib {
         Err(reason) if needs_none => {
             works(NAME, format!("none needed by the server on PATH; {}: {reason}", probes.cache.display()))
         }
-        free_mib => disk(NAME, free_mib, &probes.cache, needed_for_servers(probes), CACHE_HINT),
+        free_mib => disk(NAME, free_mib, &probes.cache, needed, CACHE_HINT),
     }
 }
 

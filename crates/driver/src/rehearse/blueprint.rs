@@ -1,13 +1,12 @@
 //! `vaultquake blueprint from-snapshot`: restores a snapshot only to see what its cluster is like.
 
 use super::sandbox_launcher::CheckedSnapshot;
-use crate::error::CommandError;
+use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::frontend::errln;
 use crate::load_scenarios::load_scenarios;
 use crate::options::SnapshotOptions;
 use crate::progress_output::Console;
-use crate::runtime::runtime;
+use crate::runtime::{runtime, until_stopped};
 use std::fs;
 use std::path::Path;
 use vaultquake_cluster::bootstrap::BootstrapError;
@@ -54,18 +53,13 @@ pub(super) fn write_blueprint_of(sandbox: &Sandbox, voters: Option<u8>, stop: &S
     let runtime = runtime()?;
     let lines = Console::new().part(None);
     let program = job.run.from.program();
-    let looked = runtime.block_on(async {
-        tokio::select! {
-            looked = inventory_of_snapshot(copied, program, &job.run.scenario, folder, &lines) => Some(looked),
-            () = stop.asked() => None,
-        }
-    });
+    let looking = inventory_of_snapshot(copied, program, &job.run.scenario, folder, &lines);
+    let looked = runtime.block_on(until_stopped(stop, looking));
     lines.finish();
     let inventory = match looked {
         None => return Ok(Exit::Interrupted),
         Some(Err(error @ RunError::Bootstrap(BootstrapError::WrongKeys(_)))) => {
-            errln!("vaultquake: the keys do not open the snapshot: {error}");
-            return Ok(Exit::Usage);
+            return Ok(usage(format!("the keys do not open the snapshot: {error}")).report());
         }
         Some(looked) => looked?,
     };

@@ -1,10 +1,11 @@
 //! `rehearse --ahead` inside the sandbox: makes the calendar, and writes its sheet.
 
 use super::accepted_differences::{ACCEPT, calendar_proposal};
+use crate::error::usage;
 use crate::exit::Exit;
-use crate::frontend::{errln, outln, wants_colour};
+use crate::frontend::{outln, wants_colour};
 use crate::progress_output::Console;
-use crate::runtime::runtime;
+use crate::runtime::{runtime, until_stopped};
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::machine::FileLock;
 use vaultquake_model::error::Result;
@@ -21,20 +22,14 @@ pub(super) fn write_calendar(sandbox: &Sandbox, plan: &LookAhead, stop: &Stop) -
     // `clean` removes the copy of a run whose lock is free.
     let _lock = FileLock::try_acquire(&folder.lock())?;
     let (runtime, lines) = (runtime()?, Console::new().part(None));
-    let facts = runtime.block_on(async {
-        tokio::select! {
-            facts = look_ahead(sandbox, plan, &lines) => Some(facts),
-            () = stop.asked() => None,
-        }
-    });
+    let facts = runtime.block_on(until_stopped(stop, look_ahead(sandbox, plan, &lines)));
     // After a Ctrl-C, a thread may still be reading a long log.
     runtime.shutdown_background();
     lines.finish();
     let mut calendar = match facts {
         None => return Ok(Exit::Interrupted),
         Some(Err(error)) if matches!(error.find(), Some(BootstrapError::WrongKeys(_))) => {
-            errln!("vaultquake: the keys do not open the snapshot: {error}");
-            return Ok(Exit::Usage);
+            return Ok(usage(format!("the keys do not open the snapshot: {error}")).report());
         }
         Some(facts) => judge_calendar(facts?, &plan.accepted),
     };

@@ -1,7 +1,7 @@
 //! `vaultquake rehearse` outside the sandbox: what is tested, and with which servers.
 
 use super::restore::{self, plan_drill, report_broken};
-use super::sandbox_launcher::CheckedSnapshot;
+use super::sandbox_launcher::{CheckedSnapshot, install};
 use super::storage_migration;
 use super::upgrade_setup::{Upgrade, planned};
 use crate::accept_file::AcceptFile;
@@ -94,7 +94,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     let (from, from_notes) =
         opened.runs_now(twin.spec.server.as_deref().unwrap_or_default(), options.allow_unpinned)?;
     let (to, to_notes) = match &options.to {
-        Some(to) => opened.installed(to, options.allow_unpinned)?,
+        Some(to) => install(to, options.allow_unpinned, &opened.terminal)?,
         None => (from.clone(), Vec::new()),
     };
     let is_upgrade = from.server != to.server && !options.migrate;

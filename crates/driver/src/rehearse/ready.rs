@@ -162,6 +162,7 @@ fn built_in(kind: ResourceKind) -> &'static [&'static str] {
 
 fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<Obstacle> {
     let (record, nodes, mut found) = (&today.record, &plan.cluster.nodes, Vec::new());
+    let differs = |name: &str, what: String| obstacle(name, Fail, what, AGAIN);
     let unread = |what: &str| {
         obstacle(
             what,
@@ -173,17 +174,15 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     match &record.version {
         None => found.push(unread("version")),
         Some(version) if is_other_version(version, &sheet.from.version) => {
-            found.push(obstacle(
+            found.push(differs(
                 "version",
-                Fail,
                 format!("It runs {version}, and {} was rehearsed.", sheet.from.version),
-                AGAIN,
             ));
         }
         Some(_) => {}
     }
     if record.seal.as_ref().is_some_and(|seal| (seal == "shamir") != (plan.procedure.key_threshold > 0)) {
-        found.push(obstacle("seal", Fail, "It has another kind of seal.".into(), AGAIN));
+        found.push(differs("seal", "It has another kind of seal.".into()));
     }
     let voters = Vec::from_iter(record.voters().map(|voter| &*voter.id));
     if voters.is_empty() {
@@ -192,11 +191,9 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
         || nodes.iter().flat_map(|node| &node.raft_id).any(|id| !voters.contains(&&**id))
     {
         let planned = Vec::from_iter(nodes.iter().map(|node| node.name())).join(", ");
-        found.push(obstacle(
+        found.push(differs(
             "voters",
-            Fail,
             format!("Its voters are {}, and the steps are for {planned}.", voters.join(", ")),
-            AGAIN,
         ));
     }
     if record.nodes.iter().all(|node| node.disks.is_empty()) {
@@ -220,7 +217,7 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
             .filter(|path| !rehearsed.contains(path) && !built_in(kind).contains(path))
             .map(|path| format!("{} {path}", kind.words()))
         {
-            found.push(obstacle(&name, Fail, format!("The {name} was not rehearsed."), AGAIN));
+            found.push(differs(&name, format!("The {name} was not rehearsed.")));
         }
     }
     found

@@ -3,10 +3,10 @@
 use super::sandbox_launcher::install;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::frontend::{errln, outln, wants_colour};
+use crate::frontend::{outln, wants_colour};
 use crate::options::{RehearseOptions, SnapshotOptions};
 use crate::progress_output::Console;
-use crate::runtime::runtime;
+use crate::runtime::{runtime, until_stopped};
 use crate::writable_folders::check_out;
 use jiff::Timestamp;
 use std::path::PathBuf;
@@ -73,20 +73,14 @@ pub(super) fn drill(sandbox: &Sandbox, plan: &RestoreDrill, stop: &Stop) -> Resu
     // `clean` removes the copy of a run whose lock is free.
     let _lock = FileLock::try_acquire(&sandbox.folder.lock())?;
     let (runtime, lines) = (runtime()?, Console::new().part(None));
-    let facts = runtime.block_on(async {
-        tokio::select! {
-            facts = restore_drill(sandbox, plan, &lines) => Some(facts),
-            () = stop.asked() => None,
-        }
-    });
+    let facts = runtime.block_on(until_stopped(stop, restore_drill(sandbox, plan, &lines)));
     // After a Ctrl-C, a thread may still be reading the snapshot.
     runtime.shutdown_background();
     lines.finish();
     let facts = match facts {
         None => return Ok(Exit::Interrupted),
         Some(Err(error)) => {
-            errln!("vaultquake: the keys do not open the snapshot: {error}");
-            return Ok(Exit::Usage);
+            return Ok(usage(format!("the keys do not open the snapshot: {error}")).report());
         }
         Some(Ok(facts)) => facts,
     };

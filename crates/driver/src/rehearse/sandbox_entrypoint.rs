@@ -6,8 +6,8 @@ use super::restore::drill;
 use super::scenario_run::run_inside;
 use super::storage_migration::migrate;
 use super::upgrade::upgrade;
+use crate::error::CommandError;
 use crate::exit::Exit;
-use crate::frontend::errln;
 use crate::shell::verbosity_flag;
 use std::io;
 use std::path::Path;
@@ -26,10 +26,7 @@ const NO_JOB: &str = "`sandbox` is started by `vaultquake rehearse` and `run --s
 /// The hidden subcommand `sandbox`. Without `inside` it only leaves the machine's namespaces and starts itself again.
 pub fn sandbox(inside: bool, sweep: Option<&Path>) -> Exit {
     let ended = if inside { run_job() } else { enter_and_wait(sweep) };
-    ended.unwrap_or_else(|why| {
-        errln!("vaultquake: {why}");
-        Exit::Trouble
-    })
+    ended.unwrap_or_else(|why| CommandError::setup(why).report())
 }
 
 /// `sweep` is the run folder whose copy nobody else would remove, if the command outside is killed.

@@ -126,19 +126,11 @@ impl CheckedSnapshot {
         server: &str,
         allow_unpinned: bool,
     ) -> Result<(Installed, Vec<String>), CommandError> {
-        let found = self.installed(server, allow_unpinned)?;
+        let found = install(server, allow_unpinned, &self.terminal)?;
         if let Some(remark) = preflight::other_version(&self.seen, &found.0.server.version, "--from") {
             self.terminal.line(&remark);
         }
         Ok(found)
-    }
-
-    pub(super) fn installed(
-        &self,
-        server: &str,
-        allow_unpinned: bool,
-    ) -> Result<(Installed, Vec<String>), CommandError> {
-        install(server, allow_unpinned, &self.terminal)
     }
 
     /// Does the task on a copy, as a whole command. Also returns the run folder, which stays.
@@ -268,8 +260,6 @@ fn run_job(job: &Job, seal: Option<AutoSeal>, stop: &Stop) -> Result<Exit, Comma
         }
         std::thread::sleep(POLL_INTERVAL);
     };
-    match status.code().and_then(Exit::of_code) {
-        Some(exit) => Ok(exit),
-        None => Err(CommandError::setup(format!("the sandbox broke down: {}", describe(status)))),
-    }
+    let exit = status.code().and_then(Exit::of_code);
+    exit.ok_or_else(|| CommandError::setup(format!("the sandbox broke down: {}", describe(status))))
 }

@@ -74,16 +74,10 @@ pub fn unwrap(
     options: &SnapshotOptions,
     terminal: &Console,
 ) -> Result<Option<(LocalKms, Rewrapped)>> {
-    let command = options.more_keys.unwrap.as_deref();
+    let Some(command) = &options.more_keys.unwrap else { return Ok(None) };
     let Some(wrapped) = wrapped else {
-        return match command {
-            Some(_) => {
-                bail!("--unwrap: the cluster of the snapshot is opened with unseal keys; leave --unwrap out")
-            }
-            None => Ok(None),
-        };
+        bail!("--unwrap: the cluster of the snapshot is opened with unseal keys; leave --unwrap out")
     };
-    let Some(command) = command else { return Ok(None) };
     terminal.line(&format!(
         "unwrapping two keys with your command; the copy gets a transit seal in place of `{kind}`"
     ));

@@ -3,10 +3,10 @@
 use super::sandbox_launcher::CheckedSnapshot;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::frontend::{errln, outln, wants_colour};
+use crate::frontend::{outln, wants_colour};
 use crate::options::RehearseOptions;
 use crate::progress_output::Console;
-use crate::runtime::runtime;
+use crate::runtime::{runtime, until_stopped};
 use std::path::Path;
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::machine::FileLock;
@@ -64,19 +64,13 @@ pub(super) fn migrate(sandbox: &Sandbox, plan: &StorageMigration, stop: &Stop) -
     // `clean` removes the copy of a run whose lock is free.
     let _lock = FileLock::try_acquire(&folder.lock())?;
     let lines = Console::new().part(None);
-    let sheet = runtime()?.block_on(async {
-        tokio::select! {
-            sheet = rehearse_migration(sandbox, plan, &lines) => Some(sheet),
-            () = stop.asked() => None,
-        }
-    });
+    let sheet = runtime()?.block_on(until_stopped(stop, rehearse_migration(sandbox, plan, &lines)));
     lines.finish();
     sandbox.copied.kms_close_for_good();
     let sheet = match sheet {
         None => return Ok(Exit::Interrupted),
         Some(Err(error)) if matches!(error.find(), Some(BootstrapError::WrongKeys(_))) => {
-            errln!("vaultquake: the keys do not open the store: {error}");
-            return Ok(Exit::Usage);
+            return Ok(usage(format!("the keys do not open the store: {error}")).report());
         }
         Some(sheet) => sheet?,
     };

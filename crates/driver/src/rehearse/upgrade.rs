@@ -6,7 +6,7 @@ use crate::exit::Exit;
 use crate::file_records::FileRecords;
 use crate::frontend::{outln, wants_colour};
 use crate::progress_output::Console;
-use crate::runtime::{run_blocking, runtime};
+use crate::runtime::{run_blocking, runtime, until_stopped};
 use crate::write_reports::{REHEARSAL_JSON, judge_and_report};
 use std::path::Path;
 use std::sync::Arc;
@@ -94,15 +94,10 @@ fn compare_sides(
     // `clean` removes the copy of a run whose lock is free.
     let _lock = FileLock::try_acquire(&sandbox.folder.lock())?;
     let (runtime, note) = (runtime()?, |line: &str| progress.note(line));
-    let seen = runtime.block_on(async {
-        tokio::select! {
-            seen = sides::compare(sandbox, rehearsal, progress, &note) => seen,
-            () = stop.asked() => Comparison::empty(sandbox, rehearsal),
-        }
-    });
+    let seen = runtime.block_on(until_stopped(stop, sides::compare(sandbox, rehearsal, progress, &note)));
     // After a Ctrl-C, a thread may still be reading a long log.
     runtime.shutdown_background();
-    Ok(seen)
+    Ok(seen.unwrap_or_else(|| Comparison::empty(sandbox, rehearsal)))
 }
 
 /// Also returns why the setup or Vaultquake itself failed. Such a run may still have been judged.

@@ -2,7 +2,7 @@
 
 use super::messages::{Job, Update, receive, send};
 use crate::run_end::End;
-use crate::runtime::{run_blocking, runtime};
+use crate::runtime::{run_blocking, runtime, until_stopped};
 use std::io::BufReader;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -51,10 +51,7 @@ pub fn run_beside_nodes(
 }
 
 async fn unless_stopped<T>(stop: &Stop, work: impl Future<Output = Result<T>>) -> Result<T> {
-    tokio::select! {
-        done = work => done,
-        () = stop.asked() => bail!("it was stopped before it began"),
-    }
+    until_stopped(stop, work).await.ok_or("it was stopped before it began")?
 }
 
 /// Pulls the images of applications. Returns the reason for a runner container, if there is one.

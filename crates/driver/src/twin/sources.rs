@@ -89,15 +89,8 @@ impl Sources {
     }
 
     fn add_named_data(&mut self) -> Result<()> {
-        let Self {
-            flags: TwinFlags { like, copy, audit_logs, .. },
-            deployment: Some(deployment),
-            overruled,
-            ..
-        } = self
-        else {
-            return Ok(());
-        };
+        let Self { flags: TwinFlags { like, copy, audit_logs, .. }, deployment, overruled, .. } = self;
+        let Some(deployment) = deployment else { return Ok(()) };
         let is_typed =
             |file: &&PathBuf| like.like.iter().any(|path| path.strip_prefix(".").unwrap_or(path) == *file);
         copy.snapshot = copy.snapshot.take().or(deployment.snapshots.iter().find(is_typed).cloned());

@@ -83,10 +83,8 @@ pub fn check_pages(session: &mut Session, list: &Exchange) -> Option<()> {
     let page = session.send(limited.with("after", key("0")))?;
     session.tally.checked(Law::Lists);
     if *page.response.at(KEYS) != json!([second]) {
-        let is_page = |page: &Exchange, relation, index| Condition {
-            left: page.id.at(KEYS),
-            relation,
-            right: Argument::List(vec![key(index).into()]),
+        let is_page = |page: &Exchange, relation: Relation, index| {
+            relation.of(page.id.at(KEYS), Argument::List(vec![key(index).into()]))
         };
         let case = Case::new(Law::Lists, format!("{} after", list.request.operation))
             .when(is_page(&first_page, Relation::Equals, "0"))

@@ -4,7 +4,7 @@ use super::{API_PORT, CLUSTER_PORT, COMPOSE_FILE, ComposeError, FIRST_PORT, node
 use std::fs::{self, DirBuilder};
 use std::net::Ipv4Addr;
 use std::os::unix::fs::DirBuilderExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use vaultquake_client::certificates::{NodeCertificate, RunCa};
 use vaultquake_cluster::backend::node_config::{self, NodeAddresses, NodePlan};
 use vaultquake_model::record::put_whole;
@@ -83,18 +83,7 @@ pub fn write_cluster_at(
     first_port: u16,
     out: &Path,
 ) -> Result<(), ComposeError> {
-    let compose = out.join(COMPOSE_FILE);
-    if compose.exists() {
-        return Err(ComposeError::Taken(compose));
-    }
-    let make = |path: &Path| {
-        DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(path)
-            .map_err(ComposeError::io("cannot create", path))
-    };
-    make(out)?;
+    let compose = claim_folder(out)?;
     let tls = out.join("tls");
     let ca = match blueprint.tls.enabled {
         true => Some(RunCa::create(&tls).map_err(ComposeError::io("cannot write certificates to", &tls))?),
@@ -103,7 +92,7 @@ pub fn write_cluster_at(
     for node in nodes_of(blueprint, first_port) {
         let folder = out.join(&node.id);
         for disk in Disk::ALL {
-            make(&folder.join(disk.folder()))?;
+            create_private(&folder.join(disk.folder()))?;
         }
         if let Some(ca) = &ca {
             // The certificate names the node by its id. Clients on this machine reach its published port on loopback.
@@ -149,16 +138,9 @@ pub fn write_cluster_at(
 /// # Errors
 /// The files already exist, or a file cannot be written.
 pub fn write_helpers(out: &Path) -> Result<(), ComposeError> {
-    let compose = out.join(COMPOSE_FILE);
-    if compose.exists() {
-        return Err(ComposeError::Taken(compose));
-    }
-    let made = DirBuilder::new().recursive(true).mode(0o700).create(out);
-    made.map_err(ComposeError::io("cannot create", out))?;
+    let compose = claim_folder(out)?;
     for name in ["postgres-password", "redis-password"] {
-        let password: [u8; 16] = rand::random();
-        let hex: String = password.iter().map(|byte| format!("{byte:02x}")).collect();
-        write_private(&out.join(name), &hex)?;
+        write_private(&out.join(name), &format!("{:032x}", rand::random::<u128>()))?;
     }
     fs::write(&compose, HELPERS).map_err(ComposeError::io("cannot write", &compose))
 }
@@ -166,4 +148,21 @@ pub fn write_helpers(out: &Path) -> Result<(), ComposeError> {
 /// Writes a file atomically, with mode 0600.
 pub fn write_private(path: &Path, content: &str) -> Result<(), ComposeError> {
     put_whole(path, content.as_bytes(), 0o600).map_err(ComposeError::io("cannot write", path))
+}
+
+/// Creates the folder, unless it has a Compose file already. Returns the path for that file.
+fn claim_folder(out: &Path) -> Result<PathBuf, ComposeError> {
+    let compose = out.join(COMPOSE_FILE);
+    if compose.exists() {
+        return Err(ComposeError::Taken(compose));
+    }
+    create_private(out).map(|()| compose)
+}
+
+fn create_private(path: &Path) -> Result<(), ComposeError> {
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(path)
+        .map_err(ComposeError::io("cannot create", path))
 }

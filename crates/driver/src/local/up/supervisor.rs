@@ -3,6 +3,7 @@
 use super::attach_file::{attach_file, pid_file, start_request_file};
 use super::{UpCluster, UpError, UpFolder, UpRequest, UpState};
 use crate::frontend::errln;
+use crate::runtime::until_stopped;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -66,11 +67,8 @@ async fn keep(
         .await
         .map_err(not_started)?;
     let cluster = idle.cluster().clone();
-    let brought_up = tokio::select! {
-        brought_up = bring_up(folder, &mut idle, progress) => brought_up,
-        () = stop.asked() => Err(UpError::Interrupted),
-    };
-    let kept = match brought_up {
+    let brought_up = until_stopped(stop, bring_up(folder, &mut idle, progress)).await;
+    let kept = match brought_up.unwrap_or(Err(UpError::Interrupted)) {
         Ok(up) => {
             ready(&up);
             tend(&cluster, folder, stop).await
