@@ -31,13 +31,9 @@ pub fn find_blueprint(name: &str) -> Result<Blueprint, FileErrors> {
         let path = at_home(name.into()).map_err(|why| Diagnostic::of_file(name, why.to_string(), ""))?;
         return resolve(&Source::read(&path)?);
     }
-    match built_in(name) {
-        Some(found) => found.map(|(blueprint, _)| blueprint),
-        None => {
-            Err(Diagnostic::of_file(name, "there is no built-in blueprint of this name", built_in_help(name))
-                .into())
-        }
-    }
+    let unknown =
+        || Diagnostic::of_file(name, "there is no built-in blueprint of this name", built_in_help(name));
+    Ok(built_in(name).ok_or_else(unknown)??.0)
 }
 
 /// Like [`find_blueprint`], for the name in a scenario. Paths are relative to the scenario file.
@@ -47,13 +43,10 @@ pub(super) fn find_blueprint_at(
 ) -> Result<(Blueprint, RuleExtras), FileErrors> {
     let name = text.value.as_str();
     if !name.contains('/') {
-        return match built_in(name) {
-            Some(found) => found,
-            None => {
-                let message = format!("unknown blueprint `{}`", shorten(name));
-                Err(checker.source.at(text.referenced, message, built_in_help(name)).into())
-            }
-        };
+        return built_in(name).unwrap_or_else(|| {
+            let message = format!("unknown blueprint `{}`", shorten(name));
+            Err(checker.source.at(text.referenced, message, built_in_help(name)).into())
+        });
     }
     let folder = checker.source.folder();
     let source = Source::read(&folder.join(name)).map_err(|error| {

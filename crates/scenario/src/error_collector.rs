@@ -5,12 +5,13 @@ use crate::source_file::Source;
 use crate::spanned::Spanned;
 use crate::suggest::{choice, list, nearest, suggest};
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Location;
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::str::FromStr;
-use vaultquake_model::{QuantityError, Span};
+use vaultquake_model::{FaultKind, QuantityError, Span};
+
+const NAME_MAX: usize = 64;
 
 pub(super) struct ErrorCollector<'a> {
     pub source: &'a Source,
@@ -25,11 +26,18 @@ impl<'a> ErrorCollector<'a> {
     }
 
     pub fn error<T>(&mut self, at: &Spanned<T>, message: impl Into<String>, help: impl Into<String>) {
-        self.error_at(at.referenced, message.into(), help.into());
+        self.found.push(self.source.at(at.referenced, message.into(), help.into()));
     }
 
-    fn error_at(&mut self, at: Location, message: String, help: String) {
-        self.found.push(self.source.at(at, message, help));
+    /// Reports an error that leaves no value.
+    pub fn reject<T, V>(
+        &mut self,
+        at: &Spanned<T>,
+        why: impl Into<String>,
+        help: impl Into<String>,
+    ) -> Option<V> {
+        self.error(at, why, help);
+        None
     }
 
     /// Adds the errors of another file.
@@ -54,8 +62,7 @@ impl<'a> ErrorCollector<'a> {
             Ok(value) => Some(value),
             Err(QuantityError(words)) => {
                 let (message, help) = words.split_once("; ").unwrap_or((&words, ""));
-                self.error(text, message, help);
-                None
+                self.reject(text, message, help)
             }
         }
     }
@@ -91,8 +98,7 @@ impl<'a> ErrorCollector<'a> {
     pub fn positive_span(&mut self, text: &Text, why: &str) -> Option<Span> {
         let span = self.quantity::<Span>(text)?;
         if span.0.is_zero() {
-            self.error(text, "0s is too short here", why);
-            return None;
+            return self.reject(text, "0s is too short here", why);
         }
         Some(span)
     }
@@ -101,22 +107,33 @@ impl<'a> ErrorCollector<'a> {
     where
         T: FromStr + PartialOrd + std::fmt::Display,
     {
-        let number = text.value.trim().parse().ok().filter(|number| range.contains(number));
-        if number.is_none() {
-            let message = format!("`{}` is not a whole number in range", shorten(&text.value));
-            self.error(text, message, format!("from {} to {} is allowed", range.start(), range.end()));
-        }
-        number
+        self.in_range(text, range, "whole number")
     }
 
     /// A number that may have decimals.
     pub fn decimal(&mut self, text: &Text, range: RangeInclusive<f64>) -> Option<f64> {
-        let number = text.value.trim().parse().ok().filter(|number| range.contains(number));
-        if number.is_none() {
-            let message = format!("`{}` is not a number in range", shorten(&text.value));
-            self.error(text, message, format!("from {} to {} is allowed", range.start(), range.end()));
-        }
-        number
+        self.in_range(text, range, "number")
+    }
+
+    fn in_range<T>(&mut self, text: &Text, range: RangeInclusive<T>, what: &str) -> Option<T>
+    where
+        T: FromStr + PartialOrd + std::fmt::Display,
+    {
+        text.value.trim().parse().ok().filter(|number| range.contains(number)).or_else(|| {
+            let message = format!("`{}` is not a {what} in range", shorten(&text.value));
+            self.reject(text, message, format!("from {} to {} is allowed", range.start(), range.end()))
+        })
+    }
+
+    /// The variant of an enum that has this name.
+    pub fn variant<T: Copy>(
+        &mut self,
+        text: &Text,
+        what: &str,
+        all: &[T],
+        name: fn(T) -> &'static str,
+    ) -> Option<T> {
+        self.one_of(text, what, all.iter().map(|&variant| (name(variant), variant)))
     }
 
     /// One of a few words; `what` names the kind of word, such as `workload`.
@@ -143,31 +160,40 @@ impl<'a> ErrorCollector<'a> {
     pub fn not_blank(&mut self, text: &Text, what: &str) -> Option<String> {
         let trimmed = text.value.trim();
         if trimmed.is_empty() {
-            self.error(text, format!("the {what} is empty"), "add a value");
-            return None;
+            return self.reject(text, format!("the {what} is empty"), "add a value");
         }
         Some(trimmed.to_string())
     }
 
     /// A name that is safe in paths, reports and command lines.
     pub fn kebab_case(&mut self, text: &Text, what: &str) -> Option<String> {
-        const CHARS_MAX: usize = 64;
         let name = &text.value;
-        let fine = name.len() <= CHARS_MAX
-            && name.split('-').all(|part| {
-                !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit())
-            });
-        if !fine {
-            self.error(
+        if !is_kebab_case(name) {
+            return self.reject(
                 text,
                 format!("`{}` is not a valid {what}", shorten(name)),
                 format!(
-                    "use lower-case letters, digits and hyphens, at most {CHARS_MAX}, such as `leader-kill`"
+                    "use lower-case letters, digits and hyphens, at most {NAME_MAX}, such as `leader-kill`"
                 ),
             );
-            return None;
         }
         Some(name.clone())
+    }
+
+    /// Refuses an option of a step whose fault does not take it.
+    pub fn belongs<T>(
+        &mut self,
+        fault: FaultKind,
+        key: &str,
+        given: &Option<Spanned<T>>,
+        help: &str,
+    ) -> Option<()> {
+        match given {
+            Some(given) if !fault.takes(key) => {
+                self.reject(given, format!("`{fault}` takes no `{key}`"), help)
+            }
+            _ => Some(()),
+        }
     }
 
     /// Reports every repeated word.
@@ -186,12 +212,27 @@ impl<'a> ErrorCollector<'a> {
     }
 
     /// A list that must not be empty.
-    pub fn not_empty<T>(&mut self, entries: &Spanned<Vec<T>>, key: &str, help: &str) -> bool {
+    pub fn not_empty<T>(&mut self, entries: &Spanned<Vec<T>>, key: &str, help: &str) -> Option<()> {
         if entries.value.is_empty() {
-            self.error(entries, format!("`{key}` is empty"), help);
+            return self.reject(entries, format!("`{key}` is empty"), help);
         }
-        !entries.value.is_empty()
+        Some(())
     }
+}
+
+/// Checks a key that may be missing. Outer `None`: an error was found. Inner `None`: the key is missing.
+pub(super) fn optional<R, T>(raw: &Option<R>, check: impl FnOnce(&R) -> Option<T>) -> Option<Option<T>> {
+    raw.as_ref().map_or(Some(None), |raw| check(raw).map(Some))
+}
+
+/// Goes on after an error, so that those of all entries are reported.
+pub(super) fn check_all<R, T>(entries: &[R], check: impl FnMut(&R) -> Option<T>) -> Option<Vec<T>> {
+    Vec::from_iter(entries.iter().map(check)).into_iter().collect()
+}
+
+pub(super) fn is_kebab_case(name: &str) -> bool {
+    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
+    name.len() <= NAME_MAX && name.split('-').all(|part| !part.is_empty() && part.chars().all(allowed))
 }
 
 /// The node ids of a cluster that Vaultquake starts: n1 to nN.

@@ -31,12 +31,7 @@ type Wanted = fn(&Path) -> bool;
 
 fn find_all(paths: &[PathBuf], wanted: Wanted) -> Result<Vec<PathBuf>, FileErrors> {
     let mut found = Vec::new();
-    let mut diagnostics = Vec::new();
-    for path in paths {
-        if let Err(diagnostic) = find(path, wanted, &mut found) {
-            diagnostics.push(diagnostic);
-        }
-    }
+    let diagnostics = Vec::from_iter(paths.iter().filter_map(|path| find(path, wanted, &mut found).err()));
     if !diagnostics.is_empty() {
         return Err(FileErrors { diagnostics });
     }

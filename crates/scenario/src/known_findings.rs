@@ -2,7 +2,7 @@
 
 use crate::builtin::{shipped_name, shipped_text};
 use crate::diagnostic::FileErrors;
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::misleading_characters::name_in_errors;
 use crate::schema_values::{FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText};
 use crate::source_file::Source;
@@ -104,24 +104,20 @@ pub fn find_known_findings(scenario_path: &Path) -> Option<PathBuf> {
 }
 
 fn resolve(source: &Source) -> Result<Vec<KnownFinding>, FileErrors> {
-    name_in_errors(source, parse_and_check)
-}
-
-fn parse_and_check(source: &Source) -> Result<Vec<KnownFinding>, FileErrors> {
-    let raw: RawKnownFindings = yaml::parse_with_hints(source, crate::examples::KNOWN_FINDINGS)?;
-    let mut checker = ErrorCollector::new(source);
-    checker.no_duplicates(raw.findings.iter().map(|finding| &finding.id), "finding");
-    let findings: Vec<Option<KnownFinding>> =
-        raw.findings.iter().map(|line| finding(&mut checker, line)).collect();
-    checker.finish(findings.into_iter().collect())
+    name_in_errors(source, |source| {
+        let raw: RawKnownFindings = yaml::parse_with_hints(source, crate::examples::KNOWN_FINDINGS)?;
+        let mut checker = ErrorCollector::new(source);
+        checker.no_duplicates(raw.findings.iter().map(|finding| &finding.id), "finding");
+        let findings = check_all(&raw.findings, |line| finding(&mut checker, line));
+        checker.finish(findings)
+    })
 }
 
 fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFinding> {
     let id = checker.kebab_case(&raw.id, "finding's id");
     let server = checker.one_of(&raw.server, "product", PRODUCTS.map(|product| (product, product)));
     checker.not_empty(&raw.versions, "versions", "name each version it was seen on, such as `[\"2.7.2\"]`");
-    let versions: Vec<Option<String>> =
-        raw.versions.value.iter().map(|text| version(checker, text)).collect();
+    let versions = check_all(&raw.versions.value, |text| version(checker, text));
     let invariant = row(checker, &raw.invariant);
     let pattern = pattern(checker, raw, invariant.as_deref());
     let accepted_for = raw.accepted_for.as_ref().and_then(|reason| checker.not_blank(reason, "reason"));
@@ -129,26 +125,16 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         Some(_) => Some(raw.command.value.clone()),
         None => checker.not_blank(&raw.command, "command"),
     };
-    let scenarios: Vec<Option<String>> =
-        raw.scenarios.iter().flatten().map(|text| checker.kebab_case(text, "scenario's name")).collect();
-    let during = raw.during.iter().flatten();
-    let during: Vec<Option<FaultKind>> = during
-        .map(|text| {
-            checker.one_of(
-                text,
-                "fault",
-                FaultKind::CATALOGUE.iter().copied().map(|kind| (kind.name(), kind)),
-            )
-        })
-        .collect();
-    let phase = raw.phase.as_ref();
-    let phase =
-        phase.map(|text| checker.one_of(text, "phase", Phase::ALL.map(|phase| (phase.name(), phase))));
-    let node = raw.node.as_ref();
-    let node = node.map(|text| {
-        checker.one_of(text, "part of a node", NodeRoleFilter::ALL.map(|part| (part.name(), part)))
+    let names = raw.scenarios.as_deref().unwrap_or_default();
+    let scenarios = check_all(names, |text| checker.kebab_case(text, "scenario's name"));
+    let faults = raw.during.as_deref().unwrap_or_default();
+    let during =
+        check_all(faults, |text| checker.variant(text, "fault", FaultKind::CATALOGUE, FaultKind::name));
+    let phase = optional(&raw.phase, |text| checker.variant(text, "phase", &Phase::ALL, Phase::name));
+    let node = optional(&raw.node, |text| {
+        checker.variant(text, "part of a node", &NodeRoleFilter::ALL, NodeRoleFilter::name)
     });
-    if raw.always.value && scenarios.is_empty() {
+    if raw.always.value && names.is_empty() {
         let help = "name the scenarios in which it must be seen, such as `scenarios: [leader-kill]`";
         checker.error(&raw.always, "`always: true` without `scenarios`", help);
     }
@@ -156,19 +142,15 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
     Some(KnownFinding {
         id: id?,
         server: server?.to_string(),
-        versions: versions.into_iter().collect::<Option<_>>()?,
+        versions: versions?,
         invariant: invariant?,
         code,
         matches,
         accepted_for,
         command: command?,
-        scenarios: scenarios.into_iter().collect::<Option<_>>()?,
+        scenarios: scenarios?,
         always: raw.always.value,
-        when: FindingConditions {
-            during: during.into_iter().collect::<Option<_>>()?,
-            phase: phase.map_or(Some(None), |phase| phase.map(Some))?,
-            node: node.map_or(Some(None), |node| node.map(Some))?,
-        },
+        when: FindingConditions { during: during?, phase: phase?, node: node? },
     })
 }
 
@@ -180,14 +162,10 @@ fn pattern(
 ) -> Option<(Option<String>, Option<String>)> {
     if raw.code.is_none() && raw.matches.is_none() {
         let help = "add the `code` that the report shows for the violation";
-        checker.error(&raw.id, "the finding has neither `code` nor `match`", help);
-        return None;
+        return checker.reject(&raw.id, "the finding has neither `code` nor `match`", help);
     }
-    let text = raw.matches.as_ref().map_or(Some(None), |text| checker.not_blank(text, "match").map(Some));
-    let code = match &raw.code {
-        Some(code) => Some(violation_code(checker, code, row?)?.name().into()),
-        None => None,
-    };
+    let text = optional(&raw.matches, |text| checker.not_blank(text, "match"));
+    let code = optional(&raw.code, |code| Some(violation_code(checker, code, row?)?.name().into()))?;
     Some((code, text?))
 }
 
@@ -198,8 +176,8 @@ fn violation_code(checker: &mut ErrorCollector, text: &Text, row: &str) -> Optio
     if let Some(code) = named.filter(|code| of_row.iter().all(|(_, own)| own != *code)) {
         let names: Vec<_> = of_row.iter().map(|(name, _)| format!("`{name}`")).collect();
         let message = format!("the code `{}` belongs to {}", code.name(), code.row());
-        checker.error(text, message, format!("the codes of `{}` are {}", shorten(row), names.join(", ")));
-        return None;
+        let help = format!("the codes of `{}` are {}", shorten(row), names.join(", "));
+        return checker.reject(text, message, help);
     }
     checker.one_of(text, "code", of_row)
 }

@@ -1,8 +1,6 @@
 //! Describes a scenario for `vaultquake validate`: what will happen when, and what is judged.
 
-use crate::validate::timeline;
 use crate::{overrides, random_timeline};
-use std::fmt::Write;
 use vaultquake_model::{
     ACTIONS_ROW, Action, ActionKind, Actor, Arrivals, Assertion, BackendKind, Connections, Criterion,
     FaultKind, HandOver, InvariantId, LoadOptions, ObjectiveId, Quorum, RandomFaults, RatePlan, Repair,
@@ -98,12 +96,8 @@ fn phases(scenario: &Scenario) -> Vec<String> {
         format!("{:<10} {:>7} to {:<7} nothing is judged", "warm-up", Span::default(), steady_from),
         format!("{:<10} {:>7} to {:<7} {}", "steady", steady_from, steady_to, describe_steady(scenario)),
     ];
-    if !scenario.timeline.is_empty() || !scenario.actions.is_empty() || scenario.random.is_some() {
-        let faults = match &scenario.random {
-            Some(random) => random_timeline::longest(random),
-            None => timeline::length(&scenario.timeline, scenario.blueprint.nodes),
-        };
-        let fault_to = Span(steady_to.0 + faults.max(scenario.actions_over()).0);
+    if let Some(faults) = random_timeline::fault_phase(scenario) {
+        let fault_to = Span(steady_to.0 + faults.0);
         let each = scenario.timeline.iter().any(|step| step.target == Target::Each);
         let words =
             match scenario.random.is_some() || scenario.timeline.iter().any(|step| !step.when.is_due()) {
@@ -167,7 +161,7 @@ fn load_options(options: &LoadOptions) -> String {
     text.extend(options.token_ttl.map(|ttl| format!(", tokens with a TTL of {ttl}")));
     let Some(request) = &options.request else { return text };
     for setup in &request.setup {
-        let _ = write!(text, "\n  before the load: write {}", setup.write);
+        text += &format!("\n  before the load: write {}", setup.write);
     }
     let statuses: Vec<String> = request.statuses.iter().map(u16::to_string).collect();
     let statuses = if statuses.is_empty() { "2xx".to_owned() } else { statuses.join(" or ") };
@@ -194,17 +188,13 @@ fn describe_action(action: &Action) -> String {
     if action.actor == Actor::Operator {
         text.push_str(", as operator");
     }
-    let _ = write!(text, ", through {}", action.node);
-    if let Some(status) = action.status {
-        let _ = write!(text, "; must answer {status}");
-    }
+    text += &format!(", through {}", action.node);
+    text.extend(action.status.map(|status| format!("; must answer {status}")));
     match (&action.deed, action.within) {
         (ActionKind::Settings(_), Some(within)) => {
-            let _ = write!(text, "; every node must answer correctly within {within}");
+            text += &format!("; every node must answer correctly within {within}")
         }
-        (_, Some(within)) => {
-            let _ = write!(text, "; repeated for up to {within} until it succeeds");
-        }
+        (_, Some(within)) => text += &format!("; repeated for up to {within} until it succeeds"),
         (_, None) => {}
     }
     text
@@ -212,18 +202,10 @@ fn describe_action(action: &Action) -> String {
 
 fn describe_step(step: &Step) -> String {
     let mut text = format!("{} {}", step.fault, step.target);
-    if let Some(link) = &step.link {
-        let _ = write!(text, ": {}", link.words());
-    }
-    if let Some(strain) = &step.strain {
-        let _ = write!(text, ": {}", strain.words());
-    }
-    if let Some(successor) = &step.to {
-        let _ = write!(text, " to {successor}");
-    }
-    if let Some(seal) = step.to_seal {
-        let _ = write!(text, " to the {} seal", seal.name());
-    }
+    text.extend(step.link.as_ref().map(|link| format!(": {}", link.words())));
+    text.extend(step.strain.as_ref().map(|strain| format!(": {}", strain.words())));
+    text.extend(step.to.as_ref().map(|successor| format!(" to {successor}")));
+    text.extend(step.to_seal.map(|seal| format!(" to the {} seal", seal.name())));
     if step.fault.takes("restart_sealed") && step.restart_sealed != Some(false) {
         text += ", then a restart of sealed nodes";
     }
@@ -233,15 +215,9 @@ fn describe_step(step: &Step) -> String {
     if step.renewed_on_disk {
         text += ", with a renewed one on disk";
     }
-    if let Some(corruption) = step.corruption {
-        let _ = write!(text, ": {corruption}");
-    }
-    if let Some(count) = step.count {
-        let _ = write!(text, ": {count}");
-    }
-    if let Some(ttl) = step.ttl {
-        let _ = write!(text, " with a TTL of {ttl}");
-    }
+    text.extend(step.corruption.map(|corruption| format!(": {corruption}")));
+    text.extend(step.count.map(|count| format!(": {count}")));
+    text.extend(step.ttl.map(|ttl| format!(" with a TTL of {ttl}")));
     match (step.fault, step.heal_after, &step.target) {
         _ if step.stays_down() => {
             text.push_str(", never healed: without `heal_after` it stays down for good")
@@ -252,52 +228,41 @@ fn describe_step(step: &Step) -> String {
         }
         (_, None, _) => {}
         (_, Some(after), _) if step.heal_on_failover => {
-            let _ =
-                write!(text, ", healed once another node acknowledges a write, at the latest after {after}");
+            text += &format!(", healed once another node acknowledges a write, at the latest after {after}")
         }
         (FaultKind::Restart, Some(after), Target::Each) => {
-            let _ = write!(text, ", followers first, the leader last; each stays down for {after}");
+            text += &format!(", followers first, the leader last; each stays down for {after}")
         }
-        (FaultKind::Restart, Some(after), _) => {
-            let _ = write!(text, ", down for {after}");
-        }
+        (FaultKind::Restart, Some(after), _) => text += &format!(", down for {after}"),
         (FaultKind::Upgrade | FaultKind::Downgrade, Some(after), target) => {
             let order = if *target == Target::Each { ", followers first, the leader last" } else { "" };
-            let _ = write!(text, "{order}; down for {after}");
+            text += &format!("{order}; down for {after}");
         }
         (_, Some(after), Target::Each) => {
-            let _ = write!(text, ", followers first, the leader last; each healed after {after}");
+            text += &format!(", followers first, the leader last; each healed after {after}")
         }
-        (_, Some(after), _) => {
-            let _ = write!(text, ", healed after {after}");
-        }
+        (_, Some(after), _) => text += &format!(", healed after {after}"),
     }
     if step.hand_over == Some(HandOver::StepDown) {
         text.push_str("; the leader steps down first");
     }
-    if let Some(version) = step.version {
-        let _ = write!(text, "; {} version", version.name());
-    }
-    if let Some(handling) = step.balancer {
-        let _ = write!(text, "; balancer: {}", handling.name());
-    }
+    text.extend(step.version.map(|version| format!("; {} version", version.name())));
+    text.extend(step.balancer.map(|handling| format!("; balancer: {}", handling.name())));
     if let Some(rest) = step.rest {
         let before = if step.when == When::Due { "the next node" } else { "it" };
-        let _ = write!(text, "; {rest} pause before {before}");
+        text += &format!("; {rest} pause before {before}");
     }
     match step.when {
         When::Due => {}
         When::Led => text.push_str("; waits until the last fault is over and the cluster has a leader"),
         When::Whole => text.push_str("; waits until the last fault is over and every voter is healthy"),
     }
-    if let Some(aim) = step.aim {
-        let _ = write!(text, "; aim: {}", aim.name());
-    }
+    text.extend(step.aim.map(|aim| format!("; aim: {}", aim.name())));
     if step.times > 1 {
-        let _ = write!(text, "; {} times, every {}", step.times, step.every);
+        text += &format!("; {} times, every {}", step.times, step.every);
     }
     if !step.jitter.0.is_zero() {
-        let _ = write!(text, "; up to {} later, chosen with the seed", step.jitter);
+        text += &format!("; up to {} later, chosen with the seed", step.jitter);
     }
     text
 }

@@ -61,9 +61,14 @@ pub(super) fn possible(random: &RandomFaults) -> Vec<Step> {
     steps.collect()
 }
 
-/// Maximum duration of the faults, if the cluster is always ready.
-pub(super) fn longest(random: &RandomFaults) -> Span {
-    Span(random.lasting.0 + random.lasts.to.0)
+/// Maximum duration of the fault phase, if there is one and the cluster is always ready.
+pub(super) fn fault_phase(scenario: &Scenario) -> Option<Span> {
+    let faults = match &scenario.random {
+        Some(random) => Span(random.lasting.0 + random.lasts.to.0),
+        None if scenario.timeline.is_empty() && scenario.actions.is_empty() => return None,
+        None => crate::validate::timeline::length(&scenario.timeline, scenario.blueprint.nodes),
+    };
+    Some(faults.max(scenario.actions_over()))
 }
 
 fn pick<'a, T>(weighted: impl Iterator<Item = &'a (T, u16)>, rng: &mut StdRng) -> Option<&'a T> {

@@ -3,13 +3,10 @@
 use crate::blueprint_file::find_blueprint_at;
 use crate::cluster_spec::{ClusterSpec, fit_blueprint, fit_scenario};
 use crate::diagnostic::{Diagnostic, ScenarioErrors};
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::misleading_characters::name_in_errors;
-use crate::raw::action::RawAction;
-use crate::raw::step::RawStep;
 use crate::raw::{RawRecovery, RawScenario};
 use crate::source_file::Source;
-use crate::spanned::Spanned;
 use crate::validate::client_path;
 use crate::validate::rule::RuleSet;
 use crate::validate::{
@@ -159,10 +156,7 @@ fn check(
     let seed = checker.optional_number(raw.seed.as_ref(), 0..=u64::MAX);
     let server = server(checker, raw);
     let (load, load_options) = load::check(checker, &raw.load, tested).unzip();
-    let keys = raw
-        .keys
-        .as_ref()
-        .map_or(Some(None), |text| fill::number_below_a_fill(checker, text, KEYS_MAX, "secrets").map(Some));
+    let keys = optional(&raw.keys, |text| fill::number_below_a_fill(checker, text, KEYS_MAX, "secrets"));
     let fill = fill::check(checker, raw.fill.as_ref());
     let warm_up = checker.span_or(raw.warm_up.as_ref(), WARM_UP_DEFAULT);
     let steady = steady(checker, raw, load.as_deref());
@@ -190,7 +184,7 @@ fn check(
     check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
     let expect = expect::check(checker, &raw.expect, &features);
     let own_expectations =
-        assertion::check(checker, &raw.expect.value.own, members::with_joining(nodes, raw_steps(raw)));
+        assertion::check(checker, &raw.expect.value.own, members::with_joining(nodes, raw.steps()));
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
     let tags = tags(checker, raw);
     let client_path = client_path::check(
@@ -210,7 +204,7 @@ fn check(
         abort_on_errors: abort_on_errors.unwrap_or_default(),
         fill: fill?,
         load: load_options?,
-        action_timeouts: action::timeouts(checker, raw_actions(raw)),
+        action_timeouts: action::timeouts(checker, raw.actions()),
         ..Deployment::default()
     };
     let mut scenario = Scenario {
@@ -238,7 +232,7 @@ fn check(
         tags: tags?,
     };
     scenario.hold_faults_for_slow_observers();
-    seal::changes_fit(checker, raw_steps(raw), &raw.expect.value.named, &scenario);
+    seal::changes_fit(checker, raw, &scenario);
     crate::validate::token_ttl::of_database_load(&mut scenario);
     scenario.blueprint.approle =
         crate::validate::token_ttl::applied_to(scenario.blueprint.approle.clone(), &scenario);
@@ -249,9 +243,9 @@ fn check(
     if let Some(Err(why)) = cluster.map(|cluster| fit_scenario(cluster, &mut scenario, is_built_in)) {
         checker.error(&raw.name, why.to_string(), "");
     }
-    crate::validate::maintenance::complete(checker, raw, raw_steps(raw), &mut scenario);
-    crate::validate::application::fits(checker, raw, raw_steps(raw), &scenario);
-    storage::fits(checker, raw, raw_steps(raw), &scenario);
+    crate::validate::maintenance::complete(checker, raw, &mut scenario);
+    crate::validate::application::fits(checker, raw, &scenario);
+    storage::fits(checker, raw, &scenario);
     check_size(checker, raw, &scenario);
     Some(scenario)
 }
@@ -266,13 +260,8 @@ struct Disturbances {
 }
 
 fn disturbances(checker: &mut ErrorCollector, raw: &RawScenario, nodes: Option<u8>) -> Disturbances {
-    let timeline = timeline::check(checker, raw_steps(raw), nodes);
-    let actions = action::check(
-        checker,
-        raw_actions(raw),
-        &raw.expect.value.named,
-        members::with_joining(nodes, raw_steps(raw)),
-    );
+    let timeline = timeline::check(checker, raw.steps(), nodes);
+    let actions = action::check(checker, raw, members::with_joining(nodes, raw.steps()));
     let random = random::check(checker, raw.random.as_ref(), raw.timeline.is_some(), nodes);
     // The faults are not drawn yet, so all possible ones are checked.
     let possible = match &random {
@@ -281,14 +270,6 @@ fn disturbances(checker: &mut ErrorCollector, raw: &RawScenario, nodes: Option<u
         None => None,
     };
     Disturbances { timeline, actions, random, possible }
-}
-
-fn raw_actions(raw: &RawScenario) -> &[Spanned<RawAction>] {
-    raw.timeline.as_ref().map(|timeline| timeline.actions.as_slice()).unwrap_or_default()
-}
-
-fn raw_steps(raw: &RawScenario) -> &[Spanned<RawStep>] {
-    raw.timeline.as_ref().map(|timeline| timeline.faults.as_slice()).unwrap_or_default()
 }
 
 fn changes_settings(actions: &[Action]) -> bool {
@@ -303,13 +284,12 @@ fn check_steps_fit(
     knows_seal: bool,
     knows_audit: bool,
 ) {
-    let steps = raw_steps(raw);
-    database::needs_one(checker, blueprint, steps);
-    certificate::need_tls(checker, blueprint, steps);
+    database::needs_one(checker, blueprint, raw);
+    certificate::need_tls(checker, blueprint, raw);
     // If the seal is unknown, the steps cannot be checked against it.
     let seal = blueprint.filter(|_| knows_seal).map(|blueprint| blueprint.seal.kind);
-    seal::fits(checker, seal, steps, &raw.expect.value.named);
-    audit::fits(checker, blueprint.filter(|_| knows_audit), steps, &raw.expect.value.named);
+    seal::fits(checker, seal, raw);
+    audit::fits(checker, blueprint.filter(|_| knows_audit), raw);
 }
 
 fn blueprint_file(checker: &ErrorCollector, text: &Text) -> Option<PathBuf> {
@@ -331,8 +311,7 @@ fn steady(checker: &mut ErrorCollector, raw: &RawScenario, load: Option<&[Load]>
     match (&raw.steady, ramp) {
         (Some(text), Some(length)) => {
             let help = format!("remove `steady`: the ramp takes its place and lasts up to {length}");
-            checker.error(text, "`steady` cannot be combined with a ramp", help);
-            None
+            checker.reject(text, "`steady` cannot be combined with a ramp", help)
         }
         (None, ramp) => Some(ramp.unwrap_or(STEADY_DEFAULT)),
         (Some(text), None) => checker.positive_span(text, "an undisturbed phase is needed for comparison"),
@@ -345,11 +324,11 @@ fn no_faults_beside_a_ramp(checker: &mut ErrorCollector, raw: &RawScenario, load
         return;
     }
     let help = |key: &str| format!("faults need a load with a fixed rate; use one, or remove {key}");
-    if let Some(action) = raw.timeline.as_ref().and_then(|timeline| timeline.actions.first()) {
+    if let Some(action) = raw.actions().first() {
         let help = "actions need a load with a fixed rate; use one, or remove the actions";
         checker.error(action, "an action cannot be combined with a ramp", help);
     }
-    match (raw.timeline.as_ref().and_then(|timeline| timeline.faults.first()), &raw.random) {
+    match (raw.steps().first(), &raw.random) {
         (Some(step), _) => {
             checker.error(step, "a fault cannot be combined with a ramp", help("the timeline"))
         }
@@ -373,13 +352,7 @@ fn recovery(checker: &mut ErrorCollector, raw: Option<&RawRecovery>) -> Option<R
     };
     let restore_into = match raw.and_then(|raw| raw.restore_into.as_ref()) {
         None => Some(RestoreInto::default()),
-        Some(text) => {
-            let found = RestoreInto::ALL.into_iter().find(|into| into.name() == text.value);
-            if found.is_none() {
-                checker.unknown_word(text, "number of nodes", &RestoreInto::ALL.map(RestoreInto::name));
-            }
-            found
-        }
+        Some(text) => checker.variant(text, "number of nodes", &RestoreInto::ALL, RestoreInto::name),
     };
     Some(Recovery { within: within?, hold: hold?, restore_into: restore_into? })
 }
@@ -399,8 +372,7 @@ fn check_restore_into(checker: &mut ErrorCollector, raw: Option<&RawRecovery>, e
 fn tags(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Vec<String>> {
     let tags = raw.tags.as_deref().unwrap_or_default();
     checker.no_duplicates(tags, "tag");
-    let tags: Vec<Option<String>> = tags.iter().map(|tag| checker.kebab_case(tag, "tag")).collect();
-    tags.into_iter().collect()
+    check_all(tags, |tag| checker.kebab_case(tag, "tag"))
 }
 
 /// Limits for the whole run: its maximum duration and the number of requests.
@@ -429,18 +401,9 @@ fn check_size(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &Scenar
 
 /// Includes the maximum time for recovery.
 fn longest_run(scenario: &Scenario) -> Span {
-    let timeline = match &scenario.random {
-        Some(random) => random_timeline::longest(random),
-        None => timeline::length(&scenario.timeline, scenario.blueprint.nodes),
-    };
-    let timeline = timeline.max(scenario.actions_over());
-    let recovery = if scenario.timeline.is_empty() && scenario.random.is_none() && scenario.actions.is_empty()
-    {
-        Span::default()
-    } else {
-        Span(scenario.recovery.within.0 + scenario.recovery.hold.0)
-    };
-    Span(scenario.warm_up.0 + scenario.steady.0 + timeline.0 + recovery.0)
+    let recovery = scenario.recovery.within.0 + scenario.recovery.hold.0;
+    let disturbed = random_timeline::fault_phase(scenario).map(|faults| faults.0 + recovery);
+    Span(scenario.warm_up.0 + scenario.steady.0 + disturbed.unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use vaultquake_model::{
 };
 
 macro_rules! word {
-    ($type:ident, $name:literal, $schema:expr) => {
+    ($type:ident, $name:literal, $schema:tt) => {
         pub(super) struct $type;
 
         impl JsonSchema for $type {
@@ -17,136 +17,96 @@ macro_rules! word {
             }
 
             fn json_schema(_: &mut SchemaGenerator) -> Schema {
-                $schema
+                json_schema!($schema)
             }
         }
     };
 }
 
-word!(
-    DurationText,
-    "duration",
-    json_schema!({ "type": "string", "pattern": r"^\s*([0-9.]+\s*(ms|s|m|h|d)\s*)+$",
-        "description": "A duration with its unit: 250ms, 10s, 1m30s, 1h, 90d." })
-);
-word!(
-    RateText,
-    "rate",
-    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*/\s*(s|m)\s*$",
-        "description": "Requests per second or minute: 150/s, 60/m." })
-);
-word!(
-    BoundText,
-    "bound",
-    json_schema!({ "type": "string", "pattern": r"^\s*(<=|>=|≤|≥|<|>|=)\s*[0-9.]+\s*(ms|s|min|h|%|/s)?\s*$",
-        "description": "A comparison, a number and a unit: `< 5 ms`, `>= 99.99 %`, `= 0`." })
-);
-word!(
-    WorkloadText,
-    "workload",
-    json_schema!({ "enum": Vec::from_iter(Workload::CATALOGUE.iter().map(|it| it.name())), "description": "What one request does." })
-);
-word!(
-    RouteText,
-    "route",
-    json_schema!({ "type": "string", "pattern": format!("^({ROUTE})$"),
-        "description": "How the node is chosen: leader, any, standby, healthy, a node id such as n2, or service:ID for \
-                        an entry of `balancers` or `clients`, of `services` in the attach file, or a service of Kubernetes." })
-);
-word!(
-    ShareText,
-    "share",
-    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*%\s*$", "description": "A percentage: 10%." })
-);
-word!(
-    BandwidthText,
-    "bandwidth",
-    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*([kMG]B|[kMG]bit)/s\s*$",
-        "description": "Bytes or bits per second: 1MB/s, 500kB/s, 8Mbit/s." })
-);
-word!(
-    BytesText,
-    "bytes",
-    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*([kMG]B|[KMG]iB)\s*$",
-        "description": "An amount of memory: 64MB, 64MiB." })
-);
-word!(
-    RangeText,
-    "duration-range",
-    json_schema!({ "type": "string", "pattern": r"^\s*([0-9.]+(ms|s|m|h|d))+(\s+to\s+([0-9.]+(ms|s|m|h|d))+)?\s*$",
-        "description": "A duration, or a range of durations: 8s, 5s to 12s." })
-);
-word!(
-    DrawnText,
-    "drawn",
-    json_schema!({ "type": "string", "enum": RandomFaults::POSSIBLE,
-        "description": "A kind of fault that takes only a target and a duration." })
-);
-word!(
-    AimText,
-    "aim",
-    json_schema!({ "type": "string", "enum": AIMS, "description": "A possible target of random faults." })
-);
-word!(
-    ExpectationText,
-    "expectation",
-    json_schema!({ "anyOf": [{ "enum": expectations() }, { "type": "string", "pattern": service_level_pattern() }],
-        "description": "An objective or an invariant." })
-);
-word!(
-    NameText,
-    "name",
-    json_schema!({ "type": "string", "pattern": "^[a-z0-9]+(-[a-z0-9]+)*$", "maxLength": 64,
-        "description": "Lower-case letters, digits and single hyphens." })
-);
-word!(
-    ObjectiveText,
-    "objective-id",
-    json_schema!({ "anyOf": [
-            { "enum": ObjectiveId::ALL.map(ObjectiveId::name).to_vec() },
-            { "type": "string", "pattern": service_level_pattern() },
-        ],
-        "description": "The promised objective." })
-);
-word!(
-    InvariantText,
-    "invariant-id",
-    json_schema!({ "anyOf": [{ "enum": rows() }, { "type": "string", "pattern": " (answers|succeeds) .* within " }],
-        "description": "An invariant, `actions`, or the sentence of an expectation as the report shows it." })
-);
-word!(
-    FaultText,
-    "fault-kind",
-    json_schema!({ "enum": FaultKind::CATALOGUE, "description": "The kind of fault." })
-);
-word!(
-    PhaseText,
-    "phase",
-    json_schema!({ "enum": Phase::ALL.map(Phase::name), "description": "A part of a run." })
-);
-word!(ViolationCodeText, "violation-code", {
-    let codes = vaultquake_model::ViolationCode::ALL.iter();
-    let codes = codes.map(|code| serde_json::json!({ "const": code.name(), "description": format!("{}: {}", code.row(), code.meaning()) }));
-    json_schema!({ "oneOf": codes.collect::<Vec<_>>(), "description": "A kind of violation." })
+word!(DurationText, "duration", {
+    "type": "string", "pattern": r"^\s*([0-9.]+\s*(ms|s|m|h|d)\s*)+$",
+    "description": "A duration with its unit: 250ms, 10s, 1m30s, 1h, 90d."
 });
-word!(
-    NodePartText,
-    "node-part",
-    json_schema!({ "enum": NodeRoleFilter::ALL.map(NodeRoleFilter::name), "description": "The role of a node at that time." })
-);
+word!(RateText, "rate", {
+    "type": "string", "pattern": r"^\s*[0-9.]+\s*/\s*(s|m)\s*$",
+    "description": "Requests per second or minute: 150/s, 60/m."
+});
+word!(BoundText, "bound", {
+    "type": "string", "pattern": r"^\s*(<=|>=|≤|≥|<|>|=)\s*[0-9.]+\s*(ms|s|min|h|%|/s)?\s*$",
+    "description": "A comparison, a number and a unit: `< 5 ms`, `>= 99.99 %`, `= 0`."
+});
+word!(WorkloadText, "workload", {
+    "enum": Vec::from_iter(Workload::CATALOGUE.iter().map(|it| it.name())),
+    "description": "What one request does."
+});
+word!(RouteText, "route", {
+    "type": "string", "pattern": format!("^({ROUTE})$"),
+    "description": "How the node is chosen: leader, any, standby, healthy, a node id such as n2, or service:ID for \
+                    an entry of `balancers` or `clients`, of `services` in the attach file, or a service of Kubernetes."
+});
+word!(ShareText, "share", {
+    "type": "string", "pattern": r"^\s*[0-9.]+\s*%\s*$",
+    "description": "A percentage: 10%."
+});
+word!(BandwidthText, "bandwidth", {
+    "type": "string", "pattern": r"^\s*[0-9.]+\s*([kMG]B|[kMG]bit)/s\s*$",
+    "description": "Bytes or bits per second: 1MB/s, 500kB/s, 8Mbit/s."
+});
+word!(BytesText, "bytes", {
+    "type": "string", "pattern": r"^\s*[0-9.]+\s*([kMG]B|[KMG]iB)\s*$",
+    "description": "An amount of memory: 64MB, 64MiB."
+});
+word!(RangeText, "duration-range", {
+    "type": "string", "pattern": r"^\s*([0-9.]+(ms|s|m|h|d))+(\s+to\s+([0-9.]+(ms|s|m|h|d))+)?\s*$",
+    "description": "A duration, or a range of durations: 8s, 5s to 12s."
+});
+word!(DrawnText, "drawn", {
+    "type": "string", "enum": RandomFaults::POSSIBLE,
+    "description": "A kind of fault that takes only a target and a duration."
+});
+word!(AimText, "aim", {
+    "type": "string", "enum": AIMS,
+    "description": "A possible target of random faults."
+});
+word!(ExpectationText, "expectation", {
+    "anyOf": [{ "enum": expectations() }, { "type": "string", "pattern": service_level_pattern() }],
+    "description": "An objective or an invariant."
+});
+word!(NameText, "name", {
+    "type": "string", "pattern": "^[a-z0-9]+(-[a-z0-9]+)*$", "maxLength": 64,
+    "description": "Lower-case letters, digits and single hyphens."
+});
+word!(ObjectiveText, "objective-id", {
+    "anyOf": [
+        { "enum": ObjectiveId::ALL.map(ObjectiveId::name).to_vec() },
+        { "type": "string", "pattern": service_level_pattern() },
+    ],
+    "description": "The promised objective."
+});
+word!(InvariantText, "invariant-id", {
+    "anyOf": [{ "enum": rows() }, { "type": "string", "pattern": " (answers|succeeds) .* within " }],
+    "description": "An invariant, `actions`, or the sentence of an expectation as the report shows it."
+});
+word!(FaultText, "fault-kind", { "enum": FaultKind::CATALOGUE, "description": "The kind of fault." });
+word!(PhaseText, "phase", { "enum": Phase::ALL.map(Phase::name), "description": "A part of a run." });
+word!(ViolationCodeText, "violation-code", {
+    "oneOf": violation_codes(),
+    "description": "A kind of violation."
+});
+word!(NodePartText, "node-part", {
+    "enum": NodeRoleFilter::ALL.map(NodeRoleFilter::name),
+    "description": "The role of a node at that time."
+});
 
-word!(
-    SuiteBackendText,
-    "suite-backend",
-    json_schema!({ "enum": SuiteBackend::ALL.map(SuiteBackend::name), "description": "The backend that runs the nodes." })
-);
-word!(ReadyHooksText, "ready-hooks", json_schema!({ "enum": READY, "description": "Ready-made hooks." }));
-word!(
-    VersionText,
-    "server-version",
-    json_schema!({ "type": "string", "pattern": "^[A-Za-z0-9.+-]+@[A-Za-z0-9.+-]+$",
-        "description": "Product and version: openbao@2.7.2." })
-);
+word!(SuiteBackendText, "suite-backend", {
+    "enum": SuiteBackend::ALL.map(SuiteBackend::name),
+    "description": "The backend that runs the nodes."
+});
+word!(ReadyHooksText, "ready-hooks", { "enum": READY, "description": "Ready-made hooks." });
+word!(VersionText, "server-version", {
+    "type": "string", "pattern": "^[A-Za-z0-9.+-]+@[A-Za-z0-9.+-]+$",
+    "description": "Product and version: openbao@2.7.2."
+});
 
 /// Every id that `expect` accepts.
 pub(super) fn expectations() -> Vec<&'static str> {
@@ -182,4 +142,12 @@ fn service_level_pattern() -> String {
         phases.join("|"),
         vaultquake_model::RoutedObjective::OBJECTIVES.map(|id| id.name().replace('.', r"\.")).join("|")
     )
+}
+
+fn violation_codes() -> Vec<serde_json::Value> {
+    let described = vaultquake_model::ViolationCode::ALL.iter().map(|code| {
+        let description = format!("{}: {}", code.row(), code.meaning());
+        serde_json::json!({ "const": code.name(), "description": description })
+    });
+    described.collect()
 }

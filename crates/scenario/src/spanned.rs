@@ -85,3 +85,8 @@ impl<T: JsonSchema> JsonSchema for Spanned<T> {
         generator.subschema_for::<T>()
     }
 }
+
+/// Where a key that may be missing stands, whatever its type.
+pub(crate) fn place<T>(key: &Option<Spanned<T>>) -> Option<Spanned<()>> {
+    key.as_ref().map(|key| Spanned::new((), key.referenced))
+}

@@ -2,7 +2,7 @@
 
 use crate::builtin;
 use crate::diagnostic::FileErrors;
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::find_scenario_files::find_scenarios;
 use crate::lookup_by_name::look_for;
 use crate::misleading_characters::name_in_errors;
@@ -51,22 +51,19 @@ enum Paths {
 }
 
 fn resolve(source: &Source, paths: Paths) -> Result<(Suite, SuitePolicy), FileErrors> {
-    name_in_errors(source, |source| parse_and_check(source, paths))
-}
-
-fn parse_and_check(source: &Source, paths: Paths) -> Result<(Suite, SuitePolicy), FileErrors> {
-    let raw: RawSuite = yaml::parse_with_hints(source, crate::examples::SUITE)?;
-    let mut checker = ErrorCollector::new(source);
-    let suite = check(&mut checker, &raw, paths);
-    let values = FailOn::ALL.map(|value| (value.name(), value));
-    let fail_on =
-        raw.fail_on.as_ref().map_or(Some(FailOn::default()), |text| checker.one_of(text, "value", values));
-    let policy = fail_on.map(|fail_on| SuitePolicy {
-        fail_on,
-        uses_spare_time: raw.use_spare_time == Some(true),
-        is_parallel: raw.parallel == Some(true),
-    });
-    checker.finish(suite.zip(policy))
+    name_in_errors(source, |source| {
+        let raw: RawSuite = yaml::parse_with_hints(source, crate::examples::SUITE)?;
+        let mut checker = ErrorCollector::new(source);
+        let suite = check(&mut checker, &raw, paths);
+        let fail_on =
+            optional(&raw.fail_on, |text| checker.variant(text, "value", &FailOn::ALL, FailOn::name));
+        let policy = fail_on.map(|fail_on| SuitePolicy {
+            fail_on: fail_on.unwrap_or_default(),
+            uses_spare_time: raw.use_spare_time == Some(true),
+            is_parallel: raw.parallel == Some(true),
+        });
+        checker.finish(suite.zip(policy))
+    })
 }
 
 fn check(checker: &mut ErrorCollector, raw: &RawSuite, paths: Paths) -> Option<Suite> {
@@ -80,20 +77,15 @@ fn check(checker: &mut ErrorCollector, raw: &RawSuite, paths: Paths) -> Option<S
     }
     checker.not_empty(&raw.groups, "groups", "a group is `{ name: failover, scenarios: [failover] }`");
     checker.no_duplicates(raw.groups.value.iter().map(|group| &group.value.name), "group");
-    let groups: Vec<_> = raw.groups.value.iter().map(|raw| group(checker, &raw.value, paths)).collect();
-    Some(Suite {
-        name: name?,
-        summary: summary?,
-        within: within?,
-        groups: groups.into_iter().collect::<Option<_>>()?,
-    })
+    let groups = check_all(&raw.groups.value, |raw| group(checker, &raw.value, paths));
+    Some(Suite { name: name?, summary: summary?, within: within?, groups: groups? })
 }
 
 fn group(checker: &mut ErrorCollector, raw: &RawGroup, paths: Paths) -> Option<Group> {
     let name = checker.kebab_case(&raw.name, "name");
     checker.not_empty(&raw.scenarios, "scenarios", "name files or folders, such as `[failover]`");
     checker.no_duplicates(&raw.scenarios.value, "path");
-    let scenarios: Vec<_> = raw.scenarios.value.iter().map(|text| path(checker, text, paths)).collect();
+    let scenarios = check_all(&raw.scenarios.value, |text| path(checker, text, paths));
     let backends = match &raw.backends {
         None => Some(vec![SuiteBackend::Process]),
         Some(texts) => {
@@ -108,15 +100,13 @@ fn group(checker: &mut ErrorCollector, raw: &RawGroup, paths: Paths) -> Option<G
         Some(pairs) => {
             let help = "name pairs such as `{ from: openbao@2.7.1, to: openbao@2.7.2 }`, or remove the key";
             checker.not_empty(pairs, "upgrades", help);
-            let pairs: Vec<_> = pairs.value.iter().map(|raw| pair(checker, &raw.value)).collect();
-            pairs.into_iter().collect()
+            check_all(&pairs.value, |raw| pair(checker, &raw.value))
         }
     };
     let server = match &raw.server {
         None => Some(None),
         Some(text) if raw.upgrades.is_some() => {
-            checker.error(text, "`server` cannot be combined with `upgrades`", "remove one of the two keys");
-            None
+            checker.reject(text, "`server` cannot be combined with `upgrades`", "remove one of the two keys")
         }
         Some(text) => edition(checker, text).map(Some),
     };
@@ -124,7 +114,7 @@ fn group(checker: &mut ErrorCollector, raw: &RawGroup, paths: Paths) -> Option<G
     let per_night = checker.optional_number(raw.per_night.as_ref(), 1..=1000);
     Some(Group {
         name: name?,
-        scenarios: scenarios.into_iter().collect::<Option<_>>()?,
+        scenarios: scenarios?,
         backends: backends?,
         server: server?,
         upgrades: upgrades?,

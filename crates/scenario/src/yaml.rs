@@ -160,7 +160,7 @@ fn describe_error(error: &Error, confidential: bool, example: Option<&str>) -> (
         true => String::new(),
         false => format!(" `{}`", shorten(key)),
     };
-    let (message, help): (String, String) = match error {
+    match error {
         Error::SerdeUnknownField { field, expected, .. } => {
             let help = match nearest(field, expected.iter().copied()) {
                 Some(near) => format!("did you mean `{near}`?"),
@@ -227,8 +227,7 @@ fn describe_error(error: &Error, confidential: bool, example: Option<&str>) -> (
         Error::ExternalMessage { msg, .. } | Error::Message { msg, .. } => syntax(msg, confidential),
         Error::InvalidUtf8Input => ("the file is not UTF-8 text".into(), "save it as UTF-8".into()),
         _ => ("this is not valid YAML".into(), String::new()),
-    };
-    (message, help)
+    }
 }
 
 /// The keys in whose values a location lies, the outermost first.

@@ -6,14 +6,13 @@ pub(crate) mod hooks;
 pub(crate) mod request_settings;
 
 use crate::diagnostic::FileErrors;
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::misleading_characters::name_in_errors;
 use crate::raw::attach::{RawAttach, RawNode, RawPostgres, RawService};
 use crate::source_file::Source;
 use crate::yaml::{self, Text};
 use request_settings as requests;
 use reqwest::Url;
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_input::{at_home, kind_of};
 use vaultquake_model::{AttachFile, AttachNode, AttachPostgres, AttachService, NodeId};
@@ -36,22 +35,19 @@ pub fn attach_file_from_text(path: &Path, text: &str) -> Result<AttachFile, File
 }
 
 fn resolve(source: Source) -> Result<AttachFile, FileErrors> {
-    name_in_errors(&source.confidential(), parse_and_check)
-}
-
-fn parse_and_check(source: &Source) -> Result<AttachFile, FileErrors> {
-    let raw: RawAttach = yaml::parse_with_hints(source, crate::examples::ATTACH)?;
-    let mut checker = ErrorCollector::new(source);
-    let file = check(&mut checker, &raw);
-    checker.finish(file)
+    name_in_errors(&source.confidential(), |source| {
+        let raw: RawAttach = yaml::parse_with_hints(source, crate::examples::ATTACH)?;
+        let mut checker = ErrorCollector::new(source);
+        let file = check(&mut checker, &raw);
+        checker.finish(file)
+    })
 }
 
 fn check(checker: &mut ErrorCollector, raw: &RawAttach) -> Option<AttachFile> {
     let help = "add at least one: `- { id: n1, api_addr: https://127.0.0.1:8200 }`";
     checker.not_empty(&raw.nodes, "nodes", help);
     checker.no_duplicates(raw.nodes.value.iter().map(|node| &node.id), "node");
-    let nodes: Vec<Option<AttachNode>> = raw.nodes.value.iter().map(|line| node(checker, line)).collect();
-    let mut nodes: Option<Vec<AttachNode>> = nodes.into_iter().collect();
+    let mut nodes = check_all(&raw.nodes.value, |line| node(checker, line));
     if let Some(nodes) = &mut nodes {
         hooks::share(checker, raw, nodes);
     }
@@ -74,19 +70,12 @@ fn check(checker: &mut ErrorCollector, raw: &RawAttach) -> Option<AttachFile> {
             "add both or neither",
         );
     }
-    let postgres = match &raw.postgres {
-        None => Some(None),
-        Some(raw) => postgres(checker, raw).map(Some),
-    };
-    let disposable = match &raw.disposable {
-        None => Some(None),
-        Some(text) => cluster_id(checker, text).map(Some),
-    };
+    let postgres = optional(&raw.postgres, |raw| postgres(checker, raw));
+    let disposable = optional(&raw.disposable, |text| cluster_id(checker, text));
     checker.no_duplicates(raw.services.iter().map(|service| &service.id), "service");
-    let services: Vec<Option<AttachService>> = raw.services.iter().map(|raw| service(checker, raw)).collect();
-    let services: Option<Vec<AttachService>> = services.into_iter().collect();
-    let tls_server_name = raw.tls_server_name.as_ref().map(|text| requests::server_name(checker, text));
-    let namespace = raw.namespace.as_ref().map(|text| requests::namespace(checker, text));
+    let services = check_all(&raw.services, |raw| service(checker, raw));
+    let tls_server_name = raw.tls_server_name.as_ref().and_then(|text| requests::server_name(checker, text));
+    let namespace = raw.namespace.as_ref().and_then(|text| requests::namespace(checker, text));
     if let Some(beyond) = raw.runners.get(usize::from(AttachFile::RUNNERS_MAX) - 1) {
         let help = format!("list {} at most", AttachFile::RUNNERS_MAX - 1);
         checker.error(beyond, "there are too many remote runners", help);
@@ -95,24 +84,23 @@ fn check(checker: &mut ErrorCollector, raw: &RawAttach) -> Option<AttachFile> {
         runners: raw.runners.iter().filter_map(|text| checker.not_blank(text, "command")).collect(),
         nodes: nodes?,
         services: services?,
-        addresses: raw
-            .addresses
-            .as_ref()
-            .map(|text| file(checker, "addresses", "a file with addresses", text)),
-        ca_cert: raw.ca_cert.as_ref().map(|text| file(checker, "ca_cert", PEM, text)),
-        client_cert: raw.client_cert.as_ref().map(|text| file(checker, "client_cert", PEM, text)),
-        client_key: raw.client_key.as_ref().map(|text| file(checker, "client_key", PEM, text)),
-        tls_server_name: tls_server_name.flatten(),
-        namespace: namespace.flatten(),
+        addresses: file_if_any(checker, "addresses", "a file with addresses", &raw.addresses),
+        ca_cert: file_if_any(checker, "ca_cert", PEM, &raw.ca_cert),
+        client_cert: file_if_any(checker, "client_cert", PEM, &raw.client_cert),
+        client_key: file_if_any(checker, "client_key", PEM, &raw.client_key),
+        tls_server_name,
+        namespace,
         headers: raw.headers.iter().flatten().filter_map(|pair| requests::header(checker, pair)).collect(),
         token_file: file(checker, "token_file", "a file with a token", &raw.token_file),
         token: None,
-        unseal_keys_file: raw
-            .unseal_keys_file
-            .as_ref()
-            .map(|text| file(checker, "unseal_keys_file", "a file with unseal keys", text)),
+        unseal_keys_file: file_if_any(
+            checker,
+            "unseal_keys_file",
+            "a file with unseal keys",
+            &raw.unseal_keys_file,
+        ),
         postgres: postgres?,
-        audit_dir: raw.audit_dir.as_ref().map(|text| file(checker, "audit_dir", "a folder", text)),
+        audit_dir: file_if_any(checker, "audit_dir", "a folder", &raw.audit_dir),
         disposable: disposable?,
         tls_skip_verify: raw.tls_skip_verify,
         use_proxy: raw.use_proxy,
@@ -124,21 +112,17 @@ fn check(checker: &mut ErrorCollector, raw: &RawAttach) -> Option<AttachFile> {
 fn node(checker: &mut ErrorCollector, raw: &RawNode) -> Option<AttachNode> {
     let id = node_id(checker, &raw.id);
     let api_addr = api_addr(checker, &raw.api_addr);
-    let mut hooks = BTreeMap::new();
-    for (hook, text) in raw.hooks.iter().flat_map(|hooks| hooks.given()) {
-        if let Some(command) = checker.not_blank(text, "hook") {
-            hooks.insert(hook, command);
-        }
-    }
-    let tls_server_name = raw.tls_server_name.as_ref().map(|text| requests::server_name(checker, text));
+    let given = raw.hooks.iter().flat_map(|hooks| hooks.given());
+    let hooks = given.filter_map(|(hook, text)| Some((hook, checker.not_blank(text, "hook")?))).collect();
+    let tls_server_name = raw.tls_server_name.as_ref().and_then(|text| requests::server_name(checker, text));
     Some(AttachNode {
         id: id?,
         api_addr: api_addr?,
-        tls_server_name: tls_server_name.flatten(),
+        tls_server_name,
         hooks,
-        audit_file: raw.audit_file.as_ref().map(|text| file(checker, "audit_file", "an audit file", text)),
-        log_file: raw.log_file.as_ref().map(|text| file(checker, "log_file", "a log", text)),
-        data_dir: raw.data_dir.as_ref().map(|text| file(checker, "data_dir", "a folder", text)),
+        audit_file: file_if_any(checker, "audit_file", "an audit file", &raw.audit_file),
+        log_file: file_if_any(checker, "log_file", "a log", &raw.log_file),
+        data_dir: file_if_any(checker, "data_dir", "a folder", &raw.data_dir),
     })
 }
 
@@ -152,8 +136,7 @@ fn service(checker: &mut ErrorCollector, raw: &RawService) -> Option<AttachServi
 fn node_id(checker: &mut ErrorCollector, text: &Text) -> Option<NodeId> {
     let id = text.value.as_str();
     if let Some(kind) = kind_of(id) {
-        checker.error(text, format!("{kind} was found instead of a node id"), SECRET_HELP);
-        return None;
+        return checker.reject(text, format!("{kind} was found instead of a node id"), SECRET_HELP);
     }
     let allowed = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     if id.is_empty()
@@ -162,8 +145,7 @@ fn node_id(checker: &mut ErrorCollector, text: &Text) -> Option<NodeId> {
         || !id.starts_with(|c: char| c != '.' && c != '-')
     {
         let help = "use letters, digits, `-`, `_` and `.`, at most 64, such as `n1`";
-        checker.error(text, "this is not a valid node id", help);
-        return None;
+        return checker.reject(text, "this is not a valid node id", help);
     }
     Some(NodeId::new(id))
 }
@@ -171,8 +153,7 @@ fn node_id(checker: &mut ErrorCollector, text: &Text) -> Option<NodeId> {
 fn api_addr(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let help = "write scheme, host and port, such as `https://127.0.0.1:8200`";
     let Ok(url) = Url::parse(text.value.trim()) else {
-        checker.error(text, "this is not an address", help);
-        return None;
+        return checker.reject(text, "this is not an address", help);
     };
     let fine = matches!(url.scheme(), "http" | "https")
         && url.host_str().is_some_and(|host| !host.is_empty())
@@ -182,12 +163,10 @@ fn api_addr(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     // A user name in such an address can only be a secret in the wrong place.
     let is_secret = !url.username().is_empty() || url.host_str().is_some_and(|host| kind_of(host).is_some());
     if url.password().is_none() && is_secret {
-        checker.error(text, "this address contains a user name or a secret", SECRET_HELP);
-        return None;
+        return checker.reject(text, "this address contains a user name or a secret", SECRET_HELP);
     }
     if url.password().is_none() && !fine {
-        checker.error(text, "this is not the address of a node's API", help);
-        return None;
+        return checker.reject(text, "this is not the address of a node's API", help);
     }
     no_credentials(checker, text, &url).then(|| url.as_str().trim_end_matches('/').to_string())
 }
@@ -223,8 +202,7 @@ fn postgres_url(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let Some(url) = url else {
         let help =
             "write for example `postgres://vaultquake@127.0.0.1:5432/app`; the password belongs in a file";
-        checker.error(text, "this is not the URL of a PostgreSQL database", help);
-        return None;
+        return checker.reject(text, "this is not the URL of a PostgreSQL database", help);
     };
     no_credentials(checker, text, &url).then(|| url.to_string())
 }
@@ -262,6 +240,15 @@ pub(super) fn file(checker: &mut ErrorCollector, key: &str, wanted: &str, text: 
         );
     }
     path
+}
+
+fn file_if_any(
+    checker: &mut ErrorCollector,
+    key: &str,
+    wanted: &str,
+    text: &Option<Text>,
+) -> Option<PathBuf> {
+    text.as_ref().map(|text| file(checker, key, wanted, text))
 }
 
 #[cfg(test)]

@@ -48,8 +48,7 @@ pub(crate) fn header(
 ) -> Option<(String, HeaderText)> {
     let lower = name.trim().to_ascii_lowercase();
     if let Some((_, instead)) = OURS.iter().find(|(ours, _)| *ours == lower) {
-        checker.error(text, "this header cannot be set here", *instead);
-        return None;
+        return checker.reject(text, "this header cannot be set here", *instead);
     }
     let value = text.value.trim();
     let fine = HeaderName::from_bytes(lower.as_bytes()).is_ok() && HeaderValue::from_str(value).is_ok();

@@ -5,6 +5,8 @@
 //! of its own for it, next to those of the cluster.
 
 use super::left_out::{Written, comments};
+use crate::error_collector::is_kebab_case;
+use crate::validate::mount::{is_host_name, is_path};
 use serde_json::Value;
 use std::fmt::Write;
 use vaultquake_model::{Inventory, KeyShares, Resource, ResourceKind, Span};
@@ -133,7 +135,8 @@ fn transit(mounts: &mut Mounts, path: &str, keys: &[(&str, &Resource)], written:
         let kind = resource.settings.get("type").and_then(Value::as_str).unwrap_or_default();
         kind.starts_with("aes") || kind.starts_with("chacha")
     };
-    let Some((key, resource)) = keys.iter().find(|(name, resource)| is_kebab(name) && encrypts(resource))
+    let Some((key, resource)) =
+        keys.iter().find(|(name, resource)| is_kebab_case(name) && encrypts(resource))
     else {
         let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: transit, empty: true }}");
         return;
@@ -149,9 +152,9 @@ fn transit(mounts: &mut Mounts, path: &str, keys: &[(&str, &Resource)], written:
 fn pki(mounts: &mut Mounts, path: &str, roles: &[(&str, &Resource)], written: &mut Written) {
     let domain = |role: &Resource| {
         let domains = role.settings.get("allowed_domains")?.as_array()?.iter().filter_map(Value::as_str);
-        domains.map(str::to_owned).find(|domain| is_domain(domain))
+        domains.map(str::to_owned).find(|domain| domain.contains('.') && is_host_name(domain))
     };
-    let mut usable = roles.iter().filter(|(name, _)| is_kebab(name));
+    let mut usable = roles.iter().filter(|(name, _)| is_kebab_case(name));
     let found = usable.find_map(|(name, role)| Some((*name, *role, domain(role)?)));
     let Some((name, role, domain)) = found else {
         let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: pki, empty: true }}");
@@ -178,12 +181,12 @@ fn database(
     written: &mut Written,
 ) -> bool {
     let is_usable = |(name, connection): &&(&str, &Resource)| {
-        connection.plugin == "postgresql-database-plugin" && is_kebab(name)
+        connection.plugin == "postgresql-database-plugin" && is_kebab_case(name)
     };
     let of =
         |role: &Resource| role.settings.get("db_name").and_then(Value::as_str).unwrap_or_default().to_owned();
     let usable = |connection: &str| {
-        let usable = roles.iter().filter(|(name, role)| is_kebab(name) && of(role) == connection);
+        let usable = roles.iter().filter(|(name, role)| is_kebab_case(name) && of(role) == connection);
         usable.copied().collect::<Vec<_>>()
     };
     let chosen = connections.iter().filter(is_usable).find(|(name, _)| !usable(name).is_empty());
@@ -221,7 +224,7 @@ fn grants(role: &Resource) -> Option<String> {
 fn audit(inventory: &Inventory, written: &mut Written) -> String {
     let mut text = String::new();
     for device in inventory.of_kind(ResourceKind::Audit) {
-        if device.plugin == "file" && is_kebab(&device.path) {
+        if device.plugin == "file" && is_kebab_case(&device.path) {
             let _ = writeln!(text, "  - {{ kind: file, name: {} }}", device.path);
             written.add(device);
         }
@@ -241,7 +244,7 @@ fn policies(inventory: &Inventory, written: &mut Written) -> String {
             continue;
         }
         let is_fine =
-            policy.namespace.is_empty() && is_kebab(&policy.path) && !policy.path.starts_with("load-");
+            policy.namespace.is_empty() && is_kebab_case(&policy.path) && !policy.path.starts_with("load-");
         if !is_fine || rules.is_empty() {
             continue;
         }
@@ -301,24 +304,6 @@ fn seconds(resource: &Resource, setting: &str, default: u64) -> u64 {
 /// A text on one line. JSON strings are valid in YAML.
 fn quoted(text: &str) -> String {
     Value::from(text).to_string()
-}
-
-fn is_kebab(name: &str) -> bool {
-    let is_word =
-        |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit());
-    name.len() <= 64 && name.split('-').all(is_word)
-}
-
-fn is_path(path: &str) -> bool {
-    let is_part = |part: &str| {
-        !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
-    };
-    path.split('/').all(is_part)
-}
-
-fn is_domain(domain: &str) -> bool {
-    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-    domain.contains('.') && domain.split('.').all(|part| !part.is_empty() && part.chars().all(allowed))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The raw form of `expect`: names of objectives and invariants, and expectations of the scenario's own.
 
+use super::shared_keys::visit_as_text;
 use crate::schema_values::*;
 use crate::spanned::Spanned;
 use crate::yaml::Text;
@@ -107,21 +108,7 @@ impl<'de> Visitor<'de> for ExpectedVisitor {
     }
 
     // Other scalars are read as text too, so that the message can say that the name is unknown.
-    fn visit_bool<E: de::Error>(self, value: bool) -> Result<RawExpected, E> {
-        Ok(RawExpected::Named(value.to_string()))
-    }
-
-    fn visit_u64<E: de::Error>(self, number: u64) -> Result<RawExpected, E> {
-        Ok(RawExpected::Named(number.to_string()))
-    }
-
-    fn visit_i64<E: de::Error>(self, number: i64) -> Result<RawExpected, E> {
-        Ok(RawExpected::Named(number.to_string()))
-    }
-
-    fn visit_f64<E: de::Error>(self, number: f64) -> Result<RawExpected, E> {
-        Ok(RawExpected::Named(number.to_string()))
-    }
+    visit_as_text!(visit_bool(bool), visit_u64(u64), visit_i64(i64), visit_f64(f64));
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<RawExpected, A::Error> {
         let mut raw = RawExpectation::default();

@@ -30,6 +30,7 @@ use expectation::{RawExpect, RawExpected};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{Deserializer, MapAccess, Visitor, value::MapAccessDeserializer};
+use shared_keys::visit_as_text;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -467,17 +468,7 @@ impl<'de> Deserialize<'de> for RawRate {
             }
 
             // A number without a unit is read as text, so that the message can say that `/s` is missing.
-            fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<RawRate, E> {
-                Ok(RawRate::Fixed(number.to_string()))
-            }
-
-            fn visit_i64<E: serde::de::Error>(self, number: i64) -> Result<RawRate, E> {
-                Ok(RawRate::Fixed(number.to_string()))
-            }
-
-            fn visit_f64<E: serde::de::Error>(self, number: f64) -> Result<RawRate, E> {
-                Ok(RawRate::Fixed(number.to_string()))
-            }
+            visit_as_text!(visit_u64(u64), visit_i64(i64), visit_f64(f64));
 
             fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<RawRate, A::Error> {
                 RawRamp::deserialize(MapAccessDeserializer::new(map))
@@ -486,5 +477,15 @@ impl<'de> Deserialize<'de> for RawRate {
         }
 
         deserializer.deserialize_any(RateVisitor)
+    }
+}
+
+impl RawScenario {
+    pub fn steps(&self) -> &[Spanned<step::RawStep>] {
+        self.timeline.as_ref().map_or(&[], |timeline| &timeline.faults)
+    }
+
+    pub fn actions(&self) -> &[Spanned<action::RawAction>] {
+        self.timeline.as_ref().map_or(&[], |timeline| &timeline.actions)
     }
 }

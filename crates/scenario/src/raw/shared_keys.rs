@@ -1,4 +1,4 @@
-//! Keys of a mapping that several raw types share. A key that none of them has is refused at its place in the file.
+//! Reads keys and scalars for several raw types. A key that none of them has is refused at its place in the file.
 
 use serde::de::value::Error as PlainError;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Deserializer, Visitor};
@@ -61,3 +61,13 @@ pub(crate) fn keys_of<T: DeserializeOwned>() -> &'static [&'static str] {
     let _ = T::deserialize(Asking(&mut keys));
     keys
 }
+
+/// Defines methods of a visitor that pass their value on to its `visit_str`.
+macro_rules! visit_as_text {
+    ($($method:ident($scalar:ty)),+) => {
+        $(fn $method<E: serde::de::Error>(self, value: $scalar) -> Result<Self::Value, E> {
+            self.visit_str(&value.to_string())
+        })+
+    };
+}
+pub(crate) use visit_as_text;

@@ -1,7 +1,7 @@
 //! One step of a timeline, before it is checked. The keys of faults come from the list of all kinds. The doc comments of
 //! the options become their descriptions in the JSON Schema.
 
-use super::shared_keys::{OneOf, keys_of};
+use super::shared_keys::{OneOf, keys_of, visit_as_text};
 use crate::schema_values::{BandwidthText, BytesText, DurationText, RateText, ShareText};
 use crate::spanned::Spanned;
 use crate::yaml::Text;
@@ -264,21 +264,7 @@ impl<'de> Deserialize<'de> for RawAim {
             }
 
             // Numbers and `true` are read as text, so that the message can name the possible targets.
-            fn visit_bool<E: de::Error>(self, word: bool) -> Result<RawAim, E> {
-                Ok(RawAim::Word(word.to_string()))
-            }
-
-            fn visit_u64<E: de::Error>(self, word: u64) -> Result<RawAim, E> {
-                Ok(RawAim::Word(word.to_string()))
-            }
-
-            fn visit_i64<E: de::Error>(self, word: i64) -> Result<RawAim, E> {
-                Ok(RawAim::Word(word.to_string()))
-            }
-
-            fn visit_f64<E: de::Error>(self, word: f64) -> Result<RawAim, E> {
-                Ok(RawAim::Word(word.to_string()))
-            }
+            visit_as_text!(visit_bool(bool), visit_u64(u64), visit_i64(i64), visit_f64(f64));
 
             fn visit_seq<A: SeqAccess<'de>>(self, words: A) -> Result<RawAim, A::Error> {
                 Vec::<Text>::deserialize(SeqAccessDeserializer::new(words)).map(RawAim::List)

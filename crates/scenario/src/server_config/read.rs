@@ -58,8 +58,7 @@ pub(super) fn paths_of(checker: &mut ErrorCollector, named: &Spanned<RawPaths>) 
     let path = |text: &String| folder.join(at_home(text.into()).unwrap_or_else(|_| text.into()));
     let paths: Vec<PathBuf> = named.value.paths().iter().map(path).collect();
     if paths.is_empty() || named.value.paths().iter().any(String::is_empty) {
-        checker.error(named, "`config` is empty", "name a file or a folder, such as `./vault.hcl`");
-        return None;
+        return checker.reject(named, "`config` is empty", "name a file or a folder, such as `./vault.hcl`");
     }
     Some(paths)
 }

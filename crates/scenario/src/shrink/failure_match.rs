@@ -15,21 +15,13 @@ pub enum Outcome {
 
 /// The objectives and invariants that made the run fail.
 pub fn failed_rows(result: &RunResult) -> BTreeSet<String> {
-    let objectives = result.objectives.iter().map(|row| (&row.id, row.gating, row.verdict));
-    let invariants = result.invariants.iter().map(|row| (&row.id, row.gating, row.verdict));
-    let failed =
-        objectives.chain(invariants).filter(|(_, gating, verdict)| *gating && *verdict == Verdict::Fail);
-    failed.map(|(id, _, _)| id.clone()).collect()
+    deciding_rows(result).filter(|(_, verdict)| *verdict == Verdict::Fail).map(|(id, _)| id.clone()).collect()
 }
 
 /// Failures in other rows do not count, because they have other causes.
 pub fn outcome(result: &RunResult, rows: &BTreeSet<String>) -> Outcome {
-    let verdicts = result.objectives.iter().map(|row| (&row.id, row.gating, row.verdict));
-    let verdicts = verdicts.chain(result.invariants.iter().map(|row| (&row.id, row.gating, row.verdict)));
-    let of_them: Vec<Verdict> = verdicts
-        .filter(|(id, gating, _)| *gating && rows.contains(*id))
-        .map(|(_, _, verdict)| verdict)
-        .collect();
+    let of_them = deciding_rows(result).filter(|(id, _)| rows.contains(*id));
+    let of_them = Vec::from_iter(of_them.map(|(_, verdict)| verdict));
     if of_them.contains(&Verdict::Fail) {
         Outcome::Fails
     } else if result.verdict != Verdict::Inconclusive
@@ -39,4 +31,9 @@ pub fn outcome(result: &RunResult, rows: &BTreeSet<String>) -> Outcome {
     } else {
         Outcome::Unclear
     }
+}
+
+fn deciding_rows(result: &RunResult) -> impl Iterator<Item = (&String, Verdict)> {
+    let objectives = result.objectives.iter().filter(|row| row.gating).map(|row| (&row.id, row.verdict));
+    objectives.chain(result.invariants.iter().filter(|row| row.gating).map(|row| (&row.id, row.verdict)))
 }

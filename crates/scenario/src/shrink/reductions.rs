@@ -15,11 +15,7 @@ pub(super) fn shorter(steps: &[Step]) -> Vec<Vec<Step>> {
     let mut all = vec![closed_up(steps)];
     let halves: Vec<Step> = steps.iter().map(|step| halved(step).unwrap_or_else(|| step.clone())).collect();
     all.push(halves);
-    for index in 0..steps.len() {
-        if let Some(half) = halved(&steps[index]) {
-            all.push(with(steps, index, half));
-        }
-    }
+    all.extend((0..steps.len()).filter_map(|index| Some(with(steps, index, halved(&steps[index])?))));
     all.retain(|candidate| candidate != steps);
     all.dedup();
     all

@@ -2,12 +2,12 @@
 //! restore, and settings that are changed before they are read.
 
 use super::program::{command, only_known_places};
-use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
+use crate::error_collector::{ErrorCollector, check_all, node_ids, optional, words_or_nodes};
+use crate::raw::RawScenario;
 use crate::raw::action::RawAction;
-use crate::spanned::Spanned;
+use crate::spanned::{Spanned, place};
 use crate::yaml::{Text, shorten};
 use serde_json::Value;
-use serde_saphyr::Location;
 use vaultquake_model::{Action, ActionKind, Actor, Criterion, NodeSelector, Program, SettingsStep, Span};
 
 const ACTIONS_MAX: usize = 100;
@@ -19,23 +19,20 @@ const LEARNT_WITHIN: Span = Span::from_secs(5);
 pub(crate) const PLACES: [&str; 3] = ["{mount}", "{prefix}", "{tenant}"];
 const PLACES_OF_COMMANDS: [&str; 4] = ["{server}", "{mount}", "{prefix}", "{tenant}"];
 
-/// Returns the actions sorted by time. Those with the same time keep the order of the file. `named` are the names that
-/// the scenario expects.
+/// Returns the actions sorted by time. Those with the same time keep the order of the file.
 pub(crate) fn check(
     checker: &mut ErrorCollector,
-    raw: &[Spanned<RawAction>],
-    named: &[Text],
+    file: &RawScenario,
     nodes: Option<u8>,
 ) -> Option<Vec<Action>> {
+    let raw = file.actions();
     if let Some(excess) = raw.get(ACTIONS_MAX) {
-        checker.error(excess, format!("more than {ACTIONS_MAX} actions"), "split the scenario");
-        return None;
+        return checker.reject(excess, format!("more than {ACTIONS_MAX} actions"), "split the scenario");
     }
-    let actions: Vec<Option<Action>> = raw.iter().map(|line| action(checker, line, nodes)).collect();
-    let actions: Vec<Action> = actions.into_iter().collect::<Option<_>>()?;
+    let actions = check_all(raw, |line| action(checker, line, nodes))?;
     let mut placed: Vec<(&Spanned<RawAction>, Action)> = raw.iter().zip(actions).collect();
     placed.sort_by_key(|(_, action)| action.at);
-    restores_fit(checker, &placed, named)?;
+    restores_fit(checker, &placed, &file.expect.value.named)?;
     settings_fit(checker, &placed)?;
     Some(placed.into_iter().map(|(_, action)| action).collect())
 }
@@ -61,12 +58,9 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
     };
     let actor = actor(checker, raw.actor.as_ref());
     let status = status(checker, raw.status.as_ref());
-    let within = match &raw.within {
-        None => Some(None),
-        Some(text) => {
-            checker.positive_span(text, "leave `within` out if the action is done only once").map(Some)
-        }
-    };
+    let within = optional(&raw.within, |text| {
+        checker.positive_span(text, "leave `within` out if the action is done only once")
+    });
     let (deed, actor) = (deed?, actor?);
     let within_default = matches!(deed, ActionKind::Settings(_)).then_some(LEARNT_WITHIN);
     let needs_operator = matches!(
@@ -78,8 +72,7 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
     );
     if needs_operator && actor == Actor::Tenant {
         let message = format!("a tenant cannot do this: `{}`", shorten(&words(&deed)));
-        checker.error(line, message, "add `as: operator`");
-        return None;
+        return checker.reject(line, message, "add `as: operator`");
     }
     let within = within?.or(within_default);
     Some(Action { at: at?, deed, node: node?, actor, status: status?, within })
@@ -93,10 +86,6 @@ fn words(deed: &ActionKind) -> String {
         ActionKind::Settings(step) => format!("settings: {}", step.name()),
         _ => String::new(),
     }
-}
-
-fn place<T>(value: Option<&Spanned<T>>) -> Option<Location> {
-    value.map(|value| value.referenced)
 }
 
 /// What the action does. Each action does exactly one thing.
@@ -126,16 +115,15 @@ fn kind(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<Actio
             let help = "write the step `{ at: 0s, force-restore: all }`, and name the file with `run \
                         --snapshot FILE --keys FILE`; a server with your data acts on real databases and \
                         clouds, so it runs in a sandbox";
-            checker.error(text, "`restore` takes the name of a snapshot of this run, not a file", help);
-            return None;
+            let message = "`restore` takes the name of a snapshot of this run, not a file";
+            return checker.reject(text, message, help);
         }
         return Some(ActionKind::Restore { name: checker.kebab_case(text, "name")? });
     }
     if let Some(text) = &raw.policy {
         let Some(rules) = &raw.rules else {
             let help = "add them, such as `rules: 'path \"new/*\" { capabilities = [\"read\"] }'`";
-            checker.error(text, "`policy` needs `rules`", help);
-            return None;
+            return checker.reject(text, "`policy` needs `rules`", help);
         };
         return Some(ActionKind::Policy {
             name: path(checker, text)?,
@@ -143,8 +131,9 @@ fn kind(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<Actio
         });
     }
     if let Some(text) = &raw.settings {
-        let steps = SettingsStep::ALL.map(|step| (step.name(), step));
-        return checker.one_of(text, "step", steps).map(ActionKind::Settings);
+        return checker
+            .variant(text, "step", &SettingsStep::ALL, SettingsStep::name)
+            .map(ActionKind::Settings);
     }
     program(checker, raw).map(ActionKind::Run)
 }
@@ -152,39 +141,37 @@ fn kind(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<Actio
 /// An action does exactly one thing, and has only the options of that.
 fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<()> {
     let raw = &line.value;
-    let keys: [(&str, Option<Location>); 9] = [
-        ("write", place(raw.write.as_ref())),
-        ("delete", place(raw.delete.as_ref())),
-        ("read", place(raw.read.as_ref())),
-        ("list", place(raw.list.as_ref())),
-        ("run", place(raw.run.as_ref())),
-        ("snapshot", place(raw.snapshot.as_ref())),
-        ("restore", place(raw.restore.as_ref())),
-        ("policy", place(raw.policy.as_ref())),
-        ("settings", place(raw.settings.as_ref())),
+    let keys = [
+        ("write", place(&raw.write)),
+        ("delete", place(&raw.delete)),
+        ("read", place(&raw.read)),
+        ("list", place(&raw.list)),
+        ("run", place(&raw.run)),
+        ("snapshot", place(&raw.snapshot)),
+        ("restore", place(&raw.restore)),
+        ("policy", place(&raw.policy)),
+        ("settings", place(&raw.settings)),
     ];
-    let given: Vec<(&str, Location)> = keys.into_iter().filter_map(|(key, at)| Some((key, at?))).collect();
+    let given: Vec<_> = keys.iter().filter_map(|(key, at)| Some((*key, at.as_ref()?))).collect();
     let key = match given[..] {
         [(only, _)] => only,
         [] => {
             let help = format!(
                 "add what it does, such as `write: sys/mounts/old`; possible keys: {}",
-                crate::suggest::list(keys.map(|(key, _)| key))
+                crate::suggest::list(keys.iter().map(|(key, _)| *key))
             );
-            checker.error(line, "this action does nothing", help);
-            return None;
+            return checker.reject(line, "this action does nothing", help);
         }
         [(first, _), (second, at), ..] => {
             let message = format!("this action does two things: `{first}` and `{second}`");
-            checker.error(&Spanned::new((), at), message, "use a separate action for each");
-            return None;
+            return checker.reject(at, message, "use a separate action for each");
         }
     };
-    let belongs: [(&str, Option<Location>, bool); 4] = [
-        ("data", place(raw.data.as_ref()), key == "write"),
-        ("rules", place(raw.rules.as_ref()), key == "policy"),
-        ("timeout", place(raw.timeout.as_ref()), matches!(key, "run" | "write" | "read" | "list" | "delete")),
-        ("status", place(raw.status.as_ref()), !matches!(key, "run" | "settings")),
+    let belongs = [
+        ("data", place(&raw.data), key == "write"),
+        ("rules", place(&raw.rules), key == "policy"),
+        ("timeout", place(&raw.timeout), matches!(key, "run" | "write" | "read" | "list" | "delete")),
+        ("status", place(&raw.status), !matches!(key, "run" | "settings")),
     ];
     let mut fine = true;
     for (other, at, fits) in belongs {
@@ -199,7 +186,7 @@ fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option
                 "rules" => "`rules` belong to `policy`",
                 _ => "`timeout` belongs to `run`, `write`, `read`, `list` and `delete`",
             };
-            checker.error(&Spanned::new((), at), format!("`{key}` takes no `{other}`"), help);
+            checker.error(&at, format!("`{key}` takes no `{other}`"), help);
         }
     }
     fine.then_some(())
@@ -210,8 +197,7 @@ pub(crate) fn data(checker: &mut ErrorCollector, raw: Option<&Spanned<Value>>) -
         None => Some(Value::Object(serde_json::Map::new())),
         Some(data) if data.value.is_object() => Some(data.value.clone()),
         Some(data) => {
-            checker.error(data, "`data` must be a mapping", "write for example `data: { type: kv }`");
-            None
+            checker.reject(data, "`data` must be a mapping", "write for example `data: { type: kv }`")
         }
     }
 }
@@ -224,12 +210,8 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
     };
     let (command, timeout) = (command?, timeout?);
     if let Some(text) = raw.timeout.as_ref().filter(|_| timeout > TIMEOUT_MAX) {
-        checker.error(
-            text,
-            format!("a timeout of {timeout} is not allowed"),
-            format!("at most {TIMEOUT_MAX} is allowed"),
-        );
-        return None;
+        let message = format!("a timeout of {timeout} is not allowed");
+        return checker.reject(text, message, format!("at most {TIMEOUT_MAX} is allowed"));
     }
     let folder = checker.folder.to_string_lossy().into_owned();
     Some(Program { command, folder, timeout, failed: Vec::new(), requires: None, found: None, server: None })
@@ -254,8 +236,7 @@ pub(crate) fn api_path(checker: &mut ErrorCollector, text: &Text) -> Option<Stri
         || leads_elsewhere
     {
         let help = "write what follows `/v1/`, such as `sys/mounts/old`";
-        checker.error(text, format!("`{}` is not a path of the API", shorten(path)), help);
-        return None;
+        return checker.reject(text, format!("`{}` is not a path of the API", shorten(path)), help);
     }
     Some(path.to_owned())
 }
@@ -274,14 +255,13 @@ pub(crate) fn whom(
         return Some(NodeSelector::from(word.to_owned()));
     }
     let help = words_or_nodes(word, words, nodes.unwrap_or_default());
-    checker.error(text, format!("`{}` cannot be asked here", shorten(word)), help);
-    None
+    checker.reject(text, format!("`{}` cannot be asked here", shorten(word)), help)
 }
 
 pub(crate) fn actor(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Actor> {
     match text {
         None => Some(Actor::default()),
-        Some(text) => checker.one_of(text, "actor", Actor::ALL.map(|actor| (actor.name(), actor))),
+        Some(text) => checker.variant(text, "actor", &Actor::ALL, Actor::name),
     }
 }
 

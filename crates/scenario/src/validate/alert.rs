@@ -1,7 +1,7 @@
 //! Chooses the rules that a scenario watches, and checks what it expects of them.
 
 use super::rule::{self, RuleSet};
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all};
 use crate::raw::{RawAlerts, RawExpectedAlert};
 use crate::spanned::Spanned;
 use vaultquake_model::{
@@ -31,10 +31,7 @@ pub(crate) fn of_scenario(
     extras.any_may_fire = raw.map_or(given.is_some(), |line| line.value.fires.is_none());
     let Some(line) = raw else { return Some(given.map(|_| AlertWatch { scale: 1.0, fires: Vec::new() })) };
     let raw = &line.value;
-    let scale = match &raw.scale {
-        None => Some(1.0),
-        Some(text) => checker.decimal(text, SCALE_MIN..=1.0),
-    };
+    let scale = raw.scale.as_ref().map_or(Some(1.0), |text| checker.decimal(text, SCALE_MIN..=1.0));
     if let Some(name) = &raw.scrape {
         extras.scrape = Some(super::client_path::read(checker, name)?);
     }
@@ -45,8 +42,7 @@ pub(crate) fn of_scenario(
     if blueprint.as_ref().is_some_and(|blueprint| blueprint.alerts.is_empty()) {
         let help = "name your rules with `rule_files: [rules.yml]`, use a blueprint with `alerts`, or \
                     remove this key";
-        checker.error(line, "the blueprint has no alerts", help);
-        return None;
+        return checker.reject(line, "the blueprint has no alerts", help);
     }
     let fires = expected(checker, raw.fires.as_deref().unwrap_or_default(), blueprint.as_deref(), extras);
     Some(Some(AlertWatch { scale: scale?, fires: fires? }))
@@ -81,7 +77,7 @@ fn expected(
         }
         None
     };
-    raw.iter().map(one).collect::<Vec<_>>().into_iter().collect()
+    check_all(raw, one)
 }
 
 /// Rules that the command line names decide the verdict, whatever the scenario expects.

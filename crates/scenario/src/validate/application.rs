@@ -3,21 +3,14 @@
 use super::client_path::refuse;
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
-use crate::raw::step::RawStep;
-use crate::spanned::Spanned;
 use vaultquake_model::{Aim, FaultKind, Scenario};
 
 const ADD_ONE: &str = "add one, such as `applications: [{ id: shop, command: [./shop] }]`";
 
 /// Refuses what would have no effect without an application.
-pub(crate) fn fits(
-    checker: &mut ErrorCollector,
-    raw: &RawScenario,
-    steps: &[Spanned<RawStep>],
-    scenario: &Scenario,
-) {
+pub(crate) fn fits(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &Scenario) {
     let records = scenario.recorded_ids().next().is_some();
-    for line in steps {
+    for line in raw.steps() {
         let aim = line.value.options.aim.as_ref();
         let hits_them = [FaultKind::LimitRate, FaultKind::RevokeLogins]
             .iter()

@@ -1,7 +1,7 @@
 //! Checks user-defined assertions: what a path must return, on which nodes, and with which fields.
 
 use super::action::{actor, path, status, whom};
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all};
 use crate::raw::expectation::RawExpectation;
 use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
@@ -15,8 +15,7 @@ pub(crate) fn check(
     raw: &[Spanned<RawExpectation>],
     nodes: Option<u8>,
 ) -> Option<Vec<Assertion>> {
-    let all: Vec<Option<Assertion>> = raw.iter().map(|line| one(checker, line, nodes)).collect();
-    let all: Vec<Assertion> = all.into_iter().collect::<Option<_>>()?;
+    let all = check_all(raw, |line| one(checker, line, nodes))?;
     // The words name the row in reports.
     let mut lines = HashMap::new();
     for (line, expectation) in raw.iter().zip(&all) {
@@ -31,19 +30,15 @@ fn one(checker: &mut ErrorCollector, line: &Spanned<RawExpectation>, nodes: Opti
     let raw = &line.value;
     let asked = match (&raw.read, &raw.list) {
         (Some(text), None) | (None, Some(text)) => path(checker, text),
-        (Some(_), Some(second)) => {
-            checker.error(
-                second,
-                "this expectation asks two things: `read` and `list`",
-                "use a separate expectation for each",
-            );
-            None
-        }
+        (Some(_), Some(second)) => checker.reject(
+            second,
+            "this expectation asks two things: `read` and `list`",
+            "use a separate expectation for each",
+        ),
         (None, None) => {
             let help = "add the path that is read, such as `read: new/a`; a limit belongs in \
                         `objectives: [{ id: failover.mttr, target: \"< 30 s\" }]`";
-            checker.error(line, "this expectation asks nothing", help);
-            None
+            checker.reject(line, "this expectation asks nothing", help)
         }
     };
     let on = match &raw.on {
@@ -53,9 +48,7 @@ fn one(checker: &mut ErrorCollector, line: &Spanned<RawExpectation>, nodes: Opti
     let status = status(checker, raw.status.as_ref());
     let within = checker.span_or(raw.within.as_ref(), WITHIN_DEFAULT);
     let actor = actor(checker, raw.actor.as_ref());
-    let fields: Vec<Option<FieldCondition>> =
-        raw.fields.iter().map(|(name, text)| field(checker, name, text)).collect();
-    let fields: Option<Vec<FieldCondition>> = fields.into_iter().collect();
+    let fields = check_all(&raw.fields, |(name, text)| field(checker, name, text));
     Some(Assertion {
         path: asked?,
         list: raw.list.is_some(),
@@ -72,8 +65,7 @@ fn field(checker: &mut ErrorCollector, name: &str, text: &Text) -> Option<FieldC
     let compares = text.value.trim().starts_with(['<', '>', '≤', '≥', '=']);
     if compares && !matches!(condition, ValueCondition::Number(_)) {
         let message = format!("`{}` compares with no number", shorten(&text.value));
-        checker.error(text, message, "write for example `\"> 0\"`, without a unit");
-        return None;
+        return checker.reject(text, message, "write for example `\"> 0\"`, without a unit");
     }
     Some(FieldCondition { name: name.to_owned(), condition })
 }

@@ -1,35 +1,26 @@
 //! Checks audit devices of a blueprint or of a scenario that replaces them, and the steps and expectations that depend on
 //! them.
 
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all};
+use crate::raw::RawScenario;
 use crate::raw::blueprint::RawAudit;
-use crate::raw::step::RawStep;
 use crate::spanned::Spanned;
-use crate::yaml::Text;
 use vaultquake_model::{AuditDevice, AuditKind, Blueprint, FaultKind, InvariantId};
 
 /// `None`: an error was found.
 pub(crate) fn devices(checker: &mut ErrorCollector, raw: &[RawAudit]) -> Option<Vec<AuditDevice>> {
     checker.no_duplicates(raw.iter().map(|device| &device.name), "audit device");
-    let devices: Vec<Option<AuditDevice>> = raw
-        .iter()
-        .map(|device| {
-            let kind = checker.one_of(
-                &device.kind,
-                "kind of audit device",
-                AuditKind::ALL.map(|kind| (kind.name(), kind)),
-            );
-            let name = checker.kebab_case(&device.name, "name");
-            Some(AuditDevice { kind: kind?, name: name? })
-        })
-        .collect();
+    let devices = check_all(raw, |device| {
+        let kind = checker.variant(&device.kind, "kind of audit device", &AuditKind::ALL, AuditKind::name);
+        let name = checker.kebab_case(&device.name, "name");
+        Some(AuditDevice { kind: kind?, name: name? })
+    });
     let mut sockets = raw.iter().filter(|device| device.kind.value == AuditKind::Socket.name());
     if let (Some(_), Some(second)) = (sockets.next(), sockets.next()) {
         let help = "there is only one collector, and it would receive every entry twice; remove one of them";
-        checker.error(&second.kind, "only one audit device can be of the kind `socket`", help);
-        return None;
+        return checker.reject(&second.kind, "only one audit device can be of the kind `socket`", help);
     }
-    devices.into_iter().collect()
+    devices
 }
 
 /// Replaces the devices of the blueprint with those of the scenario. `None`: an error was found.
@@ -40,9 +31,7 @@ pub(crate) fn put_in_place(
 ) -> Option<()> {
     let Some(raw) = raw else { return Some(()) };
     let help = "name at least one, such as `{ kind: file, name: audit }`, or leave it to the blueprint";
-    if !checker.not_empty(raw, "audit", help) {
-        return None;
-    }
+    checker.not_empty(raw, "audit", help)?;
     let devices = devices(checker, &raw.value)?;
     if let Some(blueprint) = blueprint {
         blueprint.audit = devices;
@@ -51,15 +40,11 @@ pub(crate) fn put_in_place(
 }
 
 /// Reports steps that need a collector, and expectations that do not work with one.
-pub(crate) fn fits(
-    checker: &mut ErrorCollector,
-    blueprint: Option<&Blueprint>,
-    raw_steps: &[Spanned<RawStep>],
-    expect: &[Text],
-) {
+pub(crate) fn fits(checker: &mut ErrorCollector, blueprint: Option<&Blueprint>, file: &RawScenario) {
     let Some(blueprint) = blueprint else { return };
     if blueprint.has_collector() {
-        let restored = expect.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
+        let restored =
+            file.expect.value.named.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
         if let Some(text) = restored {
             let help = "the snapshot contains the address of the collector, which differs where it is \
                         restored; use only `file` devices";
@@ -69,18 +54,16 @@ pub(crate) fn fits(
                 help,
             );
         }
-        for aim in raw_steps.iter().filter_map(|raw| raw.value.aim(FaultKind::FillAudit)) {
+        for aim in file.steps().iter().filter_map(|raw| raw.value.aim(FaultKind::FillAudit)) {
             let help = "the collector still receives the entries; use only `file` devices";
             checker.error(aim, "`fill-audit` has no effect while a socket device works", help);
         }
         return;
     }
-    for raw in raw_steps {
-        for aim in raw.value.aims_at("collector") {
-            let help = "add one: `audit: [{ kind: file, name: audit }, { kind: socket, name: collector }]` \
+    for aim in file.steps().iter().flat_map(|raw| raw.value.aims_at("collector")) {
+        let help = "add one: `audit: [{ kind: file, name: audit }, { kind: socket, name: collector }]` \
                         next to `blueprint`";
-            checker.error(aim, "`collector` needs an audit device of the kind `socket`", help);
-        }
+        checker.error(aim, "`collector` needs an audit device of the kind `socket`", help);
     }
 }
 

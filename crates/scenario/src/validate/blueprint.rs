@@ -1,7 +1,7 @@
 //! Checks a blueprint: known kinds, possible thresholds, existing policies.
 
 use super::{audit, mount, objective, rule};
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::raw::blueprint::{RawAppRole, RawBlueprint, RawPolicy, RawSeal, RawTls};
 use crate::spanned::Spanned;
 use crate::yaml::Text;
@@ -22,16 +22,12 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<
     let objectives = objective::check(checker, &raw.objectives, raw.source.value.trim());
     let rules = rule::of_blueprint(checker, raw);
     let failures = checker.decimal(&raw.assumed_failures_per_month, 0.0..=10_000.0);
-    let deviations: Vec<Option<Deviation>> = raw
-        .deviations
-        .iter()
-        .map(|deviation| {
-            let documented = checker.not_blank(&deviation.documented, "documented behaviour");
-            let tested = checker.not_blank(&deviation.tested, "tested behaviour");
-            let why = checker.not_blank(&deviation.why, "reason");
-            Some(Deviation { documented: documented?, tested: tested?, why: why? })
-        })
-        .collect();
+    let deviations = check_all(&raw.deviations, |deviation| {
+        let documented = checker.not_blank(&deviation.documented, "documented behaviour");
+        let tested = checker.not_blank(&deviation.tested, "tested behaviour");
+        let why = checker.not_blank(&deviation.why, "reason");
+        Some(Deviation { documented: documented?, tested: tested?, why: why? })
+    });
     let blueprint = Blueprint {
         name: name?,
         summary: summary?,
@@ -47,7 +43,7 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<
         objectives: objectives?,
         alerts: rules.alerts,
         assumed_failures_per_month: failures?,
-        deviations: deviations.into_iter().collect::<Option<_>>()?,
+        deviations: deviations?,
     };
     Some((blueprint, rules.extras))
 }
@@ -59,12 +55,8 @@ fn seal(checker: &mut ErrorCollector, raw: &RawSeal) -> Option<Seal> {
     let (kind, shares, threshold) = (kind?, shares?, threshold?);
     if threshold > shares || (threshold == 1 && shares > 1) {
         let help = "use 2 up to the number of shares; 1 is possible only with a single share";
-        checker.error(
-            &raw.threshold,
-            format!("a threshold of {threshold} is not possible with {shares} shares"),
-            help,
-        );
-        return None;
+        let message = format!("a threshold of {threshold} is not possible with {shares} shares");
+        return checker.reject(&raw.threshold, message, help);
     }
     Some(Seal { kind, shares, threshold })
 }
@@ -79,15 +71,11 @@ fn tls(checker: &mut ErrorCollector, raw: &RawTls) -> Option<Tls> {
 
 fn policies(checker: &mut ErrorCollector, raw: &[RawPolicy]) -> Option<Vec<Policy>> {
     checker.no_duplicates(raw.iter().map(|policy| &policy.name), "policy");
-    let policies: Vec<Option<Policy>> = raw
-        .iter()
-        .map(|policy| {
-            let name = template_name(checker, &policy.name, "policy name");
-            let rules = checker.not_blank(&policy.rules, "policy");
-            Some(Policy { name: name?, rules: rules? })
-        })
-        .collect();
-    policies.into_iter().collect()
+    check_all(raw, |policy| {
+        let name = template_name(checker, &policy.name, "policy name");
+        let rules = checker.not_blank(&policy.rules, "policy");
+        Some(Policy { name: name?, rules: rules? })
+    })
 }
 
 /// A name that may contain `{tenant_id}`.
@@ -98,10 +86,7 @@ fn template_name(checker: &mut ErrorCollector, text: &Text, what: &str) -> Optio
 
 fn approle(checker: &mut ErrorCollector, blueprint: &RawBlueprint) -> Option<AppRole> {
     let raw: &RawAppRole = &blueprint.approle;
-    let mount = match &raw.mount {
-        None => Some("approle".to_string()),
-        Some(text) => mount::path(checker, text),
-    };
+    let mount = raw.mount.as_ref().map_or(Some("approle".to_string()), |text| mount::path(checker, text));
     let role = template_name(checker, &raw.role, "role name");
     let known: Vec<&str> = blueprint.policies.iter().map(|policy| policy.name.value.as_str()).collect();
     for text in &raw.policies {
@@ -110,10 +95,9 @@ fn approle(checker: &mut ErrorCollector, blueprint: &RawBlueprint) -> Option<App
         }
     }
     let token_ttl = checker.positive_span(&raw.token_ttl, "the token would expire immediately");
-    let token_max_ttl = match &raw.token_max_ttl {
-        None => Some(None),
-        Some(text) => checker.positive_span(text, "the token would expire immediately").map(Some),
-    };
+    let token_max_ttl = optional(&raw.token_max_ttl, |text| {
+        checker.positive_span(text, "the token would expire immediately")
+    });
     let (token_ttl, token_max_ttl): (Span, Option<Span>) = (token_ttl?, token_max_ttl?);
     if let (Some(max), Some(text)) = (token_max_ttl, &raw.token_max_ttl)
         && max < token_ttl

@@ -1,18 +1,13 @@
 //! Checks faults that need certificates.
 
 use crate::error_collector::ErrorCollector;
-use crate::raw::step::RawStep;
-use crate::spanned::Spanned;
+use crate::raw::RawScenario;
 use vaultquake_model::{Blueprint, FaultKind};
 
 /// Reports certificate faults if the blueprint has no TLS.
-pub(crate) fn need_tls(
-    checker: &mut ErrorCollector,
-    blueprint: Option<&Blueprint>,
-    raw_steps: &[Spanned<RawStep>],
-) {
+pub(crate) fn need_tls(checker: &mut ErrorCollector, blueprint: Option<&Blueprint>, file: &RawScenario) {
     let Some(blueprint) = blueprint.filter(|blueprint| !blueprint.tls.enabled) else { return };
-    for raw in raw_steps {
+    for raw in file.steps() {
         for kind in [FaultKind::RenewCertificate, FaultKind::ExpireCertificate] {
             if let Some(aim) = raw.value.aim(kind) {
                 let message = format!("`{kind}` needs TLS, and the blueprint `{}` has none", blueprint.name);

@@ -1,7 +1,7 @@
 //! Checks `balancers`, `clients` and `applications`, with the configuration files that they name.
 
 use super::program;
-use crate::error_collector::{ErrorCollector, node_ids};
+use crate::error_collector::{ErrorCollector, check_all, node_ids, optional};
 use crate::raw::RawScenario;
 use crate::raw::client_path::{RawApplication, RawBalancer, RawClient, RawClientRole, RawHealthCheck};
 use crate::source_file::Source;
@@ -39,15 +39,10 @@ pub(crate) fn check(
     };
     checker.no_duplicates(ids(), "id");
     if let Some(id) = ids().nth(PROGRAMS_MAX) {
-        checker.error(
-            id,
-            "there are too many balancers and clients",
-            format!("at most {PROGRAMS_MAX} are allowed"),
-        );
-        return None;
+        let help = format!("at most {PROGRAMS_MAX} are allowed");
+        return checker.reject(id, "there are too many balancers and clients", help);
     }
-    let balancers: Vec<_> =
-        raw.balancers.iter().map(|raw| balancer(checker, raw, blueprint, may_have_hosts)).collect();
+    let balancers = check_all(&raw.balancers, |raw| balancer(checker, raw, blueprint, may_have_hosts));
     let mut services: Vec<&str> = raw.balancers.iter().map(|it| it.id.value.as_str()).collect();
     let mut clients = Vec::new();
     for raw in &raw.clients {
@@ -75,12 +70,10 @@ pub(crate) fn check(
         }
     }
     let applications =
-        raw.applications.iter().map(|own| application(checker, own, raw, &services, blueprint));
-    let applications = Vec::from_iter(applications).into_iter().collect::<Option<_>>()?;
+        check_all(&raw.applications, |entry| application(checker, entry, raw, &services, blueprint))?;
     let lease_max_ttl = checker.whole_seconds(raw.lease_max_ttl.as_ref(), SECOND)?;
-    let balancers = balancers.into_iter().collect::<Option<_>>()?;
     Some(ClientPath {
-        balancers,
+        balancers: balancers?,
         clients: clients.into_iter().collect::<Option<_>>()?,
         applications,
         lease_max_ttl,
@@ -92,18 +85,13 @@ pub(crate) fn check(
 pub(crate) fn differences(scenario: &Scenario) -> Vec<String> {
     let path = &scenario.deployment.client_path;
     // With the files of a server, the run itself lists what differs.
-    let of_balancers = path.balancers.iter().filter(|_| scenario.deployment.config.is_none()).map(|it| {
-        (
-            &it.id,
-            for_blueprint(&it.kind, &scenario.blueprint).map(|config| config.changes).unwrap_or_default(),
-        )
-    });
+    let of_balancers =
+        path.balancers.iter().filter(|_| scenario.deployment.config.is_none()).filter_map(|balancer| {
+            Some((&balancer.id, for_blueprint(&balancer.kind, &scenario.blueprint).ok()?.changes))
+        });
     // The run itself lists those of other clients.
-    let of_clients = path.clients.iter().filter(|client| client.in_pod).map(|it| {
-        (
-            &it.id,
-            agent_config(it, &AgentAddresses::default()).map(|config| config.changes).unwrap_or_default(),
-        )
+    let of_clients = path.clients.iter().filter(|client| client.in_pod).filter_map(|client| {
+        Some((&client.id, agent_config(client, &AgentAddresses::default()).ok()?.changes))
     });
     let changed = of_balancers.chain(of_clients).filter(|(_, changes)| !changes.is_empty());
     changed.map(|(id, changes)| format!("configuration of {id}: {}", changes.join("; "))).collect()
@@ -221,10 +209,7 @@ fn client(
     let of_agents = raw.render_interval.as_ref().filter(|_| kind != ClientKind::Agent);
     refuse(checker, of_agents, "only an Agent has a `render_interval`", "remove it");
     let render_interval = checker.whole_seconds(raw.render_interval.as_ref(), SECOND)?;
-    let config = match &raw.config {
-        Some(path) => Some(read(checker, path)?),
-        None => None,
-    };
+    let config = optional(&raw.config, |path| read(checker, path))?;
     let (id, (route, in_pod), approle) = (id?, route?, approle?);
     let is_no_agent = in_pod && kind != ClientKind::Agent;
     let help = "only `program: agent` runs in a pod of Kubernetes; other clients need a node or a balancer";
@@ -343,8 +328,7 @@ fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(Cl
             "write `program: agent`, or `command: [./my-client]`",
         ),
     };
-    checker.error(&raw.id, message, help);
-    None
+    checker.reject(&raw.id, message, help)
 }
 
 fn is_agent_or_proxy(words: &[Text]) -> bool {
@@ -383,8 +367,7 @@ fn route(
         "a client keeps one address; to follow healthy nodes, add `balancers`; {}",
         possible(&direct, services)
     );
-    checker.error(text, format!("`{}` is no route for this client", shorten(&text.value)), help);
-    None
+    checker.reject(text, format!("`{}` is no route for this client", shorten(&text.value)), help)
 }
 
 fn possible(direct: &[&str], services: &[&str]) -> String {

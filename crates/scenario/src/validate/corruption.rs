@@ -1,8 +1,7 @@
 //! Checks the options of the fault `corrupt`.
 
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, optional};
 use crate::raw::step::{RawFault, RawOptions};
-use crate::yaml::Text;
 use vaultquake_model::{Corruption, Damage, FaultKind, Repair, StoreFile};
 
 /// The other nodes need a quorum to remove the damaged one.
@@ -17,22 +16,19 @@ pub(super) fn check(
 ) -> Option<Option<Corruption>> {
     let fault = given.kind;
     for (key, text) in [("file", &raw.file), ("damage", &raw.damage), ("repair", &raw.repair)] {
-        if let Some(text) = text.as_ref().filter(|_| !fault.takes(key)) {
-            checker.error(
-                text,
-                format!("`{fault}` takes no `{key}`"),
-                format!("`{key}` belongs to `corrupt` only"),
-            );
-            return None;
-        }
+        checker.belongs(fault, key, text, &format!("`{key}` belongs to `corrupt` only"))?;
     }
     if fault != FaultKind::Corrupt {
         return Some(None);
     }
-    let file = option(checker, raw.file.as_ref(), "file", StoreFile::ALL.map(|it| (it.name(), it)));
-    let damage = option(checker, raw.damage.as_ref(), "damage", Damage::ALL.map(|it| (it.name(), it)));
-    let repair = option(checker, raw.repair.as_ref(), "repair", Repair::ALL.map(|it| (it.name(), it)));
-    let corruption = Corruption { file: file?, damage: damage?, repair: repair? };
+    let file = optional(&raw.file, |text| checker.variant(text, "file", &StoreFile::ALL, StoreFile::name));
+    let damage = optional(&raw.damage, |text| checker.variant(text, "damage", &Damage::ALL, Damage::name));
+    let repair = optional(&raw.repair, |text| checker.variant(text, "repair", &Repair::ALL, Repair::name));
+    let corruption = Corruption {
+        file: file?.unwrap_or_default(),
+        damage: damage?.unwrap_or_default(),
+        repair: repair?.unwrap_or_default(),
+    };
     let is_snapshot = corruption.file == StoreFile::Snapshot;
     if is_snapshot && !given.aim.value.is("leader") {
         checker.error(&given.aim, "only the leader takes and restores snapshots", "write `corrupt: leader`");
@@ -55,13 +51,4 @@ pub(super) fn check(
         return Some(Some(corruption));
     }
     None
-}
-
-fn option<T: Copy + Default, const N: usize>(
-    checker: &mut ErrorCollector,
-    text: Option<&Text>,
-    what: &str,
-    values: [(&str, T); N],
-) -> Option<T> {
-    text.map_or(Some(T::default()), |text| checker.one_of(text, what, values))
 }

@@ -18,8 +18,7 @@ pub(crate) fn check(
     let RawExpect { named, own } = &raw.value;
     if named.is_empty() && own.is_empty() {
         let help = "add what must hold, such as `no-lost-writes`; otherwise nothing is judged";
-        checker.error(raw, "`expect` is empty", help);
-        return None;
+        return checker.reject(raw, "`expect` is empty", help);
     }
     let named: Vec<Text> = named.iter().map(objective::normalise_percentile_id).collect();
     checker.no_duplicates(&named, "expectation");

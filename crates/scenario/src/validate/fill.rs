@@ -52,8 +52,7 @@ pub(crate) fn number_below_a_fill(
         "for a large store, remove this and add `fill: {{ {key}: {number} }}` next to `blueprint`, or run \
          on a copy of your cluster with --snapshot"
     );
-    checker.error(text, format!("at most {max} {key} can be used during a run"), help);
-    None
+    checker.reject(text, format!("at most {max} {key} can be used during a run"), help)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Checks network faults: options that the kind supports, quantities that can be measured, existing nodes.
 
 use super::storage;
-use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
+use crate::error_collector::{ErrorCollector, check_all, node_ids, optional, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
@@ -24,8 +24,7 @@ pub(crate) fn check(
     let (raw, fault, aim) = (&line.value.options, given.kind, &given.aim);
     let belongs = "belongs to `degrade` only";
     let to_cuts = "belongs to faults that cut the network, such as `isolate: leader`";
-    let mut fits = true;
-    for (key, text, help) in [
+    let options = [
         ("between", &raw.between, to_cuts),
         ("how", &raw.how, to_cuts),
         ("flap", &raw.flap, to_cuts),
@@ -33,15 +32,8 @@ pub(crate) fn check(
         ("spread", &raw.spread, belongs),
         ("loss", &raw.loss, belongs),
         ("bandwidth", &raw.bandwidth, belongs),
-    ] {
-        if let (Some(text), false) = (text, fault.takes(key)) {
-            checker.error(text, format!("`{fault}` takes no `{key}`"), format!("`{key}` {help}"));
-            fits = false;
-        }
-    }
-    if !fits {
-        return None;
-    }
+    ];
+    check_all(&options, |(key, text, help)| checker.belongs(fault, key, text, &format!("`{key}` {help}")))?;
     let shape = match fault {
         FaultKind::Isolate if aim.value.is("all") => Shape::Apart,
         FaultKind::Isolate => Shape::Group,
@@ -92,8 +84,7 @@ pub(crate) fn delay(checker: &mut ErrorCollector, text: &Text, cut: &str) -> Opt
     if delay > DELAY_MAX {
         let help =
             format!("at most {DELAY_MAX}; a longer delay looks like a cut, for which there is `{cut}`");
-        checker.error(text, format!("a delay of {delay} is too long"), help);
-        return None;
+        return checker.reject(text, format!("a delay of {delay} is too long"), help);
     }
     Some(delay)
 }
@@ -105,8 +96,7 @@ fn between(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -> 
     let between = checker.one_of(text, "kind of link", known)?;
     if between.clients() && matches!(fault, FaultKind::Bridge | FaultKind::Ring | FaultKind::Partition) {
         let help = "to cut off clients, use `isolate`";
-        checker.error(text, format!("`{fault}` works only between nodes"), help);
-        return None;
+        return checker.reject(text, format!("`{fault}` works only between nodes"), help);
     }
     Some(between)
 }
@@ -122,8 +112,7 @@ fn flap(checker: &mut ErrorCollector, raw: &RawOptions) -> Option<Option<Span>> 
     let flap = checker.quantity::<Span>(text)?;
     if flap < FLAP_MIN {
         let help = format!("use at least {FLAP_MIN}, so that probe packets can confirm each half");
-        checker.error(text, format!("a period of {flap} is too short"), help);
-        return None;
+        return checker.reject(text, format!("a period of {flap} is too short"), help);
     }
     Some(Some(flap))
 }
@@ -141,8 +130,7 @@ pub(crate) fn flap_fits(
     {
         let help =
             format!("the fault is healed after {heal_after}; make `heal_after` longer than one period");
-        checker.error(text, format!("a period of {flap} does not fit into `heal_after`"), help);
-        return None;
+        return checker.reject(text, format!("a period of {flap} does not fit into `heal_after`"), help);
     }
     Some(())
 }
@@ -170,8 +158,7 @@ fn impairment(checker: &mut ErrorCollector, line: &Spanned<RawStep>) -> Option<I
         if share.0 <= 0.0 || share.0 >= 1.0 {
             let help = "use a share between 0% and 100%; to lose everything, use a fault that cuts the \
                         network, such as `isolate`";
-            checker.error(text, format!("a loss of {share} does not degrade a link"), help);
-            return None;
+            return checker.reject(text, format!("a loss of {share} does not degrade a link"), help);
         }
         Some(share.0)
     });
@@ -180,18 +167,10 @@ fn impairment(checker: &mut ErrorCollector, line: &Spanned<RawStep>) -> Option<I
     let (delay, spread) = (delay.unwrap_or_default(), spread.unwrap_or_default());
     if let (Some(text), true) = (&raw.spread, spread > delay) {
         let help = format!("packets cannot arrive before they are sent; use at most {delay}");
-        checker.error(text, format!("a spread of {spread} is larger than the delay of {delay}"), help);
-        return None;
+        let message = format!("a spread of {spread} is larger than the delay of {delay}");
+        return checker.reject(text, message, help);
     }
     Some(Impairment { cut: None, delay, spread, loss: loss.unwrap_or_default(), bytes_per_s })
-}
-
-/// Outer `None`: an error was found. Inner `None`: the key is missing.
-fn optional<T>(text: &Option<Text>, read: impl FnOnce(&Text) -> Option<T>) -> Option<Option<T>> {
-    match text {
-        None => Some(None),
-        Some(text) => read(text).map(Some),
-    }
 }
 
 /// Without `nodes`, because the blueprint has errors, every node id is accepted.
@@ -220,8 +199,7 @@ fn grudge(checker: &mut ErrorCollector, raw: &Spanned<RawAim>, nodes: Option<u8>
         }
     }
     if map.values().all(Vec::is_empty) {
-        checker.error(raw, "this partition cuts nothing", example);
-        return None;
+        return checker.reject(raw, "this partition cuts nothing", example);
     }
     let node = |id: &String| NodeId::new(id.as_str());
     let entry = |(deaf, silenced): (&String, &Vec<Text>)| {

@@ -25,9 +25,7 @@ pub(crate) fn check(
     blueprint: Option<&Blueprint>,
 ) -> Option<(Vec<Load>, Vec<LoadOptions>)> {
     let help = "write at least one line such as `- { workload: kv2.read, route: any, rate: 150/s }`";
-    if !checker.not_empty(raw, "load", help) {
-        return None;
-    }
+    checker.not_empty(raw, "load", help)?;
     no_line_twice(checker, &raw.value);
     let lines = raw.value.iter().enumerate().map(|(index, line)| {
         let mut load = load(checker, &line.value, blueprint)?;
@@ -42,7 +40,7 @@ pub(crate) fn check(
 
     let total: f64 = loads.iter().map(|load| load.rate.highest()).sum();
     if total > TOTAL_RATE_MAX {
-        checker.error(
+        return checker.reject(
             raw,
             format!("all loads together send {total:.0} requests per second"),
             format!(
@@ -50,14 +48,12 @@ pub(crate) fn check(
                  lower rates"
             ),
         );
-        return None;
     }
     let is_ramp = |line: &&Spanned<RawLoad>| matches!(line.value.rate.value, RawRate::Ramp(_));
     if let Some(second) = raw.value.iter().filter(is_ramp).nth(1) {
         let help =
             "use a fixed rate for one of them: with two ramps, it is unclear which one caused a failure";
-        checker.error(&second.value.rate, "only one load can have a ramp", help);
-        return None;
+        return checker.reject(&second.value.rate, "only one load can have a ramp", help);
     }
     Some((loads, options))
 }
@@ -95,11 +91,7 @@ fn check_requests(
 
 /// Without `blueprint`, because it has errors, every engine and every node id is accepted.
 fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprint>) -> Option<Load> {
-    let workload = checker.one_of(
-        &raw.workload,
-        "workload",
-        Vec::from_iter(Workload::CATALOGUE.iter().map(|&workload| (workload.name(), workload))),
-    );
+    let workload = checker.variant(&raw.workload, "workload", Workload::CATALOGUE, Workload::name);
     if let (Some(blueprint), Some(engine)) = (blueprint, workload.and_then(Workload::engine)) {
         let mut mounted: Vec<&str> = blueprint.in_use().map(|mount| mount.engine.name()).collect();
         mounted.dedup();
@@ -163,10 +155,9 @@ fn connections(
     let Some(text) = text else { return Some(Connections::default()) };
     if workload == Some(Workload::Program) {
         let help = "remove it: programs open their own connections";
-        checker.error(text, "the workload `program` does not support `connections`", help);
-        return None;
+        return checker.reject(text, "the workload `program` does not support `connections`", help);
     }
-    checker.one_of(text, "kind of connections", Connections::ALL.map(|kind| (kind.name(), kind)))
+    checker.variant(text, "kind of connections", &Connections::ALL, Connections::name)
 }
 
 /// Each revocation needs a certificate that was issued before.
@@ -195,8 +186,7 @@ fn route(checker: &mut ErrorCollector, text: &Text, nodes: Option<u8>) -> Option
     if Route::named(word).is_none() {
         help += &format!("; {SERVICES}");
     }
-    checker.error(text, format!("unknown route `{}`", shorten(word)), help);
-    None
+    checker.reject(text, format!("unknown route `{}`", shorten(word)), help)
 }
 
 fn ramp(checker: &mut ErrorCollector, raw: &RawRamp) -> Option<RatePlan> {
@@ -205,24 +195,22 @@ fn ramp(checker: &mut ErrorCollector, raw: &RawRamp) -> Option<RatePlan> {
     let every = checker.quantity::<Span>(&raw.every);
     let (from, to, growth, every) = (from?, to?, growth?, every?);
     if to <= from {
-        checker.error(&raw.to, format!("the ramp goes from {from} to {to}"), "`to` must be more than `from`");
-        return None;
+        let message = format!("the ramp goes from {from} to {to}");
+        return checker.reject(&raw.to, message, "`to` must be more than `from`");
     }
     let stages = stages(from, to, growth);
     if stages.len() < 2 {
         let step = shorten(&raw.step.value);
-        checker.error(&raw.step, format!("a step of {step} is more than the whole ramp"), "make it smaller");
-        return None;
+        let message = format!("a step of {step} is more than the whole ramp");
+        return checker.reject(&raw.step, message, "make it smaller");
     }
     if every < Span::from_secs(1) {
         let help = "a stage needs a few hundred requests; use at least 1s";
-        checker.error(&raw.every, format!("stages of {every} are too short"), help);
-        return None;
+        return checker.reject(&raw.every, format!("stages of {every} are too short"), help);
     }
     if stages.len() > STAGES_MAX {
         let help = format!("at most {STAGES_MAX} are allowed; make `step` larger");
-        checker.error(&raw.step, format!("this ramp has more than {STAGES_MAX} stages"), help);
-        return None;
+        return checker.reject(&raw.step, format!("this ramp has more than {STAGES_MAX} stages"), help);
     }
     Some(RatePlan::Ramp { stages, every })
 }

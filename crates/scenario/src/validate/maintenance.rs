@@ -24,7 +24,7 @@ pub(super) fn add_options(checker: &mut ErrorCollector, raw: &RawOptions, step: 
             let message = format!("`version` does not fit the target `{}`", step.target);
             checker.error(text, message, "aim at `leader` or `follower`, or remove `version`");
         }
-        step.version = Some(checker.one_of(text, "version", UpgradeSide::ALL.map(|it| (it.name(), it)))?);
+        step.version = Some(checker.variant(text, "version", &UpgradeSide::ALL, UpgradeSide::name)?);
     }
     if let Some(text) = &raw.balancer {
         belongs(checker, text, "balancer", step.fault)?;
@@ -44,12 +44,7 @@ fn belongs(checker: &mut ErrorCollector, text: &Text, option: &str, fault: Fault
 }
 
 /// A twin must have added its balancer.
-pub(crate) fn complete(
-    checker: &mut ErrorCollector,
-    raw: &RawScenario,
-    steps: &[Spanned<RawStep>],
-    scenario: &mut Scenario,
-) {
+pub(crate) fn complete(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &mut Scenario) {
     if let Some(text) = &raw.unseal_takes {
         scenario.deployment.unseal_takes = checker.quantity(text);
         if scenario.deployment.unseal_takes > Some(Scenario::UNSEAL_TAKES_MAX) {
@@ -78,7 +73,7 @@ pub(crate) fn complete(
     let names_it = |line: &&Spanned<RawStep>| {
         line.value.options.balancer.is_some() || line.value.aim(FaultKind::DrainBalancer).is_some()
     };
-    if let Some(line) = steps.iter().find(names_it).filter(|_| !has_haproxy) {
+    if let Some(line) = raw.steps().iter().find(names_it).filter(|_| !has_haproxy) {
         let help = "write `balancers: [{ id: lb, program: haproxy }]`";
         checker.error(line, "this step needs an HAProxy as the only balancer", help);
     }

@@ -1,12 +1,10 @@
 //! Checks the secret engines of a blueprint: known engines, each with the keys that it needs and no others.
 
-use super::database::{self, RawDatabase};
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::raw::blueprint::RawMount;
-use crate::spanned::Spanned;
+use crate::spanned::{Spanned, place};
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Location;
-use vaultquake_model::{DatabaseEngine, Engine, Kv, Mount, Pki, Writer};
+use vaultquake_model::{DatabaseEngine, DatabaseRole, Engine, Kv, Mount, Pki, Span, Writer};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Kind {
@@ -18,15 +16,11 @@ enum Kind {
 
 pub(crate) fn check(checker: &mut ErrorCollector, raw: &Spanned<Vec<RawMount>>) -> Option<Vec<Mount>> {
     let help = "the load needs a KV engine: `- { path: secret, engine: kv, version: 2 }`";
-    if !checker.not_empty(raw, "mounts", help) {
-        return None;
-    }
+    checker.not_empty(raw, "mounts", help)?;
     checker.no_duplicates(raw.value.iter().map(|mount| &mount.path), "mount");
-    let mounts: Vec<Option<Mount>> = raw.value.iter().map(|mount| one(checker, mount)).collect();
-    let mounts: Vec<Mount> = mounts.into_iter().collect::<Option<_>>()?;
+    let mounts = check_all(&raw.value, |mount| one(checker, mount))?;
     if !mounts.iter().any(|mount| matches!(mount.engine, Engine::Kv(_))) {
-        checker.error(raw, "no KV engine is mounted", help);
-        return None;
+        return checker.reject(raw, "no KV engine is mounted", help);
     }
     Some(mounts)
 }
@@ -65,16 +59,15 @@ fn unconfigured(
         Kind::Pki => Engine::Pki(Pki::default()),
         Kind::Kv | Kind::Database => {
             let message = format!("an engine `{}` cannot be empty", raw.engine.value);
-            checker.error(empty, message, "only `transit` and `pki` support it; remove it");
-            return None;
+            return checker.reject(empty, message, "only `transit` and `pki` support it; remove it");
         }
     };
     let set_up =
         keys_of(raw).into_iter().filter_map(|(key, at, of)| at.filter(|_| of == kind).map(|at| (key, at)));
-    let set_up: Vec<(&str, Location)> = set_up.collect();
+    let set_up: Vec<_> = set_up.collect();
     for (key, at) in &set_up {
         let help = "remove it, or remove `empty`";
-        checker.error(&Spanned::new((), *at), format!("`{key}` is not possible with `empty`"), help);
+        checker.error(at, format!("`{key}` is not possible with `empty`"), help);
     }
     set_up.is_empty().then_some(engine)
 }
@@ -82,10 +75,7 @@ fn unconfigured(
 fn kv(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Kv> {
     let version = needed(checker, raw, raw.version.as_ref(), "version: 2");
     let version = version.and_then(|text| checker.number(text, 1..=2));
-    let folders = match &raw.folders {
-        None => Some(Kv::folders_by_default()),
-        Some(raw) => folders(checker, raw),
-    };
+    let folders = raw.folders.as_ref().map_or(Some(Kv::folders_by_default()), |raw| folders(checker, raw));
     let writer = match &raw.writer {
         None => Some(Writer::default()),
         Some(text) => {
@@ -96,12 +86,9 @@ fn kv(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Kv> {
 }
 
 fn folders(checker: &mut ErrorCollector, raw: &Spanned<Vec<Text>>) -> Option<Vec<String>> {
-    if !checker.not_empty(raw, "folders", "name at least one, such as `tenants/{tenant_id}`, or remove it") {
-        return None;
-    }
+    checker.not_empty(raw, "folders", "name at least one, such as `tenants/{tenant_id}`, or remove it")?;
     checker.no_duplicates(&raw.value, "folder");
-    let folders: Vec<Option<String>> = raw.value.iter().map(|text| folder(checker, text)).collect();
-    folders.into_iter().collect()
+    check_all(&raw.value, |text| folder(checker, text))
 }
 
 fn folder(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
@@ -127,15 +114,7 @@ fn pki(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Pki> {
     let ttl = checker.positive_span(&role.ttl, dead);
     let max_ttl = checker.positive_span(&role.max_ttl, dead);
     let (ca_ttl, ttl, max_ttl) = (ca_ttl?, ttl?, max_ttl?);
-    if max_ttl < ttl {
-        let help = "make it at least as long";
-        checker.error(
-            &role.max_ttl,
-            format!("the maximum of {max_ttl} is shorter than the default of {ttl}"),
-            help,
-        );
-        return None;
-    }
+    max_ttl_fits(checker, &role.max_ttl, max_ttl, ttl)?;
     Some(Pki { ca_name: ca_name?, ca_ttl, role: name?, domain: domain?, ttl, max_ttl })
 }
 
@@ -145,9 +124,22 @@ fn database(checker: &mut ErrorCollector, raw: &RawMount) -> Option<DatabaseEngi
     let max_ttl = needed(checker, raw, raw.max_ttl.as_ref(), "max_ttl: 24h");
     let example = "roles: [{ name: app-readonly, grants: SELECT ON ALL TABLES IN SCHEMA public }]";
     let roles = needed(checker, raw, raw.roles.as_ref(), example);
-    let raw =
-        RawDatabase { connection: connection?, default_ttl: default_ttl?, max_ttl: max_ttl?, roles: roles? };
-    database::engine(checker, &raw)
+    let (connection, default_ttl, max_text, roles) = (connection?, default_ttl?, max_ttl?, roles?);
+    let dead = "the credentials would expire immediately";
+    let connection = checker.kebab_case(connection, "name");
+    let default_ttl = checker.positive_span(default_ttl, dead);
+    let max_ttl = checker.positive_span(max_text, dead);
+    let help = "name at least one: `- { name: app-readonly, grants: SELECT ON ALL TABLES IN SCHEMA public }`";
+    checker.not_empty(roles, "roles", help)?;
+    checker.no_duplicates(roles.value.iter().map(|role| &role.name), "role");
+    let roles = check_all(&roles.value, |role| {
+        let name = checker.kebab_case(&role.name, "name");
+        let grants = optional(&role.grants, |text| checker.not_blank(text, "grants"));
+        Some(DatabaseRole { name: name?, grants: grants? })
+    });
+    let (default_ttl, max_ttl) = (default_ttl?, max_ttl?);
+    max_ttl_fits(checker, max_text, max_ttl, default_ttl)?;
+    Some(DatabaseEngine { connection: connection?, default_ttl, max_ttl, roles: roles? })
 }
 
 /// A required key of an engine; `example` shows how to write it.
@@ -166,19 +158,18 @@ fn needed<'r, T>(
 }
 
 /// The possible keys of a mount: the name, the place in the file, and the engine that supports it.
-fn keys_of(raw: &RawMount) -> [(&'static str, Option<Location>, Kind); 10] {
-    let at = |text: &Text| text.referenced;
+fn keys_of(raw: &RawMount) -> [(&'static str, Option<Spanned<()>>, Kind); 10] {
     [
-        ("version", raw.version.as_ref().map(at), Kind::Kv),
-        ("folders", raw.folders.as_ref().map(|folders| folders.referenced), Kind::Kv),
-        ("writer", raw.writer.as_ref().map(at), Kind::Kv),
-        ("key", raw.key.as_ref().map(at), Kind::Transit),
-        ("ca", raw.ca.as_ref().map(|ca| ca.referenced), Kind::Pki),
-        ("role", raw.role.as_ref().map(|role| role.referenced), Kind::Pki),
-        ("connection", raw.connection.as_ref().map(at), Kind::Database),
-        ("default_ttl", raw.default_ttl.as_ref().map(at), Kind::Database),
-        ("max_ttl", raw.max_ttl.as_ref().map(at), Kind::Database),
-        ("roles", raw.roles.as_ref().map(|roles| roles.referenced), Kind::Database),
+        ("version", place(&raw.version), Kind::Kv),
+        ("folders", place(&raw.folders), Kind::Kv),
+        ("writer", place(&raw.writer), Kind::Kv),
+        ("key", place(&raw.key), Kind::Transit),
+        ("ca", place(&raw.ca), Kind::Pki),
+        ("role", place(&raw.role), Kind::Pki),
+        ("connection", place(&raw.connection), Kind::Database),
+        ("default_ttl", place(&raw.default_ttl), Kind::Database),
+        ("max_ttl", place(&raw.max_ttl), Kind::Database),
+        ("roles", place(&raw.roles), Kind::Database),
     ]
 }
 
@@ -186,7 +177,7 @@ fn no_foreign_keys(checker: &mut ErrorCollector, raw: &RawMount, kind: Kind) {
     for (key, at, of) in keys_of(raw) {
         if let Some(at) = at.filter(|_| of != kind) {
             let message = format!("`{key}` is not supported by the engine `{}`", raw.engine.value);
-            checker.error(&Spanned::new((), at), message, "remove it");
+            checker.error(&at, message, "remove it");
         }
     }
 }
@@ -200,17 +191,29 @@ pub(crate) fn path(checker: &mut ErrorCollector, text: &Text) -> Option<String> 
     fine.then(|| text.value.clone())
 }
 
-fn is_path(text: &str) -> bool {
+pub(crate) fn is_path(text: &str) -> bool {
     let allowed = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
     text.split('/').all(|part| !part.is_empty() && part.chars().all(allowed))
 }
 
 fn domain(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
-    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-    let fine = text.value.split('.').all(|part| !part.is_empty() && part.chars().all(allowed));
+    let fine = is_host_name(&text.value);
     if !fine {
         let help = "use a host name in lower case, such as `service.example.com`";
         checker.error(text, format!("`{}` is not a valid host name", shorten(&text.value)), help);
     }
     fine.then(|| text.value.clone())
+}
+
+pub(crate) fn is_host_name(text: &str) -> bool {
+    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    text.split('.').all(|part| !part.is_empty() && part.chars().all(allowed))
+}
+
+fn max_ttl_fits(checker: &mut ErrorCollector, text: &Text, max_ttl: Span, ttl: Span) -> Option<()> {
+    if max_ttl < ttl {
+        let message = format!("the maximum of {max_ttl} is shorter than the default of {ttl}");
+        return checker.reject(text, message, "make it at least as long");
+    }
+    Some(())
 }

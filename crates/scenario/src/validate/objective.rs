@@ -1,6 +1,6 @@
 //! Checks objectives, those of a blueprint and those of a scenario alike: known ids, fitting units, no promise twice.
 
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::raw::blueprint::RawObjective;
 use crate::spanned::Spanned;
 use crate::suggest::list;
@@ -16,29 +16,20 @@ pub(crate) fn check(
     source: &str,
 ) -> Option<Vec<Objective>> {
     let help = "name at least one promise, such as `- { id: read.p99, target: \"< 5 ms\" }`";
-    if !checker.not_empty(raw, "objectives", help) {
-        return None;
-    }
+    checker.not_empty(raw, "objectives", help)?;
     let lines = &raw.value;
     let ids: Vec<Text> = lines.iter().map(|objective| normalise_percentile_id(&objective.id)).collect();
     checker.no_duplicates(&ids, "objective");
-    let objectives: Vec<Option<Objective>> =
-        lines.iter().map(|line| objective(checker, line, source)).collect();
-    objectives.into_iter().collect()
+    check_all(lines, |line| objective(checker, line, source))
 }
 
 fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -> Option<Objective> {
     let id = normalise_percentile_id(&raw.id);
     let is_known = is_known(checker, &id, "objective", &ObjectiveId::ALL.map(ObjectiveId::name));
     let target = checker.quantity::<Bound>(&raw.target);
-    let source = match &raw.source {
-        None => Some(document.to_string()),
-        Some(text) => checker.not_blank(text, "source"),
-    };
-    let words = match &raw.words {
-        None => Some(None),
-        Some(text) => checker.not_blank(text, "document's words").map(Some),
-    };
+    let source =
+        raw.source.as_ref().map_or(Some(document.to_string()), |text| checker.not_blank(text, "source"));
+    let words = optional(&raw.words, |text| checker.not_blank(text, "document's words"));
     let (id, target) = (is_known.then_some(id.value.as_str())?, target?);
     let counts_errors = ServiceLevel::of(id).is_some_and(|level| level.figure == LevelFigure::Errors);
     let is_none = target.comparison == Comparison::Equal && target.value == 0.0;
@@ -53,12 +44,10 @@ fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -
             [""] => "it is a plain number, without a unit".to_string(),
             _ => format!("it is measured in {}", list(units)),
         };
-        checker.error(&raw.target, format!("`{target}` is not a valid bound for `{id}`"), help);
-        return None;
+        return checker.reject(&raw.target, format!("`{target}` is not a valid bound for `{id}`"), help);
     }
     if let Some(help) = ServiceLevel::of(id).and_then(|level| undecidable(&level, &target)) {
-        checker.error(&raw.target, format!("`{target}` is not a valid bound for `{id}`"), help);
-        return None;
+        return checker.reject(&raw.target, format!("`{target}` is not a valid bound for `{id}`"), help);
     }
     Some(Objective { id: id.to_string(), target, source: source?, words: words? })
 }

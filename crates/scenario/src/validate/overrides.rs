@@ -1,7 +1,7 @@
 //! Applies a scenario's overrides to its blueprint: the number of nodes, and objectives.
 
 use super::objective;
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, optional};
 use crate::raw::RawScenario;
 use crate::yaml::{Text, shorten};
 use vaultquake_model::{Blueprint, Replaced};
@@ -17,14 +17,9 @@ pub(crate) fn put_in_place(
     raw: &RawScenario,
     blueprint: Option<&mut Blueprint>,
 ) -> Option<Replaced> {
-    let nodes = match &raw.nodes {
-        None => Some(None),
-        Some(text) => nodes(checker, text).map(Some),
-    };
-    let objectives = match &raw.objectives {
-        None => Some(Vec::new()),
-        Some(raw) => objective::check(checker, raw, SOURCE),
-    };
+    let nodes = optional(&raw.nodes, |text| nodes(checker, text));
+    let objectives =
+        raw.objectives.as_ref().map_or(Some(Vec::new()), |raw| objective::check(checker, raw, SOURCE));
     let (nodes, objectives) = (nodes?, objectives?);
     let mut replaced = Replaced::default();
     let Some(blueprint) = blueprint else { return Some(replaced) };

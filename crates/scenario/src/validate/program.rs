@@ -1,11 +1,10 @@
 //! Checks loads that run programs: an existing command, a limited time, a limited rate, and no secret among the arguments.
 
 use crate::builtin::shipped_text;
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, optional};
 use crate::raw::{RawLoad, RawRequirement};
-use crate::spanned::Spanned;
+use crate::spanned::{Spanned, place};
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Location;
 use std::os::unix::fs::PermissionsExt;
 use vaultquake_model::{Program, Rate, RatePlan, Requirement, Span, Workload};
 
@@ -32,18 +31,14 @@ pub(crate) fn check(
     }
     let Some(words) = &raw.command else {
         let help = "add `command: [\"{server}\", kv, get, \"-mount={mount}\", \"{path}\"]` or the like";
-        checker.error(&raw.workload, "`command` is missing for the workload `program`", help);
-        return None;
+        return checker.reject(&raw.workload, "`command` is missing for the workload `program`", help);
     };
     let command = command(checker, words, &FILLED_IN);
     let timeout = timeout(checker, raw.timeout.as_ref());
     let failed = raw.failed.as_ref().map_or(Some(Vec::new()), |codes| {
         codes.value.iter().map(|code| checker.number(code, 1..=u8::MAX)).collect()
     });
-    let requires = match &raw.requires {
-        None => Some(None),
-        Some(raw) => requirement(checker, &raw.value).map(Some),
-    };
+    let requires = optional(&raw.requires, |raw| requirement(checker, &raw.value));
     let (command, timeout) = (command?, timeout?);
     not_too_many(checker, raw, rate, timeout)?;
     let folder = checker.folder.to_string_lossy().into_owned();
@@ -54,18 +49,18 @@ pub(crate) fn check(
 fn no_program_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Option<Workload>) -> bool {
     // The unknown workload was already reported.
     let Some(workload) = workload else { return true };
-    let keys: [(&str, Option<Location>); 4] = [
-        ("command", raw.command.as_ref().map(|key| key.referenced)),
-        ("timeout", raw.timeout.as_ref().map(|key| key.referenced)),
-        ("failed", raw.failed.as_ref().map(|key| key.referenced)),
-        ("requires", raw.requires.as_ref().map(|key| key.referenced)),
+    let keys = [
+        ("command", place(&raw.command)),
+        ("timeout", place(&raw.timeout)),
+        ("failed", place(&raw.failed)),
+        ("requires", place(&raw.requires)),
     ];
     let mut fine = true;
     for (key, at) in keys {
         if let Some(at) = at {
             fine = false;
             let message = format!("the workload `{workload}` does not support `{key}`");
-            checker.error(&Spanned::new((), at), message, "remove it, or write `workload: program`");
+            checker.error(&at, message, "remove it, or write `workload: program`");
         }
     }
     fine
@@ -77,9 +72,7 @@ pub(crate) fn command(
     words: &Spanned<Vec<Text>>,
     filled_in: &[&str],
 ) -> Option<Vec<String>> {
-    if !checker.not_empty(words, "command", "write the program first, then its arguments") {
-        return None;
-    }
+    checker.not_empty(words, "command", "write the program first, then its arguments")?;
     let (first, arguments) = words.value.split_first()?;
     let mut fine = check_program(checker, first);
     for text in arguments {
@@ -105,10 +98,8 @@ fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
         return true;
     }
     let why = match path.metadata() {
-        Err(error) => match error.kind() {
-            std::io::ErrorKind::NotFound => "there is no such file".to_owned(),
-            _ => error.to_string(),
-        },
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => "there is no such file".to_owned(),
+        Err(error) => error.to_string(),
         Ok(about) if !about.is_file() => "it is not a file".to_owned(),
         Ok(about) if about.permissions().mode() & 0o111 == 0 => "it is not executable".to_owned(),
         Ok(_) => return true,
@@ -154,8 +145,7 @@ fn timeout(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Span> {
             help += "; a program that keeps running belongs in `clients`, such as \
                      `clients: [{ id: app, program: agent, config: agent.hcl, route: leader }]`";
         }
-        checker.error(text, format!("a timeout of {timeout} is not allowed"), help);
-        return None;
+        return checker.reject(text, format!("a timeout of {timeout} is not allowed"), help);
     }
     Some(timeout)
 }
@@ -172,29 +162,20 @@ fn not_too_many(
     rate: Option<&RatePlan>,
     timeout: Span,
 ) -> Option<()> {
-    let rate = match rate? {
-        RatePlan::Constant(Rate(rate)) => *rate,
-        RatePlan::Ramp { .. } => {
-            checker.error(
-                &raw.rate,
-                "a program cannot have a ramp",
-                "this machine would be overloaded before the cluster; use a fixed rate",
-            );
-            return None;
-        }
+    let RatePlan::Constant(Rate(rate)) = *rate? else {
+        let help = "this machine would be overloaded before the cluster; use a fixed rate";
+        return checker.reject(&raw.rate, "a program cannot have a ramp", help);
     };
     if rate > RATE_MAX {
         let help = format!(
             "at most {RATE_MAX}/s: a process costs this machine hundreds of times as much as a request"
         );
-        checker.error(&raw.rate, format!("{rate} programs per second are too many"), help);
-        return None;
+        return checker.reject(&raw.rate, format!("{rate} programs per second are too many"), help);
     }
     let at_once = rate * timeout.0.as_secs_f64();
     if at_once > AT_ONCE_MAX {
         let help = format!("at most {AT_ONCE_MAX}: use a lower rate or a shorter `timeout`");
-        checker.error(&raw.rate, format!("up to {at_once:.0} programs could run at once"), help);
-        return None;
+        return checker.reject(&raw.rate, format!("up to {at_once:.0} programs could run at once"), help);
     }
     Some(())
 }

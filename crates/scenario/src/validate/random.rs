@@ -25,17 +25,14 @@ pub(crate) fn check(
     let raw = &place.value;
     if has_timeline {
         let help = "remove one of them: the random faults become the timeline";
-        checker.error(place, "`random` cannot be combined with `timeline`", help);
-        return None;
+        return checker.reject(place, "`random` cannot be combined with `timeline`", help);
     }
     let lasting = checker.positive_span(&raw.lasting, "add the time during which faults start, such as 60s");
     let every = range(checker, &raw.every, "such as 5s to 12s");
     let lasts = range(checker, &raw.lasts, "a fault that is healed at once proves nothing");
     let quorum = match &raw.quorum {
         None => Some(Quorum::default()),
-        Some(text) => {
-            checker.one_of(text, "rule for the quorum", Quorum::ALL.map(|quorum| (quorum.name(), quorum)))
-        }
+        Some(text) => checker.variant(text, "rule for the quorum", &Quorum::ALL, Quorum::name),
     };
     let faults = weighted(checker, &raw.faults, "faults", fault_named);
     let targets = match &raw.targets {
@@ -58,8 +55,7 @@ fn range(checker: &mut ErrorCollector, text: &Text, why_not_zero: &str) -> Optio
     let to = checker.quantity::<Span>(&part(to))?;
     if to < from {
         let help = format!("put the shorter time first: `{to} to {from}`");
-        checker.error(text, format!("the range from {from} to {to} is empty"), help);
-        return None;
+        return checker.reject(text, format!("the range from {from} to {to} is empty"), help);
     }
     Some(SpanRange { from, to })
 }
@@ -86,8 +82,7 @@ fn weighted<T>(
                  `targets`"
             }
         };
-        checker.error(raw, format!("`{key}` has no entry with a weight above 0"), help);
-        return None;
+        return checker.reject(raw, format!("`{key}` has no entry with a weight above 0"), help);
     }
     Some(possible)
 }
@@ -117,8 +112,7 @@ fn aim_named(checker: &mut ErrorCollector, word: &str, place: &Text) -> Option<T
         return Some(Target::from(word));
     }
     let message = format!("unknown target `{}`", shorten(word));
-    checker.error(place, message, crate::suggest::suggest(word, AIMS));
-    None
+    checker.reject(place, message, crate::suggest::suggest(word, AIMS))
 }
 
 fn not_too_many(checker: &mut ErrorCollector, raw: &RawRandom, random: &RandomFaults) -> bool {

@@ -2,13 +2,12 @@
 
 use super::action::{api_path, data};
 use super::token_ttl;
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, optional};
 use crate::raw::{RawLoad, RawNextRequest, RawSetup};
-use crate::spanned::Spanned;
+use crate::spanned::{Spanned, place};
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
 use serde_json::Value;
-use serde_saphyr::Location;
 use vaultquake_model::{
     Bearer, ByteCount, Load, LoadOptions, Method, Placeholder, RequestSpec, SetupWrite, TrafficSource,
     Workload,
@@ -29,7 +28,7 @@ pub(super) fn check(
     index: usize,
     load: &mut Load,
 ) -> Option<LoadOptions> {
-    let size = raw.size.as_ref().map_or(Some(None), |text| size(checker, text, raw, load).map(Some));
+    let size = optional(&raw.size, |text| size(checker, text, raw, load));
     let token_ttl = token_ttl::check(checker, raw.token_ttl.as_ref(), load.workload);
     if !load.workload.is_user_defined() {
         no_request_keys(checker, raw, load.workload)?;
@@ -40,7 +39,7 @@ pub(super) fn check(
             ..LoadOptions::default()
         });
     }
-    let name = raw.name.as_ref().map_or(Some(None), |text| checker.kebab_case(text, "name").map(Some));
+    let name = optional(&raw.name, |text| checker.kebab_case(text, "name"));
     if let Some(text) = raw.name.as_ref().filter(|text| text.value == TrafficSource::LOAD_NAME) {
         checker.error(text, "this name belongs to the loads of `--audit-log`", "choose another");
     }
@@ -55,24 +54,20 @@ pub(super) fn check(
 }
 
 fn no_request_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Option<()> {
-    fn place<T>(key: Option<&Spanned<T>>) -> Option<Location> {
-        key.map(|key| key.referenced)
-    }
     let keys = [
-        ("name", place(raw.name.as_ref())),
-        ("method", place(raw.method.as_ref())),
-        ("path", place(raw.path.as_ref())),
-        ("body", place(raw.body.as_ref())),
-        ("as", place(raw.bearer.as_ref())),
-        ("status", place(raw.status.as_ref())),
-        ("returns", place(raw.returns.as_ref())),
-        ("then", place(raw.then.as_ref())),
-        ("setup", place(raw.setup.as_ref())),
+        ("name", place(&raw.name)),
+        ("method", place(&raw.method)),
+        ("path", place(&raw.path)),
+        ("body", place(&raw.body)),
+        ("as", place(&raw.bearer)),
+        ("status", place(&raw.status)),
+        ("returns", place(&raw.returns)),
+        ("then", place(&raw.then)),
+        ("setup", place(&raw.setup)),
     ];
     let Some((key, at)) = keys.into_iter().find_map(|(key, at)| Some((key, at?))) else { return Some(()) };
     let message = format!("the workload `{workload}` does not support `{key}`");
-    checker.error(&Spanned::new((), at), message, "remove it, or write `workload: request`");
-    None
+    checker.reject(&at, message, "remove it, or write `workload: request`")
 }
 
 fn size(checker: &mut ErrorCollector, text: &Text, raw: &RawLoad, load: &Load) -> Option<ByteCount> {
@@ -95,15 +90,13 @@ fn size(checker: &mut ErrorCollector, text: &Text, raw: &RawLoad, load: &Load) -
     } else {
         return Some(size);
     };
-    checker.error(text, message, help);
-    None
+    checker.reject(text, message, help)
 }
 
 fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload) -> Option<RequestSpec> {
     let Some(text) = &raw.path else {
         let help = "add what follows `/v1/`, such as `path: \"{mount}/data/{path}\"`";
-        checker.error(&raw.workload, "`path` is missing for the workload `request`", help);
-        return None;
+        return checker.reject(&raw.workload, "`path` is missing for the workload `request`", help);
     };
     let path = api_path(checker, text).filter(|path| placeholders_fit(checker, text, path, Place::InClear));
     let method = method(checker, raw.method.as_ref(), raw.body.is_some());
@@ -120,10 +113,9 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
         None => Some(if workload.is_login() { Bearer::Anonymous } else { Bearer::Tenant }),
         Some(text) if text.value.contains("login") => {
             let help = "move this request into the line of the login: `then: [{ path: … }]`";
-            checker.error(text, "a line cannot use the token of another", help);
-            None
+            checker.reject(text, "a line cannot use the token of another", help)
         }
-        Some(text) => checker.one_of(text, "sender", Bearer::ALL.map(|bearer| (bearer.name(), bearer))),
+        Some(text) => checker.variant(text, "sender", &Bearer::ALL, Bearer::name),
     };
     let returns = match &raw.returns {
         Some(text) => Some(checker.not_blank(text, "field")?),
@@ -147,15 +139,14 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
 fn method(checker: &mut ErrorCollector, text: Option<&Text>, has_body: bool) -> Option<Method> {
     let Some(text) = text else { return Some(if has_body { Method::Post } else { Method::Get }) };
     let text = Spanned::new(text.value.to_uppercase(), text.referenced);
-    checker.one_of(&text, "method", Method::ALL.map(|method| (method.name(), method)))
+    checker.variant(&text, "method", &Method::ALL, Method::name)
 }
 
 fn chain(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Option<Vec<RequestSpec>> {
     let Some(then) = &raw.then else { return Some(Vec::new()) };
     if !workload.is_login() || raw.status.is_some() {
         let help = "begin with a path such as `auth/approle/login`, without `status`";
-        checker.error(then, "`then` needs a login that succeeds", help);
-        return None;
+        return checker.reject(then, "`then` needs a login that succeeds", help);
     }
     let next = |raw: &RawNextRequest| {
         let path = api_path(checker, &raw.path)
@@ -175,12 +166,8 @@ fn setup_write(checker: &mut ErrorCollector, raw: &RawSetup) -> Option<SetupWrit
 
 fn body(checker: &mut ErrorCollector, raw: &Spanned<Value>, method: Method) -> Option<Value> {
     if !raw.value.is_object() {
-        checker.error(
-            raw,
-            "`body` must be a mapping",
-            "write for example `body: { data: { a: \"{value}\" } }`",
-        );
-        return None;
+        let help = "write for example `body: { data: { a: \"{value}\" } }`";
+        return checker.reject(raw, "`body` must be a mapping", help);
     }
     let of_values = if method.has_body() { Place::Hashed } else { Place::InClear };
     let (mut open, mut fine) = (vec![&raw.value], true);

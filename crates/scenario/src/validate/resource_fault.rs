@@ -1,8 +1,8 @@
 //! Checks faults that limit the resources of a node: options that the kind supports, and possible amounts.
 
 use super::link;
-use crate::error_collector::ErrorCollector;
-use crate::raw::step::{RawFault, RawOptions, RawStep};
+use crate::error_collector::{ErrorCollector, check_all};
+use crate::raw::step::{RawFault, RawStep};
 use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
 use vaultquake_model::{ByteCount, Disk, FaultKind, Rate, ResourceFault, Span};
@@ -22,13 +22,18 @@ pub(crate) fn check(
     given: &RawFault,
 ) -> Option<Option<ResourceFault>> {
     let (raw, fault) = (&line.value.options, given.kind);
-    if !takes_its_options(checker, raw, fault) {
-        return None;
-    }
+    let options = [
+        ("writes", &raw.writes, FaultKind::SlowDisk),
+        ("cpus", &raw.cpus, FaultKind::LimitCpu),
+        ("memory", &raw.memory, FaultKind::LimitMemory),
+        ("by", &raw.by, FaultKind::Clock),
+    ];
+    check_all(&options, |(key, text, owner)| {
+        checker.belongs(fault, key, text, &format!("`{key}` belongs to `{owner}` only"))
+    })?;
     let mut needs = |key: &str, example: &str| {
         let help = format!("add the limit, such as `{key}: {example}`");
-        checker.error(line, format!("`{fault}` needs `{key}`"), help);
-        None
+        checker.reject(line, format!("`{fault}` needs `{key}`"), help)
     };
     let strain = match fault {
         FaultKind::FillAudit => ResourceFault::FullDisk(Disk::Audit),
@@ -38,8 +43,7 @@ pub(crate) fn check(
             let Some(service) = link::slowed_service(given) else { return Some(None) };
             let Some(text) = &raw.delay else {
                 let help = "add the delay, such as `delay: 1s`";
-                checker.error(line, format!("`degrade: {service}` needs `delay`"), help);
-                return None;
+                return checker.reject(line, format!("`degrade: {service}` needs `delay`"), help);
             };
             ResourceFault::SlowAnswers { delay: link::delay(checker, text, &format!("pause: {service}"))? }
         }
@@ -48,8 +52,8 @@ pub(crate) fn check(
             let is_possible = |writes: &Rate| WRITES_PER_S.contains(&writes.0) && writes.0.fract() == 0.0;
             let Some(writes) = text.value.parse().ok().filter(is_possible) else {
                 let help = "use a whole number from 1/s to 10000/s, as the kernel requires, or 0/s for a disk that hangs";
-                checker.error(text, format!("a disk cannot be limited to {}", shorten(&text.value)), help);
-                return None;
+                let message = format!("a disk cannot be limited to {}", shorten(&text.value));
+                return checker.reject(text, message, help);
             };
             ResourceFault::SlowDisk { writes }
         }
@@ -62,43 +66,20 @@ pub(crate) fn check(
             let limit = checker.quantity::<ByteCount>(text)?;
             if limit < MEMORY_MIN {
                 let help = format!("at least {MEMORY_MIN}: no container runs with less");
-                checker.error(text, format!("a limit of {limit} is too low"), help);
-                return None;
+                return checker.reject(text, format!("a limit of {limit} is too low"), help);
             }
             ResourceFault::Memory { limit }
         }
         FaultKind::Clock => {
             let Some(text) = &raw.by else {
                 let help = "add how far the clock is set ahead or back, such as `by: 5m` or `by: -5m`";
-                checker.error(line, "`clock` needs `by`", help);
-                return None;
+                return checker.reject(line, "`clock` needs `by`", help);
             };
             ResourceFault::Clock { by_s: shift_s(checker, text)? }
         }
         _ => return Some(None),
     };
     Some(Some(strain))
-}
-
-/// Reports every limit that belongs to another kind of fault.
-fn takes_its_options(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -> bool {
-    let mut fits = true;
-    for (key, text, owner) in [
-        ("writes", &raw.writes, FaultKind::SlowDisk),
-        ("cpus", &raw.cpus, FaultKind::LimitCpu),
-        ("memory", &raw.memory, FaultKind::LimitMemory),
-        ("by", &raw.by, FaultKind::Clock),
-    ] {
-        if let (Some(text), false) = (text, fault.takes(key)) {
-            checker.error(
-                text,
-                format!("`{fault}` takes no `{key}`"),
-                format!("`{key}` belongs to `{owner}` only"),
-            );
-            fits = false;
-        }
-    }
-    fits
 }
 
 /// Seconds, negative for a clock that is set back.
@@ -113,8 +94,7 @@ fn shift_s(checker: &mut ErrorCollector, text: &Text) -> Option<i64> {
     let Some(size_s) = size.filter(|size_s| SHIFT_S.contains(size_s)) else {
         let help =
             "write whole seconds from 10s to 24h, with a minus sign to set the clock back: `5m`, `-5m`";
-        checker.error(text, "a clock cannot be shifted by this", help);
-        return None;
+        return checker.reject(text, "a clock cannot be shifted by this", help);
     };
     Some(if is_back { -(size_s as i64) } else { size_s as i64 })
 }

@@ -1,7 +1,7 @@
 //! Checks rules for Prometheus, in a blueprint or in files of rules, and gathers them in one set.
 
 use crate::diagnostic::{Diagnostic, FileErrors};
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, optional};
 use crate::misleading_characters::name_in_errors;
 use crate::raw::blueprint::RawBlueprint;
 use crate::raw::rules::{RawLabels, RawRule, RawRuleFile};
@@ -162,33 +162,26 @@ fn alert(
     let wait = duration(checker, raw.wait.as_ref()).unwrap_or_default();
     let documented = expression(checker, raw.expr.as_ref());
     let working = expression(checker, raw.working.as_ref());
-    let why = match &raw.why {
-        None => Some(None),
-        Some(text) => checker.not_blank(text, "reason").map(Some),
-    };
-    let source = match &raw.source {
-        None => Some(document.to_owned()),
-        Some(text) => checker.not_blank(text, "source"),
-    };
+    let why = optional(&raw.why, |text| checker.not_blank(text, "reason"));
+    let source =
+        raw.source.as_ref().map_or(Some(document.to_owned()), |text| checker.not_blank(text, "source"));
     let (documented, working, why) = (documented?, working?, why?);
     let working = match (working, why) {
         (Some(expr), Some(why)) => Some(WorkingExpression { expr, why }),
         (Some(_), None) => {
             let help = "explain in `why` what is wrong with the documented expression, or how the \
                         description was interpreted";
-            checker.error(line, "`working` needs a reason", help);
-            return None;
+            return checker.reject(line, "`working` needs a reason", help);
         }
         (None, Some(_)) => {
-            checker.error(line, "`why` needs `working`", "add the expression that works, or remove it");
-            return None;
+            let help = "add the expression that works, or remove it";
+            return checker.reject(line, "`why` needs `working`", help);
         }
         (None, None) => None,
     };
     if documented.is_none() && working.is_none() {
         let help = "add the documented expression as `expr`, or your own as `working`, with `why`";
-        checker.error(line, "this alert has no expression", help);
-        return None;
+        return checker.reject(line, "this alert has no expression", help);
     }
     Some(AlertRule { name: name?, documented, working, wait, source: source? })
 }
@@ -249,8 +242,8 @@ fn expression(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Optio
     let Some(text) = text else { return Some(None) };
     let expr = checker.not_blank(text, "expression")?;
     if let Err(why) = scaled_expression(&expr, 1.0, Span::default()) {
-        checker.error(text, why, "write PromQL, such as `rate(vault_core_handle_request_count[5m]) > 0`");
-        return None;
+        let help = "write PromQL, such as `rate(vault_core_handle_request_count[5m]) > 0`";
+        return checker.reject(text, why, help);
     }
     Some(Some(expr))
 }

@@ -1,8 +1,7 @@
 //! Checks the seal that a scenario selects instead of the blueprint's, and the steps and expectations that depend on it.
 
 use crate::error_collector::ErrorCollector;
-use crate::raw::step::RawStep;
-use crate::spanned::Spanned;
+use crate::raw::RawScenario;
 use crate::yaml::Text;
 use vaultquake_model::{
     Blueprint, Deviation, FaultKind, InvariantId, Scenario, SealKind, Workload, is_invalidated_by_restore,
@@ -18,7 +17,7 @@ pub(crate) fn put_in_place(
     blueprint: Option<&mut Blueprint>,
 ) -> Option<()> {
     let Some(text) = raw else { return Some(()) };
-    let kind = checker.one_of(text, "seal", SealKind::ALL.map(|kind| (kind.name(), kind)))?;
+    let kind = checker.variant(text, "seal", &SealKind::ALL, SealKind::name)?;
     if let Some(blueprint) = blueprint {
         replace(blueprint, kind, &format!("The scenario says `seal: {}`", kind.name()));
     }
@@ -50,14 +49,9 @@ pub(crate) fn words(kind: SealKind) -> &'static str {
 }
 
 /// Reports steps and expectations that do not work with the seal.
-pub(crate) fn fits(
-    checker: &mut ErrorCollector,
-    kind: Option<SealKind>,
-    raw_steps: &[Spanned<RawStep>],
-    expect: &[Text],
-) {
+pub(crate) fn fits(checker: &mut ErrorCollector, kind: Option<SealKind>, file: &RawScenario) {
     let Some(kind) = kind else { return };
-    for raw in raw_steps {
+    for raw in file.steps() {
         let raw = &raw.value;
         for aim in raw.aims_at("kms").filter(|_| !kind.has_a_kms()) {
             let message = format!("`kms` needs a KMS, which a {} seal does not use", kind.name());
@@ -82,7 +76,8 @@ pub(crate) fn fits(
             checker.error(sealed, message, help);
         }
     }
-    let restored = expect.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
+    let restored =
+        file.expect.value.named.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
     if let Some(text) = restored.filter(|_| kind.opens_itself()) {
         let help = "the snapshot is restored into a cluster with another key; use a Shamir seal";
         checker.error(text, format!("`snapshot-equal` cannot be judged with a {} seal", kind.name()), help);
@@ -90,13 +85,8 @@ pub(crate) fn fits(
 }
 
 /// Reports what does not work beside `migrate-seal` and `force-restore`.
-pub(crate) fn changes_fit(
-    checker: &mut ErrorCollector,
-    raw_steps: &[Spanned<RawStep>],
-    expect: &[Text],
-    scenario: &Scenario,
-) {
-    let aims = |kind| raw_steps.iter().filter_map(move |raw| raw.value.aim(kind));
+pub(crate) fn changes_fit(checker: &mut ErrorCollector, file: &RawScenario, scenario: &Scenario) {
+    let aims = |kind| file.steps().iter().filter_map(move |raw| raw.value.aim(kind));
     let (migrates, restores) =
         (scenario.has_fault(FaultKind::MigrateSeal), scenario.has_fault(FaultKind::ForceRestore));
     // They set up nodes or use keys as the blueprint says.
@@ -111,7 +101,7 @@ pub(crate) fn changes_fit(
     for (kind, aim) in refused.flat_map(|kind| aims(kind).map(move |aim| (kind, aim))) {
         checker.error(aim, format!("`{kind}` does not work beside `{beside}`"), "use a scenario for each");
     }
-    for text in expect {
+    for text in &file.expect.value.named {
         let needs_first_seal = migrates && text.value == InvariantId::SnapshotEqual.name();
         if needs_first_seal || restores && is_invalidated_by_restore(scenario, &text.value) {
             checker.error(

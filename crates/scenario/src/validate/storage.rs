@@ -2,8 +2,7 @@
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
-use crate::raw::step::{RawOptions, RawStep};
-use crate::spanned::Spanned;
+use crate::raw::step::RawOptions;
 use crate::yaml::Text;
 use vaultquake_model::{Between, FaultKind, Scenario, Storage, StorageConflict};
 
@@ -14,8 +13,7 @@ pub(crate) fn put_in_place(
     scenario: &mut Scenario,
 ) -> Option<()> {
     if let Some(text) = &raw.storage {
-        scenario.deployment.storage =
-            checker.one_of(text, "storage", Storage::ALL.map(|it| (it.name(), it)))?;
+        scenario.deployment.storage = checker.variant(text, "storage", &Storage::ALL, Storage::name)?;
     }
     if let Some(text) = commit(raw) {
         let words = [("on", false), ("off", true)];
@@ -29,13 +27,8 @@ fn commit(raw: &RawScenario) -> Option<&Text> {
 }
 
 /// Reports the parts that do not work with the storage, which the user's configuration may have chosen.
-pub(crate) fn fits(
-    checker: &mut ErrorCollector,
-    raw: &RawScenario,
-    steps: &[Spanned<RawStep>],
-    scenario: &Scenario,
-) {
-    let of_storage = steps.iter().find(|step| {
+pub(crate) fn fits(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &Scenario) {
+    let of_storage = raw.steps().iter().find(|step| {
         let between = step.value.options.between.as_ref();
         step.value.aims_at("storage").next().is_some() || between.is_some_and(|text| text.value == "storage")
     });
@@ -71,8 +64,7 @@ pub(crate) fn links(
         }
         _ => return Some(Between::Storage),
     };
-    checker.error(text, message, help);
-    None
+    checker.reject(text, message, help)
 }
 
 #[cfg(test)]

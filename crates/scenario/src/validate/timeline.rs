@@ -1,7 +1,7 @@
 //! Checks a timeline: one fault per step, a suitable target, possible times, and no two faults on one node at the same time.
 
 use super::{corruption, link, maintenance, members, resource_fault, target};
-use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
+use crate::error_collector::{ErrorCollector, check_all, node_ids, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::spanned::Spanned;
 use crate::yaml::shorten;
@@ -24,12 +24,11 @@ pub(crate) fn check(
     nodes: Option<u8>,
 ) -> Option<Vec<Step>> {
     if let Some(excess) = raw.get(STEPS_MAX) {
-        checker.error(excess, format!("more than {STEPS_MAX} steps"), "split the scenario, or use `times`");
-        return None;
+        let message = format!("more than {STEPS_MAX} steps");
+        return checker.reject(excess, message, "split the scenario, or use `times`");
     }
     let all = members::with_joining(nodes, raw);
-    let steps: Vec<Option<Step>> = raw.iter().map(|line| step(checker, line, all)).collect();
-    let steps: Vec<Step> = steps.into_iter().collect::<Option<_>>()?;
+    let steps = check_all(raw, |line| step(checker, line, all))?;
     let mut placed: Vec<(&Spanned<RawStep>, Step)> = raw.iter().zip(steps).collect();
     placed.sort_by_key(|(_, step)| step.at);
     // Nobody knows how long these take, so what follows them waits.
@@ -95,7 +94,7 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     maintenance::add_options(checker, raw, &mut step)?;
     (step.times, step.every) = repetition(checker, raw, &step)?;
     if let Some(text) = &raw.aim {
-        step.aim = Some(checker.one_of(text, "moment", Aim::ALL.map(|aim| (aim.name(), aim)))?);
+        step.aim = Some(checker.variant(text, "moment", &Aim::ALL, Aim::name)?);
         if step.times > 1 {
             checker.error(text, "a step with `aim` cannot be repeated", "write it several times");
         }
@@ -113,13 +112,11 @@ fn fault<'r>(checker: &mut ErrorCollector, line: &'r Spanned<RawStep>) -> Option
                 "add the kind of fault and its target, such as `kill: leader`; possible kinds: {}",
                 crate::suggest::list(kinds)
             );
-            checker.error(line, "this step has no fault", help);
-            None
+            checker.reject(line, "this step has no fault", help)
         }
         [first, second, ..] => {
             let message = format!("this step has two faults: `{}` and `{}`", first.kind, second.kind);
-            checker.error(&second.aim, message, "use a separate step for each, with its own `at`");
-            None
+            checker.reject(&second.aim, message, "use a separate step for each, with its own `at`")
         }
     }
 }
@@ -142,8 +139,8 @@ fn target(checker: &mut ErrorCollector, given: &RawFault, nodes: Option<u8>) -> 
             && target == Target::Minority
         {
             let message = format!("a blueprint of {nodes} nodes has no minority that it can lose");
-            checker.error(text, message, "aim at `leader`, or take a blueprint of three nodes or more");
-            return None;
+            let help = "aim at `leader`, or take a blueprint of three nodes or more";
+            return checker.reject(text, message, help);
         }
         return Some(target);
     }
@@ -162,8 +159,7 @@ fn target(checker: &mut ErrorCollector, given: &RawFault, nodes: Option<u8>) -> 
     } else {
         format!("unknown target `{}`", shorten(word))
     };
-    checker.error(text, message, help);
-    None
+    checker.reject(text, message, help)
 }
 
 /// Outer `None`: an error was found. Inner `None`: it is not healed.
@@ -176,8 +172,7 @@ fn heal_after(
     match &line.value.options.heal_after {
         Some(text) if fault.is_one_shot() => {
             let help = format!("remove `heal_after`: after `{fault}` there is nothing to heal");
-            checker.error(text, format!("`{fault}` takes no `heal_after`"), help);
-            None
+            checker.reject(text, format!("`{fault}` takes no `heal_after`"), help)
         }
         Some(text) => checker
             .positive_span(text, "a fault that is healed at once proves nothing; write for example 15s")
@@ -188,8 +183,7 @@ fn heal_after(
         None => {
             let help = "add when it is healed, such as `heal_after: 15s`: only single nodes that are killed \
                         or stopped may stay down";
-            checker.error(line, format!("`{fault}` needs `heal_after`"), help);
-            None
+            checker.reject(line, format!("`{fault}` needs `heal_after`"), help)
         }
     }
 }
@@ -200,12 +194,8 @@ fn rest(checker: &mut ErrorCollector, raw: &RawOptions, target: Option<&Target>)
         (None, _) => Some(None),
         (Some(text), Some(other)) if *other != Target::Each && raw.when.is_none() => {
             let help = "with several steps, set the time between them with `at`, or add `when: whole`";
-            checker.error(
-                text,
-                format!("`rest` works only with the target `each`, not with `{other}`"),
-                help,
-            );
-            None
+            let message = format!("`rest` works only with the target `each`, not with `{other}`");
+            checker.reject(text, message, help)
         }
         (Some(text), _) => {
             checker.positive_span(text, "leave it out if the next node may follow immediately").map(Some)
@@ -216,7 +206,7 @@ fn rest(checker: &mut ErrorCollector, raw: &RawOptions, target: Option<&Target>)
 /// `None`: an error was found.
 fn when(checker: &mut ErrorCollector, raw: &RawOptions) -> Option<When> {
     let Some(text) = &raw.when else { return Some(When::Due) };
-    checker.one_of(text, "state to wait for", When::ASKED.map(|when| (when.name(), when)))
+    checker.variant(text, "state to wait for", &When::ASKED, When::name)
 }
 
 /// Outer `None`: an error was found.
@@ -227,14 +217,7 @@ fn successor(
     nodes: Option<u8>,
 ) -> Option<Option<NodeId>> {
     let Some(text) = raw.to.as_ref().filter(|_| fault != FaultKind::MigrateSeal) else { return Some(None) };
-    if !fault.takes("to") {
-        checker.error(
-            text,
-            format!("`{fault}` takes no `to`"),
-            "`to` belongs to `step-down` and `migrate-seal`",
-        );
-        return None;
-    }
+    checker.belongs(fault, "to", &raw.to, "`to` belongs to `step-down` and `migrate-seal`")?;
     let ids = node_ids(nodes?);
     checker
         .one_of(text, "node", ids.iter().map(|id| (id.as_str(), id.as_str())))
@@ -249,11 +232,8 @@ fn target_seal(
 ) -> Option<Option<TargetSeal>> {
     match &line.value.options.to {
         _ if fault != FaultKind::MigrateSeal => Some(None),
-        Some(text) => checker.one_of(text, "seal", TargetSeal::ALL.map(|seal| (seal.name(), seal))).map(Some),
-        None => {
-            checker.error(line, "`migrate-seal` needs `to`", "add the new seal, such as `to: transit`");
-            None
-        }
+        Some(text) => checker.variant(text, "seal", &TargetSeal::ALL, TargetSeal::name).map(Some),
+        None => checker.reject(line, "`migrate-seal` needs `to`", "add the new seal, such as `to: transit`"),
     }
 }
 
@@ -267,8 +247,8 @@ fn switch(
     let Some(flag) = given else { return Some(None) };
     if !fault.takes(name) {
         let owner = FaultKind::CATALOGUE.iter().find(|kind| kind.takes(name))?;
-        checker.error(flag, format!("`{fault}` takes no `{name}`"), format!("it belongs to `{owner}`"));
-        return None;
+        let message = format!("`{fault}` takes no `{name}`");
+        return checker.reject(flag, message, format!("it belongs to `{owner}`"));
     }
     Some(Some(flag.value))
 }
@@ -300,17 +280,10 @@ fn hand_over(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -
     let Some(text) = &raw.hand_over else {
         return Some(fault.installs().map(|_| HandOver::default()));
     };
-    if !fault.takes("hand_over") {
-        let help = "`hand_over` belongs to `upgrade` and `downgrade`; elsewhere use `stop: leader` or \
+    let help = "`hand_over` belongs to `upgrade` and `downgrade`; elsewhere use `stop: leader` or \
                     `step-down: leader`";
-        checker.error(text, format!("`{fault}` takes no `hand_over`"), help);
-        return None;
-    }
-    let found = HandOver::ALL.into_iter().find(|hand_over| hand_over.name() == text.value);
-    if found.is_none() {
-        checker.unknown_word(text, "way to hand over", &HandOver::ALL.map(HandOver::name));
-    }
-    found.map(Some)
+    checker.belongs(fault, "hand_over", &raw.hand_over, help)?;
+    checker.variant(text, "way to hand over", &HandOver::ALL, HandOver::name).map(Some)
 }
 
 /// Outer `None`: an error was found.
@@ -318,12 +291,10 @@ fn count(checker: &mut ErrorCollector, line: &Spanned<RawStep>, fault: FaultKind
     match (&line.value.options.count, fault.takes("count")) {
         (None, false) => Some(None),
         (None, true) => {
-            checker.error(line, "`storm` needs `count`", "add the number, such as `count: 10000`");
-            None
+            checker.reject(line, "`storm` needs `count`", "add the number, such as `count: 10000`")
         }
         (Some(text), false) => {
-            checker.error(text, format!("`{fault}` takes no `count`"), "`count` belongs to `storm` only");
-            None
+            checker.reject(text, format!("`{fault}` takes no `count`"), "`count` belongs to `storm` only")
         }
         (Some(text), true) if line.value.aims_at("leases").next().is_some() => {
             super::fill::number_below_a_fill(checker, text, STORM_MAX, "leases").map(Some)
@@ -347,17 +318,13 @@ fn ttl(
         (None, false) => Some(None),
         (None, true) => {
             let help = "add the TTL to test, such as `ttl: 5s`; reports show it next to the promise";
-            checker.error(line, "`expire` needs `ttl`", help);
-            None
+            checker.reject(line, "`expire` needs `ttl`", help)
         }
-        (Some(text), false) => {
-            checker.error(
-                text,
-                format!("`{fault}` takes no `ttl`"),
-                "`ttl` belongs to `expire` and `storm: leases`",
-            );
-            None
-        }
+        (Some(text), false) => checker.reject(
+            text,
+            format!("`{fault}` takes no `ttl`"),
+            "`ttl` belongs to `expire` and `storm: leases`",
+        ),
         (Some(text), true) => {
             let ttl = checker.quantity::<Span>(text)?;
             let is_whole = ttl.0.subsec_nanos() == 0 && !ttl.0.is_zero();
@@ -370,8 +337,7 @@ fn ttl(
                         format!("write whole seconds, from 1s to {EXPIRE_TTL_MAX}: servers count in seconds")
                     }
                 };
-                checker.error(text, format!("a TTL of {ttl} is not possible here"), help);
-                return None;
+                return checker.reject(text, format!("a TTL of {ttl} is not possible here"), help);
             }
             Some(Some(ttl))
         }
@@ -387,17 +353,14 @@ fn repetition(checker: &mut ErrorCollector, raw: &RawOptions, step: &Step) -> Op
     match (&raw.times, &raw.every) {
         (Some(text), _) if times > 1 && step.target == Target::Each => {
             let help = "the end of a round is not known in advance; use `vaultquake run --repeat`";
-            checker.error(text, "`each` cannot be repeated", help);
-            None
+            checker.reject(text, "`each` cannot be repeated", help)
         }
         (Some(text), None) if times > 1 => {
-            checker.error(text, "`times` needs `every`", "add the time between them, such as `every: 30s`");
-            None
+            checker.reject(text, "`times` needs `every`", "add the time between them, such as `every: 30s`")
         }
         (_, Some(every)) if times == 1 => {
             let help = "add the number of times, such as `times: 3`, or remove `every`";
-            checker.error(every, "`every` needs `times`", help);
-            None
+            checker.reject(every, "`every` needs `times`", help)
         }
         (_, None) => Some((times, Span::default())),
         (_, Some(text)) => {
@@ -405,8 +368,8 @@ fn repetition(checker: &mut ErrorCollector, raw: &RawOptions, step: &Step) -> Op
             let taken = Span(hold_length(step) + step.jitter.0);
             if every <= taken {
                 let help = format!("one repetition takes up to {taken}; make `every` longer than that");
-                checker.error(text, format!("`{}` starts again before it is healed", step.fault), help);
-                return None;
+                let message = format!("`{}` starts again before it is healed", step.fault);
+                return checker.reject(text, message, help);
             }
             Some((times, every))
         }

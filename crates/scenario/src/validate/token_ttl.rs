@@ -20,8 +20,7 @@ pub(super) fn check(
     if !(workload.is_login() || workload == Workload::DatabaseCreds) || workload.is_user_defined() {
         let help = "it belongs to built-in logins such as `kubernetes.login`, and to `database.creds`; a \
                     `request` sets it in its `setup`";
-        checker.error(text, format!("the workload `{workload}` does not support `token_ttl`"), help);
-        return None;
+        return checker.reject(text, format!("the workload `{workload}` does not support `token_ttl`"), help);
     }
     let ttl = checker.whole_seconds(Some(text), Span::from_secs(1))?;
     if ttl > Some(TOKEN_TTL_MAX) {
