@@ -56,17 +56,10 @@ pub(super) fn strictest_p99_ms(run: &SavedRun) -> f64 {
         _ => None,
     };
     let objectives = &run.info.scenario.blueprint.objectives;
-    objectives
-        .iter()
-        .filter(|objective| {
-            matches!(
-                ObjectiveId::from_name(&objective.id),
-                Some(ObjectiveId::ReadP99 | ObjectiveId::WriteP99)
-            )
-        })
-        .filter_map(|objective| in_ms(&objective.target))
-        .min_by(f64::total_cmp)
-        .unwrap_or(DEFAULT_CONTAMINATION_MS)
+    let ids = [ObjectiveId::ReadP99, ObjectiveId::WriteP99].map(ObjectiveId::name);
+    let of_p99 = objectives.iter().filter(|objective| ids.contains(&objective.id.as_str()));
+    let strictest = of_p99.filter_map(|objective| in_ms(&objective.target)).min_by(f64::total_cmp);
+    strictest.unwrap_or(DEFAULT_CONTAMINATION_MS)
 }
 
 impl super::Facts<'_> {

@@ -1,8 +1,8 @@
 //! How busy the machine was with other processes, and how many cores it had for the nodes.
 
 use super::Facts;
-use vaultquake_model::Event;
 use vaultquake_model::record::SavedRun;
+use vaultquake_model::{CpuSeconds, Event};
 
 /// If other processes used more cores than this on average, they may be the reason for a missed latency. `overload`
 /// decides when the CPU time of the servers counts.
@@ -33,20 +33,26 @@ pub(super) fn shared_cores(run: &SavedRun) -> Option<u32> {
 
 /// The average number of cores that processes other than the servers and the harness used.
 pub(super) fn others_cores(run: &SavedRun, start_ms: f64, end_ms: f64) -> f64 {
-    cores(run, start_ms, end_ms, |other, _| other)
+    cpu_seconds(run, start_ms, end_ms).other / ((end_ms - start_ms) / 1e3)
 }
 
 /// The share of the machine that the hypervisor gave to other guests.
 pub(super) fn stolen_share(run: &SavedRun, start_ms: f64, end_ms: f64) -> f64 {
-    cores(run, start_ms, end_ms, |_, steal| steal) / f64::from(run.info.machine.cores.max(1))
+    let cores = cpu_seconds(run, start_ms, end_ms).steal / ((end_ms - start_ms) / 1e3);
+    cores / f64::from(run.info.machine.cores.max(1))
 }
 
-fn cores(run: &SavedRun, start_ms: f64, end_ms: f64, of: fn(f64, f64) -> f64) -> f64 {
-    let used = run.journal.iter().filter_map(|entry| match entry.event {
-        Event::Cpu { other, steal, .. } if entry.t_ms > start_ms && entry.t_ms <= end_ms => {
-            Some(of(other, steal))
+/// The CPU time in the windows that end within this time.
+pub(crate) fn cpu_seconds(run: &SavedRun, start_ms: f64, end_ms: f64) -> CpuSeconds {
+    let mut sum = CpuSeconds::default();
+    for entry in run.journal.iter().filter(|entry| entry.t_ms > start_ms && entry.t_ms <= end_ms) {
+        if let Event::Cpu { servers, harness, siblings, other, steal, .. } = entry.event {
+            sum.servers += servers;
+            sum.harness += harness;
+            sum.siblings += siblings;
+            sum.other += other;
+            sum.steal += steal;
         }
-        _ => None,
-    });
-    used.sum::<f64>() / ((end_ms - start_ms) / 1e3)
+    }
+    sum
 }

@@ -29,9 +29,7 @@ fn hit_the_active_node(facts: &Facts, fault: &FaultFact) -> bool {
         FaultKind::StepDown => true,
         // Look at the time of the request: a node that stops in good order has handed over before the evidence of the
         // fault is complete.
-        _ => facts.roles.iter().any(|track| {
-            fault.down().contains(&track.node) && track.at(fault.requested_ms) == Some(Role::Active)
-        }),
+        _ => fault.down().iter().any(|node| facts.had_role(node, Role::Active, fault.requested_ms)),
     }
 }
 
@@ -168,16 +166,10 @@ fn lost_ms(facts: &Facts, fault: &FaultFact) -> Option<f64> {
     }
     // A node that steps down loses its role but stays up.
     let gone = if fault.kind.is_one_shot() { &fault.nodes } else { fault.down() };
-    facts
-        .roles
-        .iter()
-        .filter(|track| gone.contains(&track.node))
-        .filter(|track| track.at(fault.requested_ms) == Some(Role::Active))
-        .filter_map(|track| {
-            let later = track.begun_within(fault.requested_ms.next_up(), f64::INFINITY).next();
-            later.map(|segment| segment.start_ms)
-        })
-        .min_by(f64::total_cmp)
+    let leaders = gone.iter().filter(|node| facts.had_role(node, Role::Active, fault.requested_ms));
+    let next_role =
+        |node| facts.track(node)?.begun_within(fault.requested_ms.next_up(), f64::INFINITY).next();
+    leaders.filter_map(next_role).map(|segment| segment.start_ms).min_by(f64::total_cmp)
 }
 
 /// The time between the first acknowledged write and the attempt before it. 0 if there was no such write, because the

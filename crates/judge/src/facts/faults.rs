@@ -110,7 +110,7 @@ impl FaultFact {
             heal_evidence,
             strain: self.strain.as_ref().map(ResourceFault::words),
             network: self.network.as_ref().and_then(NetworkFact::row),
-            links: self.network.as_ref().map(NetworkFact::link_rows).unwrap_or_default(),
+            links: self.network.as_ref().map(|network| network.links.clone()).unwrap_or_default(),
         }
     }
 }

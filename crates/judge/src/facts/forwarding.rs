@@ -30,8 +30,7 @@ impl Facts<'_> {
     }
 
     pub fn has_led(&self, node: &NodeId) -> bool {
-        let track = self.roles.iter().find(|track| &track.node == node);
-        track.is_some_and(|track| track.segments.iter().any(|segment| segment.role == Role::Active))
+        self.track(node).is_some_and(|track| track.seen_as(Role::Active).next().is_some())
     }
 
     /// For each of these standbys: whether it applied what the leader had committed at `at_ms`.

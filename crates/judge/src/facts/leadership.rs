@@ -20,10 +20,9 @@ impl Leadership {
             let others = roles.iter().enumerate().filter(|(other, _)| *other != index);
             let claims = others.flat_map(|(_, other)| other.may_be_active());
             let claims: Spans<(f64, f64)> = claims.map(|claim| (claim.0, claim.1, claim)).collect();
-            let active = track.segments.iter().filter(|segment| segment.role == Role::Active);
-            let led = active.flat_map(|segment| {
-                let rivals = claims.touching(segment.start_ms, segment.last_ms);
-                rivals.fold(vec![(segment.start_ms, segment.last_ms)], |led, &(from_ms, to_ms)| {
+            let led = track.seen_as(Role::Active).flat_map(|(start_ms, last_ms)| {
+                let rivals = claims.touching(start_ms, last_ms);
+                rivals.fold(vec![(start_ms, last_ms)], |led, &(from_ms, to_ms)| {
                     led.into_iter().flat_map(|span| without(span, from_ms, to_ms)).collect()
                 })
             });

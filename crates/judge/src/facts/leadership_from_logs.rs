@@ -60,7 +60,7 @@ pub fn marks(facts: &Facts) -> Vec<LogMark> {
 }
 
 fn is_plausible(facts: &Facts, node: &NodeId, mark: Mark, t_ms: f64) -> bool {
-    let Some(track) = facts.roles.iter().find(|track| track.node == *node) else { return true };
+    let Some(track) = facts.track(node) else { return true };
     let is_active = |role| role == Role::Active;
     let mut changes = track.begun_within(t_ms - ROLE_CHANGES_WITHIN_MS, t_ms + ROLE_CHANGES_WITHIN_MS);
     let needs_to_lead = matches!(mark, Mark::Elected | Mark::TakingOver);

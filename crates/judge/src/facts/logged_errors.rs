@@ -29,10 +29,7 @@ impl Facts<'_> {
         let steps_ms =
             self.faults.iter().flat_map(|fault| [Some(fault.requested_ms), fault.heal_requested_ms]);
         let tracks = self.roles.iter().filter(|track| only.is_none_or(|only| *only == track.node));
-        let led_ms = tracks
-            .flat_map(|track| &track.segments)
-            .filter(|it| it.role == Role::Active)
-            .map(|it| it.last_ms);
+        let led_ms = tracks.flat_map(|track| track.seen_as(Role::Active)).map(|(_, last_ms)| last_ms);
         let since_ms = steps_ms.flatten().chain(led_ms).filter(|t_ms| *t_ms < until_ms).fold(0.0, f64::max);
         let mut counts = BTreeMap::new();
         for (node, log) in self.run.logs.iter().filter(|(node, _)| only.is_none_or(|only| only == node)) {

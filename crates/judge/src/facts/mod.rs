@@ -64,6 +64,7 @@ pub(crate) use by_second::by_second;
 pub(crate) use clocks::with_clock;
 pub(crate) use clocks::{Clocks, Skew};
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
+pub(crate) use cpu_contention::cpu_seconds;
 pub use deliveries::{Deliveries, deliveries};
 pub use faults::FaultFact;
 pub use file_scan::{audit_doubts, not_read, search_doubts};
@@ -97,7 +98,7 @@ use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Route, Workload,
+    Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Role, Route, Workload,
 };
 
 /// A cluster that lost its leader needs about this long to elect another. So a fault can be felt this long after its end.
@@ -203,6 +204,14 @@ impl<'a> Facts<'a> {
 
     pub(crate) fn health_checks(&self, node: &NodeId) -> &[HealthCheck] {
         self.index.health.of_node(node)
+    }
+
+    pub(crate) fn track(&self, node: &NodeId) -> Option<&RoleTrack> {
+        self.roles.iter().find(|track| track.node == *node)
+    }
+
+    pub(crate) fn had_role(&self, node: &NodeId, role: Role, t_ms: f64) -> bool {
+        self.track(node).is_some_and(|track| track.at(t_ms) == Some(role))
     }
 
     /// The requests of the wanted loads. The harness's own failover probe belongs to no load.

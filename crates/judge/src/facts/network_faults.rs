@@ -18,7 +18,7 @@ pub struct NetworkFact {
     way: String,
     effect_ms: f64,
     heal_ms: Option<f64>,
-    links: Vec<LinkRow>,
+    pub(super) links: Vec<LinkRow>,
 }
 
 impl NetworkFact {
@@ -85,10 +85,6 @@ impl NetworkFact {
 
     pub(super) fn is_of_storage(&self) -> bool {
         self.asked.between == Between::Storage
-    }
-
-    pub(super) fn link_rows(&self) -> Vec<LinkRow> {
-        self.links.clone()
     }
 
     /// The times in which `node` was cut off from the majority or its storage. Without a heal they last until `end_ms`.

@@ -67,15 +67,14 @@ pub struct StageFact {
 
 pub(super) fn stages(facts: &Facts) -> Vec<StageFact> {
     let ramp_end_ms = facts.phase(Phase::Steady).map_or(facts.end_ms, |span| span.end_ms);
-    let (run, mut stages) = (facts.run, Vec::new());
+    let mut stages = Vec::new();
     for index in 0..facts.loads.len() {
         // Start and rate. The end of the ramp is a start without a rate.
-        let mut bounds: Vec<(f64, Option<f64>)> = run
-            .journal
-            .iter()
-            .filter_map(|entry| match entry.event {
-                Event::Stage { load, rate } if usize::from(load) == index => Some((entry.t_ms, Some(rate))),
-                Event::RampEnded { load, .. } if usize::from(load) == index => Some((entry.t_ms, None)),
+        let mut bounds: Vec<(f64, Option<f64>)> = facts
+            .events()
+            .filter_map(|(t_ms, event)| match *event {
+                Event::Stage { load, rate } if usize::from(load) == index => Some((t_ms, Some(rate))),
+                Event::RampEnded { load, .. } if usize::from(load) == index => Some((t_ms, None)),
                 _ => None,
             })
             .collect();

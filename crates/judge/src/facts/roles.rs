@@ -28,6 +28,12 @@ impl RoleTrack {
         after.checked_sub(1).map(|i| self.segments[i].role)
     }
 
+    /// The first and the last poll of each time in which the node had this role.
+    pub(crate) fn seen_as(&self, role: Role) -> impl Iterator<Item = (f64, f64)> {
+        let segments = self.segments.iter().filter(move |segment| segment.role == role);
+        segments.map(|segment| (segment.start_ms, segment.last_ms))
+    }
+
     /// The segments that begin in `[from_ms, until_ms)`.
     pub(crate) fn begun_within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = &RoleSegment> {
         let later = &self.segments[self.segments.partition_point(|segment| segment.start_ms < from_ms)..];

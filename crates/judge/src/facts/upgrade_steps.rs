@@ -63,7 +63,7 @@ impl Facts<'_> {
         UpgradeStep {
             fault: fault.id.clone(),
             node: node.clone(),
-            led: self.role_at(node, fault.requested_ms) == Some(Role::Active),
+            led: self.had_role(node, Role::Active, fault.requested_ms),
             from: from.clone(),
             to: self.reported_version(node, fault.requested_ms),
             back_ms: fault.over_ms().map(|over_ms| over_ms - fault.requested_ms),
@@ -73,10 +73,6 @@ impl Facts<'_> {
             unserved: errors(self.sent_within(fault.requested_ms, until_ms)),
             rest: rest.map(|rest| self.rest_row(rest)),
         }
-    }
-
-    fn role_at(&self, node: &NodeId, t_ms: f64) -> Option<Role> {
-        self.roles.iter().find(|track| &track.node == node)?.at(t_ms)
     }
 
     /// The first version that the node reported after `from_ms`.

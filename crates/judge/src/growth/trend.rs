@@ -95,33 +95,23 @@ impl Judge<'_> {
         if let Some(longest) = young.last() {
             let ran_ms = shape.until_ms - self.samples.load_from_ms;
             let [surely, maybe] = [0, 1].map(|bound| time_to_fill(&young, bound, ran_ms, room));
-            return match (surely, maybe) {
+            let (trend, left_ms, proviso) = match (surely, maybe) {
                 (Some(left_ms), _) if shape.kind == Kind::Steady => {
-                    let reaches = self.reaches(&limit_words, &shape, left_ms);
-                    judged(
-                        Trend::Leak,
-                        format!("{grows} and reaches {reaches}, before the leases expire"),
-                        Some(left_ms),
-                    )
+                    (Trend::Leak, left_ms, "before the leases expire")
                 }
-                (_, Some(left_ms)) => {
-                    let reaches = self.reaches(&limit_words, &shape, left_ms);
-                    let note = format!("{grows} and reaches {reaches}, unless the leases expire earlier");
-                    judged(Trend::Undecided, note, Some(left_ms))
-                }
+                (_, Some(left_ms)) => (Trend::Undecided, left_ms, "unless the leases expire earlier"),
                 (_, None) => {
                     let ttl = if longest.ttl_ms[1] > HORIZON_MS {
                         "more than 30 days".to_owned()
                     } else {
                         format!("up to {}", span(longest.ttl_ms[1]))
                     };
-                    judged(
-                        Trend::FromLoad,
-                        format!("{grows} until the first leases expire; their TTL is {ttl}"),
-                        None,
-                    )
+                    let note = format!("{grows} until the first leases expire; their TTL is {ttl}");
+                    return judged(Trend::FromLoad, note, None);
                 }
             };
+            let reaches = self.reaches(&limit_words, &shape, left_ms);
+            return judged(trend, format!("{grows} and reaches {reaches}, {proviso}"), Some(left_ms));
         }
         if left_min_ms > HORIZON_MS {
             return judged(

@@ -5,6 +5,7 @@
 const KEPT: usize = 10_000;
 
 /// The items with the lowest `K`, and the number of the others.
+#[derive(Clone)]
 pub struct First<K, T> {
     limit: usize,
     items: Vec<(K, T)>,
@@ -47,11 +48,5 @@ impl<K: Ord, T> First<K, T> {
     pub fn finish(mut self) -> (Vec<(K, T)>, u64) {
         self.cut();
         (self.items, self.omitted)
-    }
-}
-
-impl<K: Clone, T: Clone> Clone for First<K, T> {
-    fn clone(&self) -> Self {
-        Self { items: self.items.clone(), ..*self }
     }
 }

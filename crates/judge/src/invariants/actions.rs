@@ -6,9 +6,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use vaultquake_model::{
-    Action, ActionEnded, ActionKind, Entry, Event, Target, Verdict, ViolationCode as Code,
-};
+use vaultquake_model::{Action, ActionEnded, ActionKind, Entry, Event, Target, ViolationCode as Code};
 
 /// The effects of a fault can show this long after its heal.
 const FELT_FOR_MS: f64 = 5_000.0;
@@ -19,7 +17,7 @@ pub fn check(facts: &Facts) -> Checked {
     for (number, action) in (1..).zip(actions) {
         let id = format!("a{number}");
         let what = format!("{id} ({})", action.words());
-        let Some((entry, ended)) = ended(facts, &id) else {
+        let Some((entry, ended)) = action_end(facts, &id) else {
             doubts.push(format!("{what} was not done, or did not end before the run was over"));
             continue;
         };
@@ -48,8 +46,7 @@ pub fn check(facts: &Facts) -> Checked {
             None => violations.push(violation(code, summary, vec![line(entry)])),
         }
     }
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked, coverage, note: sentences(doubts), violations }
+    Checked::new(checked, doubts, violations)
 }
 
 /// The server reported success, and ended its response too early. No fault excuses that.
@@ -68,7 +65,7 @@ fn seal_fault(facts: &Facts, from_ms: f64, until_ms: f64) -> String {
     })
 }
 
-fn ended<'f>(facts: &Facts<'f>, id: &str) -> Option<(&'f Entry, &'f ActionEnded)> {
+pub(crate) fn action_end<'f>(facts: &Facts<'f>, id: &str) -> Option<(&'f Entry, &'f ActionEnded)> {
     facts.run.journal.iter().find_map(|entry| match &entry.event {
         Event::ActionEnded(ended) if ended.action == id => Some((entry, &**ended)),
         _ => None,
@@ -123,7 +120,7 @@ mod tests {
     use crate::invariants::testing::verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Actor, FaultKind, NodeSelector, Span};
+    use vaultquake_model::{Actor, FaultKind, NodeSelector, Span, Verdict};
 
     fn read(status: Option<u16>) -> Action {
         let (deed, node) = (ActionKind::Read { path: "old/a".into() }, NodeSelector::Leader);

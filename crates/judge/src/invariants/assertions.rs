@@ -3,12 +3,10 @@
 //! The nodes were queried until they responded as expected or the time was over, so the last response counts. A node that
 //! did not respond at all is silent, not wrong.
 
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line, violation};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
-use vaultquake_model::{
-    Assertion, Entry, Event, NodeAnswered, NodeId, NodeSelector, Verdict, ViolationCode as Code,
-};
+use vaultquake_model::{Assertion, Entry, Event, NodeAnswered, NodeId, NodeSelector, ViolationCode as Code};
 
 type Responses<'f> = BTreeMap<&'f NodeId, (&'f Entry, &'f NodeAnswered)>;
 
@@ -57,8 +55,7 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
             violations.push(violation(Code::ExpectationNoLongerMet, summary, vec![line(entry)]));
         }
     }
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked: (first.len() + last.len()) as u64, coverage, note: sentences(doubts), violations }
+    Checked::new((first.len() + last.len()) as u64, doubts, violations)
 }
 
 /// The last response of each node, after the timeline or at the end of the run.
@@ -77,7 +74,7 @@ mod tests {
     use super::*;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Actor, FieldCondition, SeenField, Span};
+    use vaultquake_model::{Actor, FieldCondition, SeenField, Span, Verdict};
 
     fn expected() -> Assertion {
         Assertion {

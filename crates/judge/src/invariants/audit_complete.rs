@@ -7,7 +7,7 @@
 //!
 //! What a power loss took is one violation with a code of its own, so that accepting it excuses no other missing entry.
 
-use super::{Checked, line, listed, not_listed, sentences, through, violation};
+use super::{Checked, line, listed, not_listed, sentences, through, violation, when};
 use crate::facts::{Facts, FaultFact, audit_doubts, seconds};
 use std::collections::BTreeMap;
 use vaultquake_model::{
@@ -25,8 +25,7 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let Some(read) = facts.audit_read() else {
-        let note = "the audit files were not read".to_owned();
-        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };
+        return Checked::undecided("the audit files were not read");
     };
     let mut doubts = audit_doubts(facts, read);
     let checked = read.acknowledged.saturating_sub(read.unjoinable);
@@ -102,8 +101,7 @@ fn missing(facts: &Facts, read: &AuditRead) -> (Vec<Violation>, usize) {
 /// Whether the request came shortly before this power loss, to one of its nodes or while one of them led.
 fn may_have_taken(facts: &Facts, fault: &FaultFact, op: &Operation) -> bool {
     let led = |node: &NodeId| {
-        let mut times =
-            facts.roles.iter().filter(|track| track.node == *node).flat_map(|track| track.may_be_active());
+        let mut times = facts.track(node).into_iter().flat_map(|track| track.may_be_active());
         times.any(|(from_ms, to_ms)| from_ms <= op.done_ms() && op.sent_ms() <= to_ms)
     };
     fault.kind == FaultKind::PowerLoss
@@ -151,10 +149,8 @@ fn broken(read: &AuditRead) -> String {
 fn lacking(read: &AuditRead) -> String {
     let fields = read.lacking.iter().map(|lacking| format!("{} in {}", lacking.field, lacking.entries));
     let fields: Vec<String> = fields.collect();
-    match fields.is_empty() {
-        true => String::new(),
-        false => format!("of {} entries some lack {}", read.entries_of_tenants, fields.join(", ")),
-    }
+    let note = format!("of {} entries some lack {}", read.entries_of_tenants, fields.join(", "));
+    when(!fields.is_empty(), note)
 }
 
 #[cfg(test)]

@@ -4,11 +4,11 @@
 //! of a refused check-and-set must never be read. With an unknown outcome it may be. The check says little unless
 //! several check-and-sets compete, so the note says how often they did.
 
-use super::{Checked, line, listed, sentences, through, violation};
+use super::{Checked, line, listed, through, violation, when};
 use crate::facts::{Facts, KeyOp};
 use crate::history::{Chunk, First, KeyHistory};
 use foldhash::{HashMap, HashSet};
-use vaultquake_model::{ErrorKind, Outcome, Verdict, Violation, ViolationCode as Code, Workload};
+use vaultquake_model::{ErrorKind, Outcome, Violation, ViolationCode as Code, Workload};
 
 pub fn has_data(facts: &Facts) -> bool {
     // The first one almost always has a version.
@@ -147,25 +147,20 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
     let violations = listed(wrong, |at, wrong| describe(facts, at, wrong));
     let first_retry = repeated.iter().min_by_key(|(_, op)| op.at);
     let effect = "it was stored, and then rejected";
-    let note = sentences([
+    let doubts = [
         first_retry.map_or_else(String::new, |(key, op)| facts.describe_retry(*key, op, effect)),
-        if acknowledged == 0 { "no check-and-set was acknowledged".into() } else { String::new() },
-        if contended == 0 {
-            "no two check-and-sets expected the same version, so none competed".into()
-        } else {
-            format!("{contended} versions had more than one check-and-set")
-        },
-    ]);
-    let is_decided = acknowledged > 0 && contended > 0 && repeated.is_empty();
-    let coverage = if is_decided { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked: acknowledged, coverage, note, violations }
+        when(acknowledged == 0, "no check-and-set was acknowledged"),
+        when(contended == 0, "no two check-and-sets expected the same version, so none competed"),
+    ];
+    let extent = when(contended > 0, format!("{contended} versions had more than one check-and-set"));
+    Checked::new(acknowledged, doubts, violations).noted([extent])
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::invariants::testing::*;
-    use vaultquake_model::Operation;
+    use vaultquake_model::{Operation, Verdict};
 
     fn verdict(operations: Vec<Operation>) -> (Verdict, Checked) {
         let run = run_of(operations);

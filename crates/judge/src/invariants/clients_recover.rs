@@ -32,29 +32,17 @@ pub fn check(facts: &Facts) -> Checked {
     match (has_running_clients(facts), has_disturbed_programs(facts)) {
         (false, _) => check_programs(facts),
         (true, false) => running_clients::check(facts),
-        (true, true) => {
-            let (running, called) = (running_clients::check(facts), check_programs(facts));
-            Checked {
-                checked: running.checked + called.checked,
-                coverage: running.coverage.max(called.coverage),
-                note: sentences([running.note, called.note]),
-                violations: [running.violations, called.violations].concat(),
-            }
-        }
+        (true, true) => running_clients::check(facts).merge(check_programs(facts)),
     }
 }
 
 fn check_programs(facts: &Facts) -> Checked {
-    let nothing = |note: &str| Checked {
-        checked: 0,
-        coverage: Verdict::Inconclusive,
-        note: note.to_owned(),
-        violations: Vec::new(),
-    };
     let Some(first_fault_ms) = facts.first_fault_ms() else {
-        return nothing("no node was disturbed");
+        return Checked::undecided("no node was disturbed");
     };
-    let Some(over_ms) = held_from_ms(facts) else { return nothing("no request was sent after the faults") };
+    let Some(over_ms) = held_from_ms(facts) else {
+        return Checked::undecided("no request was sent after the faults");
+    };
     let (mut checked, mut notes, mut violations) = (0, Vec::new(), Vec::new());
     let mut coverage = Verdict::Pass;
     for load in programs(facts) {
@@ -88,7 +76,7 @@ fn check_programs(facts: &Facts) -> Checked {
         }
     }
     if checked == 0 && notes.is_empty() {
-        return nothing("no program was run");
+        return Checked::undecided("no program was run");
     }
     Checked { checked, coverage, note: sentences(notes), violations }
 }

@@ -9,12 +9,12 @@
 
 use super::no_ack_window::{self, Labels, Sent, Silenced};
 use super::unserved_requests::Service;
-use super::{Checked, line_at, sentences, violation};
+use super::{Checked, line_at, violation};
 use crate::facts::{Facts, FaultFact};
 use crate::history::Request;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    Connections, ErrorKind, FaultKind, NodeId, Verdict, Violation, ViolationCode as Code, Workload,
+    Connections, ErrorKind, FaultKind, NodeId, Violation, ViolationCode as Code, Workload,
 };
 
 const WORDS: Labels = Labels {
@@ -50,11 +50,7 @@ pub fn check(facts: &Facts) -> Checked {
         }
         thin.extend(not_served_again(facts, fault));
     }
-    if !thin.is_empty() {
-        found.coverage = Verdict::Inconclusive;
-        found.note = sentences([found.note].into_iter().chain(thin));
-    }
-    found
+    found.merge(Checked::new(0, thin, Vec::new()))
 }
 
 fn until_ms(facts: &Facts, fault: &FaultFact) -> f64 {
@@ -153,7 +149,7 @@ mod tests {
     use crate::invariants::testing::verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Event, Operation, Outcome};
+    use vaultquake_model::{Event, Operation, Outcome, Verdict};
 
     /// n2 has an expired certificate from 12 s to 22 s. Reads use new connections, and writes go through n1 over an
     /// open one.

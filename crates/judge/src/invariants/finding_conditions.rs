@@ -65,10 +65,8 @@ impl Occasion {
 
     /// Whether the node had this role at the start or at the end of the event.
     fn was(&self, facts: &Facts, role: Role) -> bool {
-        let track = facts.roles.iter().find(|track| Some(&track.node) == self.node.as_ref());
-        track.is_some_and(|track| {
-            [self.from_ms, self.to_ms].into_iter().any(|t_ms| track.at(t_ms) == Some(role))
-        })
+        let Some(node) = &self.node else { return false };
+        facts.had_role(node, role, self.from_ms) || facts.had_role(node, role, self.to_ms)
     }
 }
 

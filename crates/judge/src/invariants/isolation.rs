@@ -7,7 +7,7 @@
 //! A tenant must not get 403 for its own secrets if the blueprint allows the request. A request counts as allowed if
 //! it succeeded once in the run, or if no application works without it.
 
-use super::{Checked, line_at, listed, sentences, violation};
+use super::{Checked, line_at, listed, sentences, violation, when};
 use crate::facts::{Facts, FaultFact};
 use crate::history::First;
 use std::borrow::Cow;
@@ -68,13 +68,9 @@ pub fn check(facts: &Facts) -> Checked {
     let is_enough = silent.is_empty() && !shares.is_empty() && shares.iter().all(Share::is_enough);
     let never_own = granted.is_empty();
     let note = sentences([
-        if silent.is_empty() {
-            String::new()
-        } else {
-            format!("no probe got a clear response from {}", silent.join(", "))
-        },
+        when(!silent.is_empty(), format!("no probe got a clear response from {}", silent.join(", "))),
         shares.iter().map(Share::words).collect::<Vec<_>>().join(", "),
-        if never_own { "no tenant could ever access its own secrets".into() } else { String::new() },
+        when(never_own, "no tenant could ever access its own secrets"),
     ]);
     Checked {
         checked,

@@ -57,6 +57,7 @@ mod token_expiry;
 mod transit_decrypts;
 mod unserved_requests;
 
+pub(crate) use actions::action_end;
 pub use known_findings::{KnownFindings, judged};
 pub(crate) use lease_expiry::overstays_ms;
 pub(crate) use of_secrets::check_together;
@@ -83,6 +84,31 @@ pub struct Checked {
     pub coverage: Verdict,
     pub note: String,
     pub violations: Vec<Violation>,
+}
+
+impl Checked {
+    /// Any doubt makes it inconclusive. An empty text is no doubt.
+    fn new(checked: u64, doubts: impl IntoIterator<Item = String>, violations: Vec<Violation>) -> Self {
+        let note = sentences(doubts);
+        let coverage = if note.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+        Self { checked, coverage, note, violations }
+    }
+
+    fn undecided(why: impl Into<String>) -> Self {
+        Self { checked: 0, coverage: Verdict::Inconclusive, note: why.into(), violations: Vec::new() }
+    }
+
+    /// Adds remarks that do not change the verdict.
+    fn noted(self, remarks: impl IntoIterator<Item = String>) -> Self {
+        Self { note: sentences([self.note].into_iter().chain(remarks)), ..self }
+    }
+
+    fn merge(mut self, other: Self) -> Self {
+        self.checked += other.checked;
+        self.coverage = self.coverage.max(other.coverage);
+        self.violations.extend(other.violations);
+        self.noted([other.note])
+    }
 }
 
 pub struct Checker {
@@ -244,6 +270,11 @@ fn why_incomplete(facts: &Facts) -> Option<&'static str> {
 }
 
 /// Joins the sentences of a note and leaves out empty ones.
-fn sentences(parts: impl IntoIterator<Item = String>) -> String {
+pub(crate) fn sentences(parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
+}
+
+/// The text, or an empty one, which [`sentences`] leaves out.
+fn when(condition: bool, text: impl Into<String>) -> String {
+    if condition { text.into() } else { String::new() }
 }

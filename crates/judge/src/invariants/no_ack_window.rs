@@ -3,13 +3,11 @@
 //! A request proves a violation if it was sent to the node after that time had begun and acknowledged before it
 //! ended. Requests that were under way at either end prove nothing.
 
-use super::{Checked, line_at, listed, sentences, violation};
+use super::{Checked, line_at, listed, sentences, violation, when};
 use crate::facts::Facts;
 use crate::history::{First, Request, Requests, Shape};
 use std::collections::BTreeSet;
-use vaultquake_model::{
-    Connections, CutOff, ErrorKind, Load, NodeId, Verdict, ViolationCode as Code, Workload,
-};
+use vaultquake_model::{Connections, CutOff, ErrorKind, Load, NodeId, ViolationCode as Code, Workload};
 
 /// Fewer attempts do not show that a node acknowledges nothing.
 pub const ATTEMPTS_MIN: u64 = 10;
@@ -117,12 +115,6 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
         sentences(untried.map(|node| {
             format!("no request was sent to {node}, {}; add a load with `route: any`", words.whom)
         }));
-    let is_covered = attempts >= ATTEMPTS_MIN && untried.is_empty();
-    let note = sentences([
-        untried,
-        if silenced.is_empty() { words.nobody.to_owned() } else { String::new() },
-        if !silenced.is_empty() && attempts < ATTEMPTS_MIN { few() } else { String::new() },
-    ]);
-    let coverage = if is_covered { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked: attempts, coverage, note, violations }
+    let too_few = if silenced.is_empty() { words.nobody.to_owned() } else { few() };
+    Checked::new(attempts, [untried, when(attempts < ATTEMPTS_MIN, too_few)], violations)
 }

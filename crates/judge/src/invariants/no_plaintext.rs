@@ -4,9 +4,9 @@
 //! all usual encodings. It also searches for words that must be there. If it does not find them in a kind of file,
 //! that kind was not really searched.
 
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line, violation};
 use crate::facts::Facts;
-use vaultquake_model::{PlaceKind, PlaintextHit, Verdict, ViolationCode as Code};
+use vaultquake_model::{PlaceKind, PlaintextHit, ViolationCode as Code};
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.plaintext_search().is_some()
@@ -14,13 +14,11 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let Some(search) = facts.plaintext_search() else {
-        let note = "nothing was searched".to_owned();
-        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };
+        return Checked::undecided("nothing was searched");
     };
     let doubts = facts.doubts_of(search);
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     // A secret in Vaultquake's own files is not the server's failure. It ends the run with an error of the harness.
-    let of_servers: Vec<_> = search.hits.iter().filter(|hit| hit.kind != PlaceKind::RunFolder).collect();
+    let of_servers = search.hits.iter().filter(|hit| hit.kind != PlaceKind::RunFolder);
     let files: u64 = search.places.iter().map(|place| place.files).sum();
     let bytes: u64 = search.places.iter().map(|place| place.bytes).sum();
     let extent = format!(
@@ -32,12 +30,8 @@ pub fn check(facts: &Facts) -> Checked {
     let listed: u64 = search.hits.iter().map(|hit| hit.times).sum();
     let more = search.hits_total.saturating_sub(listed);
     let more = if more > 0 { format!("{more} more were found") } else { String::new() };
-    let note = sentences(doubts.into_iter().chain([more, extent]));
-    let violations = of_servers
-        .into_iter()
-        .map(|hit| violation(Code::PlaintextFound, describe(hit), vec![line(hit)]))
-        .collect();
-    Checked { checked: files, coverage, note, violations }
+    let violations = of_servers.map(|hit| violation(Code::PlaintextFound, describe(hit), vec![line(hit)]));
+    Checked::new(files, doubts, violations.collect()).noted([more, extent])
 }
 
 fn describe(hit: &PlaintextHit) -> String {
@@ -54,7 +48,7 @@ mod tests {
     use crate::invariants::testing::verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Event, PlaintextSearch, SearchedPlace, Unread};
+    use vaultquake_model::{Event, PlaintextSearch, SearchedPlace, Unread, Verdict};
 
     fn searched() -> PlaintextSearch {
         let place = |kind: PlaceKind| SearchedPlace {

@@ -8,12 +8,12 @@
 //! Standbys of Vault's community edition forward every request to the leader, so their responses always agree. For them
 //! the applied Raft index is compared: it must reach the index that the leader had committed.
 
-use super::{Checked, line, line_at, sentences, violation};
+use super::{Checked, line, line_at, violation};
 use crate::facts::{AppliedIndex, Facts, KeyOp};
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    COMPARED_PATHS_MAX, ComparisonDetails, Event, LateAgreement, NodeDifference, Role, ShortList, Verdict,
-    Violation, ViolationCode as Code,
+    COMPARED_PATHS_MAX, ComparisonDetails, Event, LateAgreement, NodeDifference, Role, ShortList, Violation,
+    ViolationCode as Code,
 };
 
 /// With fewer responses, most of the server's paths were not read.
@@ -35,8 +35,7 @@ pub fn check(facts: &Facts) -> Checked {
     let Some((t_ms, Event::NodesCompared { compared, settled_late, differences, details, .. })) =
         comparison(facts)
     else {
-        let note = "the nodes were not compared".to_owned();
-        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };
+        return Checked::undecided("the nodes were not compared");
     };
     let ComparisonDetails { absent, late, short_lists } = details;
     // A node that does not respond is silent, not different.
@@ -68,11 +67,10 @@ pub fn check(facts: &Facts) -> Checked {
     if !forwarded.is_empty() && (followed.is_empty() || followed.iter().any(|one| one.applied.is_none())) {
         doubts.push("not every follower reported its applied Raft index".to_owned());
     }
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     let sampled = (*compared >= COMPARED_PATHS_MAX)
         .then(|| format!("a sample: at most {COMPARED_PATHS_MAX} paths are compared"));
-    let note = sentences(doubts.into_iter().chain(sampled).chain([settled(*settled_late, late), forwarded]));
-    Checked { checked: (*compared).into(), coverage, note, violations }
+    let notes = sampled.into_iter().chain([settled(*settled_late, late), forwarded]);
+    Checked::new((*compared).into(), doubts, violations).noted(notes)
 }
 
 const FORWARDED: &str = "followers forwarded every request to the leader, so their data could not be \
@@ -120,11 +118,8 @@ fn settled(settled_late: u32, late: &[LateAgreement]) -> String {
 
 fn late_difference(facts: &Facts, t_ms: f64, late: &LateAgreement) -> Option<Violation> {
     let led = late.behind.iter().find(|node| {
-        let track = facts.roles.iter().find(|track| track.node == **node);
         // It must have led all the time. A new leader may still have been a standby when it was queried.
-        track.is_some_and(|track| {
-            [t_ms - late.at_most_ms, t_ms].iter().all(|t_ms| track.at(*t_ms) == Some(Role::Active))
-        })
+        [t_ms - late.at_most_ms, t_ms].iter().all(|t_ms| facts.had_role(node, Role::Active, *t_ms))
     });
     let (about, seconds) = (about(&late.first), late.at_least_ms / 1e3);
     let (code, summary) = match led {
@@ -166,7 +161,7 @@ mod tests {
     use crate::invariants::testing::verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Entry, NodeAnswer, Unread};
+    use vaultquake_model::{Entry, NodeAnswer, Unread, Verdict};
 
     fn difference(statuses: &[u16; 2]) -> NodeDifference {
         let response = |(number, status): (usize, &u16)| NodeAnswer {

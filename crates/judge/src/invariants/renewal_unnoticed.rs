@@ -5,10 +5,10 @@
 //! connections and over new ones.
 
 use super::no_ack_window::Sent;
-use super::{Checked, line_at, sentences, violation};
+use super::{Checked, line_at, violation};
 use crate::facts::Facts;
 use crate::history::Request;
-use vaultquake_model::{Connections, FaultKind, Verdict, ViolationCode as Code};
+use vaultquake_model::{Connections, FaultKind, ViolationCode as Code};
 
 /// Failures up to this long after the signal are attributed to the renewal.
 const AFTERWARDS_MS: f64 = 2_000.0;
@@ -53,16 +53,15 @@ pub fn check(facts: &Facts) -> Checked {
     if !has_data(facts) {
         thin.push("no certificate was renewed".to_owned());
     }
-    let coverage = if thin.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked, coverage, note: sentences(thin), violations }
+    Checked::new(checked, thin, violations)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
-    use vaultquake_model::Operation;
     use vaultquake_model::testing::*;
+    use vaultquake_model::{Operation, Verdict};
 
     /// n2 gets another certificate at 12 s.
     fn renewed(response: impl Fn(f64, &str) -> Response) -> RunBuilder {

@@ -4,12 +4,12 @@
 //! node that is down for good is compared if that is possible.
 
 use super::damage::{damaged_by, records};
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line, violation};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    DamageEvent, EntryDifference, Event, Repair, Replica, ReplicaComparison, ReplicaState, Verdict,
-    Violation, ViolationCode as Code,
+    DamageEvent, EntryDifference, Event, Repair, Replica, ReplicaComparison, ReplicaState, Violation,
+    ViolationCode as Code,
 };
 
 fn comparisons<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f ReplicaComparison> {
@@ -87,8 +87,7 @@ pub fn check(facts: &Facts) -> Checked {
             violations.extract_if(.., |it| it.code.as_deref() == Some(Code::ReplicaKeepsDamage.name()));
         doubts.extend(ours.map(|it| format!("the repair was not finished, and {}", it.summary)));
     }
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked, coverage, note: sentences(doubts.into_iter().chain(notes)), violations }
+    Checked::new(checked, doubts, violations).noted(notes)
 }
 
 /// Names the odd nodes: those with a bit that a fault has flipped, or else those that differ from the majority.
@@ -134,7 +133,7 @@ mod tests {
     use crate::verdict::judge;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Corruption, DamageRecord, StoredValue};
+    use vaultquake_model::{Corruption, DamageRecord, StoredValue, Verdict};
 
     const CURRENT: ReplicaState = ReplicaState::Compared { applied_index: 9, skipped: 0 };
 

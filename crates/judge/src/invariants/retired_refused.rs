@@ -4,7 +4,7 @@
 use super::{Checked, line, violation};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
-use vaultquake_model::{Event, FaultKind, NodeId, Verdict, ViolationCode as Code};
+use vaultquake_model::{Event, FaultKind, NodeId, ViolationCode as Code};
 
 /// The names that the journal uses for what a fault replaces.
 const REPLACED: [(FaultKind, &str); 2] =
@@ -37,23 +37,22 @@ pub fn check(facts: &Facts) -> Checked {
         .map(|(_, what)| *what)
         .filter(|what| !refused.contains(what))
         .collect();
-    let (coverage, note) = match (untried.first(), checked) {
-        (Some(what), _) => (Verdict::Inconclusive, format!("no node was seen to reject the replaced {what}")),
-        (None, 0) => (Verdict::Inconclusive, "nothing was replaced".to_owned()),
-        (None, _) => match is_clear.into_iter().find(|(_, is_clear)| !is_clear) {
-            Some(((what, node), _)) => {
-                (Verdict::Inconclusive, format!("{node} gave no clear response about the replaced {what}"))
-            }
-            None => (Verdict::Pass, String::new()),
-        },
+    let unclear = is_clear.into_iter().find(|(_, is_clear)| !is_clear).map(|(tried, _)| tried);
+    let doubt = match untried.first() {
+        Some(what) => Some(format!("no node was seen to reject the replaced {what}")),
+        None if checked == 0 => Some("nothing was replaced".to_owned()),
+        None => {
+            unclear.map(|(what, node)| format!("{node} gave no clear response about the replaced {what}"))
+        }
     };
-    Checked { checked, coverage, note, violations }
+    Checked::new(checked, doubt, violations)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
+    use vaultquake_model::Verdict;
     use vaultquake_model::testing::*;
 
     fn tried(what: &str, accepted: Option<bool>) -> Event {

@@ -23,8 +23,7 @@ pub fn has_data(facts: &Facts) -> bool {
 
 fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
     let of = facts.roles.iter().map(|track| {
-        let sealed = track.segments.iter().filter(|segment| segment.role == Role::Sealed);
-        let times = sealed.map(|segment| (segment.start_ms, segment.last_ms)).collect();
+        let times = track.seen_as(Role::Sealed).collect();
         Silenced { node: &track.node, because: "it had been seen sealed".to_owned(), times }
     });
     of.filter(|silenced| !silenced.times.is_empty()).collect()

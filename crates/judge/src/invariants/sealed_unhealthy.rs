@@ -4,7 +4,7 @@
 //! node counts as sealed from the first to the last poll that saw it sealed. Checks that were under way at either end
 //! prove nothing.
 
-use super::{Checked, line, violation};
+use super::{Checked, line, violation, when};
 use crate::facts::{Facts, HealthCheck, RoleTrack, Spans};
 use vaultquake_model::{Role, Verdict, ViolationCode as Code};
 
@@ -32,17 +32,14 @@ pub fn check(facts: &Facts) -> Checked {
             }
         }
     }
-    if checked >= RESPONSES_MIN {
-        return Checked { checked, coverage: Verdict::Pass, note: String::new(), violations };
-    }
-    let note = format!("sealed nodes responded to only {checked} health checks; {RESPONSES_MIN} are needed");
-    Checked { checked, coverage: Verdict::Inconclusive, note, violations }
+    let few = format!("sealed nodes responded to only {checked} health checks; {RESPONSES_MIN} are needed");
+    Checked::new(checked, [when(checked < RESPONSES_MIN, few)], violations)
 }
 
 /// A node's checks are sent one after the other, so each was certainly sent after the one before was recorded.
 fn responses_while_sealed(facts: &Facts, track: &RoleTrack) -> Vec<HealthCheck> {
-    let sealed = track.segments.iter().filter(|segment| segment.role == Role::Sealed);
-    let sealed: Spans<()> = sealed.map(|segment| (segment.start_ms, segment.last_ms, ())).collect();
+    let sealed: Spans<()> =
+        track.seen_as(Role::Sealed).map(|(from_ms, to_ms)| (from_ms, to_ms, ())).collect();
     // A time that begins before the first check and ends after the second.
     let was_sealed = |pair: &[HealthCheck]| sealed.touching(pair[1].t_ms, pair[0].t_ms).next().is_some();
     let pairs = facts.health_checks(&track.node).windows(2);

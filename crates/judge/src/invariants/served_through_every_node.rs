@@ -4,12 +4,12 @@
 //! forwards to it. Standbys still serve what they can serve alone, but forwarded requests fail. So each kind of
 //! request is counted separately, on each node, in each pause between the steps.
 
+use super::Checked;
 use super::no_ack_window::Sent;
 use super::unserved_requests::Service;
-use super::{Checked, sentences};
 use crate::facts::{Facts, QuietPeriod};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{FaultKind, NodeId, Verdict, ViolationCode as Code, Workload};
+use vaultquake_model::{FaultKind, NodeId, ViolationCode as Code, Workload};
 
 /// Fewer requests of one kind say nothing about a node.
 const ASKED_MIN: usize = 3;
@@ -54,10 +54,9 @@ pub fn check(facts: &Facts) -> Checked {
         let missed = steps.len() + 1 - required;
         thin.push(format!("{missed} times the cluster had not recovered before the next step"));
     }
-    let coverage = if thin.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     let rare =
         rare.into_iter().map(|kind| format!("{kind} was too rare to be judged on every node in every pause"));
-    Checked { checked, coverage, note: sentences(thin.into_iter().chain(rare)), violations }
+    Checked::new(checked, thin, violations).noted(rare)
 }
 
 /// The kinds of requests of which a quota admitted too few to a node.
@@ -96,6 +95,7 @@ fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
+    use vaultquake_model::Verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
 

@@ -6,12 +6,12 @@
 //! these is a violation. A programming error is one even then. On a file that a fault has truncated, a server may end in any way.
 
 use super::damage::damaged_by;
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line, violation};
 use crate::facts::logged_errors::{NOT_SERVING, RepeatedError, TAKEOVER_FAILED};
 use crate::facts::{Facts, FaultFact, not_read};
 use vaultquake_model::{
     DefectKind, Disk, Entry, Event, FaultKind, LogsRead, NodeEnded, NodeId, RecoveryFailure, ResourceFault,
-    Role, ServerDefect, Target, Verdict, Violation, ViolationCode as Code, exit_reason,
+    Role, ServerDefect, Target, Violation, ViolationCode as Code, exit_reason,
 };
 
 /// A change of role longer ago than this has nothing to do with the end of the server.
@@ -121,12 +121,7 @@ pub fn check(facts: &Facts) -> Checked {
         None => doubts.push("the servers' logs were not searched".to_owned()),
         Some(read) => doubts.extend(not_read(&read.unread)),
     }
-    Checked {
-        checked: read.map_or(0, |read| read.nodes.len() as u64),
-        coverage: if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive },
-        note: sentences(doubts.into_iter().chain(notes)),
-        violations,
-    }
+    Checked::new(read.map_or(0, |read| read.nodes.len() as u64), doubts, violations).noted(notes)
 }
 
 /// When the line before the defect can have been written, on the run's clock.
@@ -191,7 +186,7 @@ fn describe_end(facts: &Facts, end: End, defects: &mut Vec<JournalEvent<ServerDe
 
 /// For example ` 60 ms after it became a follower`, if the change was recent.
 fn changed_before(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
-    let track = facts.roles.iter().find(|track| track.node == *node)?;
+    let track = facts.track(node)?;
     let until = track.segments.partition_point(|segment| segment.start_ms <= t_ms);
     // The first poll without a response is closer to the real end than the check of the process.
     let gone_ms = track.segments[..until].last().filter(|last| last.role == Role::Unreachable);
@@ -287,7 +282,7 @@ mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{DefectKind, FaultKind, Unread};
+    use vaultquake_model::{DefectKind, FaultKind, Unread, Verdict};
 
     fn logs_read(unread: &[&str]) -> Event {
         let unread =

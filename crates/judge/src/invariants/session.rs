@@ -6,7 +6,7 @@
 //! inconclusive and shows the metrics. If the writes of one
 //! client are stored in the wrong order, that is always a violation. KV version 1 does not show the order of writes.
 
-use super::{Checked, line, line_at, listed, sentences, through, violation};
+use super::{Checked, line, line_at, listed, sentences, through, violation, when};
 use crate::facts::Facts;
 use vaultquake_model::{Operation, Verdict, ViolationCode as Code};
 
@@ -56,11 +56,7 @@ pub fn check(facts: &Facts) -> Checked {
         } else {
             sessions.in_words(!facts.forwarding().is_empty())
         },
-        if unbounded {
-            "no document limits how stale the reads of a client may be".into()
-        } else {
-            String::new()
-        },
+        when(unbounded, "no document limits how stale the reads of a client may be"),
     ]);
     Checked { checked: sessions.reads, coverage, note, violations }
 }

@@ -8,12 +8,10 @@
 //! * It **was not kept** if the node that wrote it returns something else, for example because it dropped a field.
 //! * It **did not reach** a node if only nodes that did not receive the request return something else.
 
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line, violation};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
-use vaultquake_model::{
-    Event, NodeId, SettingsRead, Verdict, Violation, ViolationCode as Code, WrongSetting,
-};
+use vaultquake_model::{Event, NodeId, SettingsRead, Violation, ViolationCode as Code, WrongSetting};
 
 /// The note names this many paths of each kind.
 const NAMED_MAX: usize = 10;
@@ -77,10 +75,8 @@ pub fn check(facts: &Facts) -> Checked {
     if settings == 0 {
         doubts.push("no setting was changed".to_owned());
     }
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     let checked = reads.iter().map(|read| u64::from(read.settings) * read.nodes.len() as u64).sum();
-    let note = sentences(doubts.into_iter().chain(extent(&reads, settings)));
-    Checked { checked, coverage, note, violations: violations(found.into_values()) }
+    Checked::new(checked, doubts, violations(found.into_values())).noted(extent(&reads, settings))
 }
 
 /// `reads` ends with the one in which the difference was seen.
@@ -150,8 +146,8 @@ fn listed(what: &str, paths: Vec<&String>) -> String {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
-    use vaultquake_model::FaultKind;
     use vaultquake_model::testing::*;
+    use vaultquake_model::{FaultKind, Verdict};
 
     /// What n2 returned in one step: the value that was written, or something else.
     fn wrong(name: &str, written: Option<&str>, answered: &str) -> WrongSetting {

@@ -10,11 +10,11 @@
 //! Two claims that last longer than an election are a violation without any write: the old leader has not noticed its
 //! successor, and clients that use it are not served.
 
-use super::{Checked, line, line_at, listed, sentences, violation};
+use super::{Checked, line, line_at, listed, violation};
 use crate::facts::{Facts, POLL_GAP_MIN_MS, RoleTrack};
 use crate::history::{First, Request};
 use std::collections::BTreeMap;
-use vaultquake_model::{Entry, Event, FaultKind, NodeId, Role, Verdict, Violation, ViolationCode as Code};
+use vaultquake_model::{Entry, Event, FaultKind, NodeId, Role, Violation, ViolationCode as Code};
 
 /// A change of leaders can make two nodes look active for a moment. Above this limit, several polls have seen both of
 /// them active.
@@ -60,37 +60,29 @@ pub fn check(facts: &Facts) -> Checked {
         .filter(|track| track.segments.is_empty())
         .map(|track| track.node.as_str())
         .collect();
-    let mut notes = Vec::new();
+    let mut doubts = Vec::new();
     if acks == 0 {
-        notes.push("no write was acknowledged".to_owned());
+        doubts.push("no write was acknowledged".to_owned());
     }
     if !unseen.is_empty() || facts.roles.is_empty() {
-        notes.push(format!("the role of {} was never observed", unseen.join(", ")));
+        doubts.push(format!("the role of {} was never observed", unseen.join(", ")));
     }
     let (from_ms, until_ms) = (facts.loaded_from_ms(), facts.watched_until_ms());
-    let blind: Vec<String> = facts
-        .roles
-        .iter()
-        .filter(|track| !track.segments.is_empty())
-        .filter_map(|track| {
-            // A node that joins is watched from its start on.
-            let is_new = !facts.running_at(from_ms).contains(&&track.node);
-            let from_ms = if is_new { track.segments[0].start_ms } else { from_ms };
-            let (start_ms, end_ms) = track.unwatched(from_ms, until_ms, UNWATCHED_MAX_MS)?;
-            Some(format!("{} was not seen from {:.1} s to {:.1} s", track.node, start_ms / 1e3, end_ms / 1e3))
-        })
-        .collect();
-    let watched = blind.is_empty();
-    notes.extend(blind);
-    if claims_only > 0 {
-        notes.push(format!(
+    let blind = facts.roles.iter().filter(|track| !track.segments.is_empty()).filter_map(|track| {
+        // A node that joins is watched from its start on.
+        let is_new = !facts.running_at(from_ms).contains(&&track.node);
+        let from_ms = if is_new { track.segments[0].start_ms } else { from_ms };
+        let (start_ms, end_ms) = track.unwatched(from_ms, until_ms, UNWATCHED_MAX_MS)?;
+        Some(format!("{} was not seen from {:.1} s to {:.1} s", track.node, start_ms / 1e3, end_ms / 1e3))
+    });
+    doubts.extend(blind);
+    let claims = (claims_only > 0).then(|| {
+        format!(
             "two nodes claimed to be active at once {claims_only} times, \
              without contradicting acknowledgements"
-        ));
-    }
-    let complete = watched && acks > 0 && !facts.roles.is_empty() && unseen.is_empty();
-    let coverage = if complete { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked: acks, coverage, note: sentences(notes), violations }
+        )
+    });
+    Checked::new(acks, doubts, violations).noted(claims)
 }
 
 /// How long an election can explain two nodes that claim to lead.
@@ -115,20 +107,11 @@ fn claimed(facts: &Facts, a: &NodeId, b: &NodeId, start_ms: f64, end_ms: f64) ->
 
 /// The times in which polls saw both nodes active.
 fn overlaps(a: &RoleTrack, b: &RoleTrack) -> Vec<(f64, f64)> {
-    let active = |track: &RoleTrack| -> Vec<(f64, f64)> {
-        let segments = track.segments.iter().filter(|segment| segment.role == Role::Active);
-        segments.map(|segment| (segment.start_ms, segment.last_ms)).collect()
-    };
-    let (mut found, of_b) = (Vec::new(), active(b));
-    for (a_start, a_end) in active(a) {
-        for &(b_start, b_end) in &of_b {
-            let (start_ms, end_ms) = (a_start.max(b_start), a_end.min(b_end));
-            if start_ms < end_ms {
-                found.push((start_ms, end_ms));
-            }
-        }
-    }
-    found
+    let of_b = Vec::from_iter(b.seen_as(Role::Active));
+    let shared = a.seen_as(Role::Active).flat_map(|(a_start, a_end)| {
+        of_b.iter().map(move |&(b_start, b_end)| (a_start.max(b_start), a_end.min(b_end)))
+    });
+    shared.filter(|(start_ms, end_ms)| start_ms < end_ms).collect()
 }
 
 fn judge_overlap(facts: &Facts, a: &NodeId, b: &NodeId, start_ms: f64, end_ms: f64) -> Option<Violation> {
@@ -216,9 +199,9 @@ fn doubly_acknowledged(facts: &Facts) -> Vec<Violation> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
+    use vaultquake_model::{Operation, Verdict};
 
     fn verdict(run: &SavedRun) -> (Verdict, Checked) {
         let found = check(&Facts::of(run));

@@ -8,7 +8,7 @@
 
 use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
 use super::no_lost_writes::{RETAINED_VERSIONS, is_emptied};
-use super::{Checked, line, line_at, listed, sentences, violation};
+use super::{Checked, line, line_at, listed, sentences, violation, when};
 use crate::facts::{Facts, KeyOp};
 use crate::history::{First, KeyHistory, value_of};
 use std::collections::BTreeMap;
@@ -54,8 +54,7 @@ pub fn check(facts: &Facts) -> Checked {
     });
     let whole = restore_ms(facts);
     let Some(taken) = taken else {
-        let note = failed.unwrap_or_else(|| "no snapshot was taken".into());
-        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };
+        return Checked::undecided(failed.unwrap_or_else(|| "no snapshot was taken".into()));
     };
     let (mut checked, mut violations) = compare(facts, &taken);
     let (values, more) = compare_values(facts, &taken);
@@ -68,12 +67,8 @@ pub fn check(facts: &Facts) -> Checked {
         }),
         lost_with_the_cluster(facts, &taken),
         failed.unwrap_or_default(),
-        if whole.is_none() { "the restored data was not read completely".into() } else { String::new() },
-        if checked == 0 {
-            "no write that was acknowledged before the snapshot could be compared".into()
-        } else {
-            String::new()
-        },
+        when(whole.is_none(), "the restored data was not read completely"),
+        when(checked == 0, "no write that was acknowledged before the snapshot could be compared"),
     ]);
     let coverage = if is_whole { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked, coverage, note, violations }
@@ -169,26 +164,20 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
                 op.version()
                     .is_some_and(|wrote| wrote < *version || wrote > *version && facts.repeater(op).is_none())
             };
-            match senders.get(&(*key, value_of(digest))) {
-                Some(op) if is_misplaced(op) => violations.push(violation(
-                    Code::SnapshotHasWrongValue,
-                    format!(
-                        "version {version} of key {key} in the snapshot holds the value of another version"
-                    ),
-                    vec![line_at(facts, op.at), line(held.entry)],
-                )),
-                Some(op) if op.sent_us > taken.whole_us => violations.push(violation(
-                    Code::SnapshotHasLaterWrite,
-                    format!("version {version} of key {key} is in the snapshot and was written after it"),
-                    vec![line_at(facts, op.at), line(held.entry)],
-                )),
-                Some(_) => {}
-                None => violations.push(violation(
-                    Code::SnapshotHasWrongValue,
-                    format!("version {version} of key {key} in the snapshot holds a value that nobody wrote"),
-                    vec![line(held.entry)],
-                )),
-            }
+            let sender = senders.get(&(*key, value_of(digest)));
+            let (code, what) = match sender {
+                Some(op) if is_misplaced(op) => {
+                    (Code::SnapshotHasWrongValue, "in the snapshot holds the value of another version")
+                }
+                Some(op) if op.sent_us > taken.whole_us => {
+                    (Code::SnapshotHasLaterWrite, "is in the snapshot and was written after it")
+                }
+                Some(_) => continue,
+                None => (Code::SnapshotHasWrongValue, "in the snapshot holds a value that nobody wrote"),
+            };
+            let evidence = sender.map(|op| line_at(facts, op.at)).into_iter().chain([line(held.entry)]);
+            let summary = format!("version {version} of key {key} {what}");
+            violations.push(violation(code, summary, evidence.collect()));
         }
     }
     (checked, violations)

@@ -3,10 +3,10 @@
 //! A rotation changes the database first and the store afterwards, so a password may be rejected for a moment. The run passes
 //! only if a password that is new since the last fault has worked.
 
-use super::{Checked, line, violation};
+use super::{Checked, line, violation, when};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeMap;
-use vaultquake_model::{Entry, Event, STATIC_ROTATION, Verdict, Violation, ViolationCode as Code, Workload};
+use vaultquake_model::{Entry, Event, STATIC_ROTATION, Violation, ViolationCode as Code, Workload};
 
 /// From the database's new password to the server's, also on a standby.
 const STORED_WITHIN_MS: f64 = 2_000.0;
@@ -40,7 +40,7 @@ pub fn check(facts: &Facts) -> Checked {
     let is_new_and_works = |attempts: &Vec<Attempt>| {
         attempts.iter().all(|it| it.read_ms > since_ms) && attempts.iter().any(|it| it.worked == Some(true))
     };
-    let mut note = format!(
+    let note = format!(
         "{} passwords, rotated every {STATIC_ROTATION}; {} logins succeeded, {} were rejected, {} could not \
          be tried",
         by_password.len(),
@@ -48,14 +48,10 @@ pub fn check(facts: &Facts) -> Checked {
         count(Some(false)),
         count(None)
     );
-    let mut coverage = Verdict::Pass;
-    if !by_password.values().skip(1).any(is_new_and_works) {
-        coverage = Verdict::Inconclusive;
-        note = format!(
-            "no rotation was seen to work after the last fault; a `recovery.hold` of 45s decides it; {note}"
-        );
-    }
-    Checked { checked: (count(Some(true)) + count(Some(false))) as u64, coverage, note, violations }
+    let has_rotated = by_password.values().skip(1).any(is_new_and_works);
+    let doubt = "no rotation was seen to work after the last fault; a `recovery.hold` of 45s decides it";
+    let checked = (count(Some(true)) + count(Some(false))) as u64;
+    Checked::new(checked, [when(!has_rotated, doubt)], violations).noted([note])
 }
 
 fn rejected(number: u32, attempts: &[Attempt]) -> Option<Violation> {
@@ -86,8 +82,8 @@ fn overdue(facts: &Facts, number: u32, attempts: &[Attempt]) -> Option<Violation
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::FaultKind;
     use vaultquake_model::testing::*;
+    use vaultquake_model::{FaultKind, Verdict};
 
     /// One attempt a second for 80 s. The database is away from second 12 to 20.
     fn judged(attempt: impl Fn(u32) -> (u32, bool)) -> (Verdict, Vec<String>) {

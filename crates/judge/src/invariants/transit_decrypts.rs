@@ -5,12 +5,12 @@
 //! leader, because a standby may not have received the newest version of the key yet. The version of the key must
 //! never go back, neither on a node at the end nor through the leader.
 
-use super::{Checked, line_at, listed, sentences, violation};
+use super::{Checked, line_at, listed, violation, when};
 use crate::facts::{Facts, KeyOp};
 use crate::history::{First, KeyHistory, Request, Shape, Terms, value_of};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
-use vaultquake_model::{Event, NodeId, Outcome, Verdict, ViolationCode as Code, Workload};
+use vaultquake_model::{Event, NodeId, Outcome, ViolationCode as Code, Workload};
 
 /// Fewer ciphertexts say little about the effect of a fault.
 const CIPHERTEXTS_MIN: usize = 20;
@@ -145,27 +145,16 @@ pub fn check(facts: &Facts) -> Checked {
         .iter()
         .filter(|(node, responses)| responses.done.flatten().is_none() || unfinished.contains(*node));
     let unfinished: Vec<&str> = unfinished.map(|(node, _)| node.as_str()).collect();
-    let (rotations, is_enough) = (rotations.0.len(), ciphertexts >= CIPHERTEXTS_MIN && unfinished.is_empty());
-    let note = sentences([
-        match ciphertexts {
-            0 => "no encryption was acknowledged".into(),
-            few if few < CIPHERTEXTS_MIN => {
-                format!("only {few} ciphertexts were acknowledged; {CIPHERTEXTS_MIN} are needed")
-            }
-            _ => String::new(),
-        },
-        match &unfinished[..] {
-            [] => String::new(),
-            nodes => format!("not every ciphertext could be checked on {}", nodes.join(", ")),
-        },
-        format!("{ciphertexts} ciphertexts on {} nodes, {rotations} rotations", nodes.len()),
-        match by_standbys {
-            0 => String::new(),
-            some => format!("{some} decryptions of the load were rejected by nodes that did not lead"),
-        },
-    ]);
-    let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked, coverage, note, violations }
+    let few = match ciphertexts {
+        0 => "no encryption was acknowledged".into(),
+        few => format!("only {few} ciphertexts were acknowledged; {CIPHERTEXTS_MIN} are needed"),
+    };
+    let unchecked = format!("not every ciphertext could be checked on {}", unfinished.join(", "));
+    let doubts = [when(ciphertexts < CIPHERTEXTS_MIN, few), when(!unfinished.is_empty(), unchecked)];
+    let extent =
+        format!("{ciphertexts} ciphertexts on {} nodes, {} rotations", nodes.len(), rotations.0.len());
+    let rejected = format!("{by_standbys} decryptions of the load were rejected by nodes that did not lead");
+    Checked::new(checked, doubts, violations).noted([extent, when(by_standbys > 0, rejected)])
 }
 
 fn is_refused(op: &Shape) -> bool {
@@ -319,7 +308,7 @@ mod tests {
     use crate::invariants::testing::{run_of, sealed, unsealed, verdict, via};
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::node;
-    use vaultquake_model::{Entry, ErrorKind, Operation};
+    use vaultquake_model::{Entry, ErrorKind, Operation, Verdict};
 
     /// Ciphertexts 0 to 29 with version 1 of the key, one every 10 ms. At the end all nodes decrypt them.
     fn run(more: Vec<Operation>) -> SavedRun {

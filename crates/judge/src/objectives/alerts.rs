@@ -211,22 +211,15 @@ struct Beside {
 /// What the documented expression did, next to the working one. `None` if neither should fire.
 fn beside(documented: &AlertRow, working: &AlertRow) -> Option<Beside> {
     let name = &documented.alert;
-    match (working.within_ms.is_some(), documented.firing_ms) {
-        (true, None) => {
-            let text = format!("{name} as documented never fired{}", because(documented));
-            Some(Beside { text, contradicts: false })
-        }
+    let text = match (working.within_ms.is_some(), documented.firing_ms) {
+        (true, None) => format!("{name} as documented never fired{}", because(documented)),
         (true, Some(_)) => {
-            let text =
-                format!("{name} fired as documented after all: the blueprint's `working` is not needed");
-            Some(Beside { text, contradicts: true })
+            format!("{name} fired as documented after all: the blueprint's `working` is not needed")
         }
-        (false, Some(_)) => {
-            let text = format!("{name} as documented fired, although it was not expected");
-            Some(Beside { text, contradicts: true })
-        }
-        (false, None) => None,
-    }
+        (false, Some(_)) => format!("{name} as documented fired, although it was not expected"),
+        (false, None) => return None,
+    };
+    Some(Beside { text, contradicts: documented.firing_ms.is_some() })
 }
 
 #[cfg(test)]

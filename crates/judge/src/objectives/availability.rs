@@ -63,15 +63,10 @@ fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counted
         return not_a_percentage(bound);
     }
     let from_ms = facts.judged_from_ms();
-    let figures = parts
-        .iter()
-        .map(|part| {
-            let seconds = (facts.load_end_ms - from_ms) / 1e3;
-            let figure =
-                share(facts.of_part(part).counts_within(from_ms, f64::INFINITY), bound, counts, seconds);
-            (part.name.clone(), figure)
-        })
-        .collect();
+    let seconds = (facts.load_end_ms - from_ms) / 1e3;
+    let of_part =
+        |part| share(facts.of_part(part).counts_within(from_ms, f64::INFINITY), bound, counts, seconds);
+    let figures = parts.iter().map(|part| (part.name.clone(), of_part(part))).collect();
     let mut judged = Judged::worst_route(bound, figures, none);
     if let Some(fault) = facts.phase(Phase::Fault) {
         for part in parts {

@@ -75,8 +75,7 @@ impl<'f> Heal<'f> {
     fn old_leader_led_at(&self, t_ms: f64) -> bool {
         let phases = &self.failover.phases_ms;
         let is_replaced = phases.elected.or(phases.active).is_some_and(|ms| self.applied_ms + ms <= t_ms);
-        let mut hit = self.facts.roles.iter().filter(|track| self.fault.down().contains(&track.node));
-        !is_replaced && hit.any(|track| track.at(t_ms) == Some(Role::Active))
+        !is_replaced && self.fault.down().iter().any(|node| self.facts.had_role(node, Role::Active, t_ms))
     }
 }
 

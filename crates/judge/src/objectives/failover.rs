@@ -5,6 +5,7 @@ use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
 use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, longest_outage_ms};
 use crate::history::Counts;
+use crate::invariants::sentences;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{Bound, FaultKind, InvariantRow, NodeId, Outage, Role, Route, Unit, Verdict};
 
@@ -195,11 +196,8 @@ pub fn recovery(facts: &Facts, redundancy: &Redundancy, bound: Bound) -> Measure
             let unchanged = redundancy.full_at(over_ms) == Some(true);
             let resolution_ms = if unchanged { took_ms } else { AUTOPILOT_POLL_MS };
             let figure = Measurement::polled(&bound, took_ms / 1e3, resolution_ms / 1e3);
-            let note = [figure.note, repair(facts, over_ms), facts.describe_voters().unwrap_or_default()]
-                .into_iter()
-                .filter(|note| !note.is_empty())
-                .collect::<Vec<_>>()
-                .join("; ");
+            let note =
+                sentences([figure.note, repair(facts, over_ms), facts.describe_voters().unwrap_or_default()]);
             Measurement { note, ..figure }
         }
         None => {

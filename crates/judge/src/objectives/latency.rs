@@ -8,9 +8,11 @@
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{quantile_ranks, samples_for_quantile};
-use crate::facts::{CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, Part, PhaseSpan, harness_delay};
+use crate::facts::{
+    CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, Part, PhaseSpan, cpu_seconds, harness_delay,
+};
 use rayon::prelude::*;
-use vaultquake_model::{Bound, Event, Phase, RatePlan, ServiceLevel, Verdict};
+use vaultquake_model::{Bound, CpuSeconds, Phase, RatePlan, ServiceLevel, Verdict};
 
 /// Fewer requests say nothing about a percentile.
 pub(crate) const OPERATIONS_MIN: u64 = 100;
@@ -128,19 +130,8 @@ fn contamination(facts: &Facts, span: &PhaseSpan, objective_ms: f64) -> Option<S
 
 /// Says which processes used the CPU in `[start_ms, end_ms)`.
 pub fn cpu(facts: &Facts, start_ms: f64, end_ms: f64) -> String {
-    let mut sum = [0.0; 5];
-    for (t_ms, event) in facts.events() {
-        if let Event::Cpu { servers, harness, siblings, other, steal, .. } = event
-            && t_ms > start_ms
-            && t_ms <= end_ms
-        {
-            for (sum, part) in sum.iter_mut().zip([servers, harness, siblings, other, steal]) {
-                *sum += part;
-            }
-        }
-    }
     let seconds = (end_ms - start_ms) / 1e3;
-    let [servers, harness, siblings, other, steal] = sum;
+    let CpuSeconds { servers, harness, siblings, other, steal } = cpu_seconds(facts.run, start_ms, end_ms);
     let beside = match facts.run.info.side_by_side {
         0 | 1 => String::new(),
         _ => format!("servers of other runs {siblings:.1} s, "),

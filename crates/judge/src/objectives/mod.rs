@@ -256,16 +256,18 @@ fn undecided(samples: u64, needed: Option<u64>, seconds: f64) -> String {
 
 /// Pass if both ends of the interval keep the bound, fail if neither does, otherwise inconclusive.
 fn verdict_of(bound: &Bound, interval: [f64; 2]) -> Verdict {
+    let may_be_equal =
+        bound.comparison == Comparison::Equal && (interval[0]..=interval[1]).contains(&bound.value);
     match interval.map(|end| bound.holds(end)) {
         [true, true] => Verdict::Pass,
-        [false, false] => {
-            let within = interval[0] <= bound.value && bound.value <= interval[1];
-            if bound.comparison == Comparison::Equal && within {
-                Verdict::Inconclusive
-            } else {
-                Verdict::Fail
-            }
-        }
+        [false, false] if !may_be_equal => Verdict::Fail,
         _ => Verdict::Inconclusive,
     }
+}
+
+/// A row that only informs: it has no limit and never decides the verdict.
+pub(crate) fn informative_row(id: &str, source: &str, unit: Unit, figure: Measurement) -> ObjectiveRow {
+    let (id, source, shown) = (id.into(), source.into(), "nothing".into());
+    let promise = Promise { id, gating: false, source, target: None, shown, words: String::new() };
+    ObjectiveRow { unit: unit.name().into(), ..row(&promise, figure.into()) }
 }

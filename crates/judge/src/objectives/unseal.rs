@@ -2,6 +2,7 @@
 
 use super::measurement::{Judged, Measurement};
 use crate::facts::{Facts, FaultFact};
+use crate::invariants::sentences;
 use vaultquake_model::{Bound, Event, FaultKind, NodeId, Step, Target, Verdict};
 
 /// A node that was down and was started again.
@@ -35,27 +36,14 @@ pub fn auto(facts: &Facts, bound: Bound) -> Judged {
         let why = format!("{} of {expected} nodes that were down were seen to come back", returns.len());
         judged.figure = judged.figure.doubted(why);
     }
-    let notes: Vec<String> = returns.iter().filter_map(|back| way_back(back, facts)).collect();
-    if !notes.is_empty() {
-        let before = std::mem::take(&mut judged.figure.note);
-        let all = Some(before).into_iter().filter(|note| !note.is_empty()).chain(notes);
-        judged.figure.note = all.collect::<Vec<_>>().join("; ");
-    }
+    let notes = returns.iter().filter_map(|back| way_back(back, facts));
+    judged.figure.note = sentences([judged.figure.note].into_iter().chain(notes));
     judged
 }
 
 fn restart(at_ms: f64, event: &Event) -> Option<NodeRestart<'_>> {
-    match event {
-        Event::CameBack { node, opened, starts, said, hung, .. } => Some(NodeRestart {
-            at_ms,
-            node,
-            opened: *opened,
-            starts: *starts,
-            exit_reason: said.as_deref(),
-            hung: *hung,
-        }),
-        _ => None,
-    }
+    let Event::CameBack { ref node, opened, starts, ref said, hung, .. } = *event else { return None };
+    Some(NodeRestart { at_ms, node, opened, starts, exit_reason: said.as_deref(), hung })
 }
 
 fn takes_down(fault: &FaultFact) -> bool {

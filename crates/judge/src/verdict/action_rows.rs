@@ -1,6 +1,7 @@
 //! Lists what each action of the timeline did and what came of it. Whether that is right is judged by `invariants`.
 
 use crate::facts::Facts;
+use crate::invariants::action_end;
 use vaultquake_model::{ActionEnded, ActionRow, Event};
 
 /// One row for each action that was begun, in the order of the timeline.
@@ -12,10 +13,7 @@ pub(super) fn action_rows(facts: &Facts) -> Vec<ActionRow> {
             Event::ActionRequested { action, what } if *action == id => Some((t_ms, what.clone())),
             _ => None,
         })?;
-        let ended: Option<&ActionEnded> = facts.events().find_map(|(_, event)| match event {
-            Event::ActionEnded(ended) if ended.action == id => Some(&**ended),
-            _ => None,
-        });
+        let ended = action_end(facts, &id).map(|(_, ended)| ended);
         Some(ActionRow {
             id,
             what,

@@ -5,9 +5,9 @@ use super::excuse_the_server;
 use super::missed_shares::is_missed_without;
 use crate::facts::Facts;
 use crate::history::Request;
-use crate::objectives::{ms_in, promises};
+use crate::objectives::{Measurement, informative_row, ms_in, promises};
 use std::time::Duration;
-use vaultquake_model::{CONNECTION_LIMIT_ROW, CutOff, ObjectiveId, ObjectiveRow, QUOTA_ROW, Verdict};
+use vaultquake_model::{CONNECTION_LIMIT_ROW, CutOff, ObjectiveId, ObjectiveRow, QUOTA_ROW, Unit};
 
 /// A quota has shut a load out if it refused this many requests and admitted fewer than that many afterwards.
 const REFUSED_MIN: u64 = 10;
@@ -33,19 +33,10 @@ pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
         ),
         (CONNECTION_LIMIT_ROW, silent + in_use, waited),
     ];
-    let row = |(id, count, note): (&str, u64, String)| ObjectiveRow {
-        id: id.into(),
-        gating: false,
-        source: "scenario".into(),
-        target: "nothing".into(),
-        measured: Some(count as f64),
-        unit: String::new(),
-        interval: None,
-        samples: requests.count(|_| true),
-        verdict: Verdict::Inconclusive,
-        note,
-        breakdown: Vec::new(),
-        exercised: true,
+    let row = |(id, count, note): (&str, u64, String)| {
+        let (measured, samples) = (Some(count as f64), requests.count(|_| true));
+        let figure = Measurement { measured, samples, ..Measurement::unknown(note) };
+        informative_row(id, "scenario", Unit::Count, figure)
     };
     rows.into_iter().filter(|(_, count, _)| *count > 0).map(row).collect()
 }

@@ -1,9 +1,10 @@
 //! How much of an audit log a run has sent, and whether that is still the traffic of the log.
 
 use crate::facts::Facts;
+use crate::objectives::{Measurement, informative_row};
 use std::time::Duration;
 use vaultquake_model::{
-    Event, ObjectiveRow, Omission, SUCCESSES_MIN, Span, TRAFFIC_ROW, TrafficShare, Verdict,
+    Event, ObjectiveRow, Omission, SUCCESSES_MIN, Span, TRAFFIC_ROW, TrafficShare, Unit, Verdict,
 };
 
 /// With less, the load is another mix than that of the log.
@@ -68,20 +69,10 @@ pub(super) fn row(facts: &Facts) -> Option<ObjectiveRow> {
     ] {
         note += if applies { &more } else { "" };
     }
-    Some(ObjectiveRow {
-        id: TRAFFIC_ROW.into(),
-        gating: false,
-        source: "--traffic".into(),
-        target: "nothing".into(),
-        measured: Some(percent(sent.min(playable), share.requests)),
-        unit: "%".into(),
-        interval: None,
-        samples: share.requests,
-        verdict: if too_little(facts).is_none() { Verdict::Pass } else { Verdict::Inconclusive },
-        note,
-        breakdown: Vec::new(),
-        exercised: true,
-    })
+    let measured = Some(percent(sent.min(playable), share.requests));
+    let verdict = if too_little(facts).is_none() { Verdict::Pass } else { Verdict::Inconclusive };
+    let figure = Measurement { measured, interval: None, samples: share.requests, verdict, note };
+    Some(informative_row(TRAFFIC_ROW, "--traffic", Unit::Percent, figure))
 }
 
 #[cfg(test)]

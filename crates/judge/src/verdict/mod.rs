@@ -41,7 +41,7 @@ pub(crate) use noisy_host::is_only_late;
 pub use run_validity::{Cause, Reason, Unfinished};
 pub use thin_load::thin_load;
 
-use crate::facts::{Facts, IndexedRun, Sizes, stale_reads};
+use crate::facts::{Facts, IndexedRun, Sizes, cpu_seconds, stale_reads};
 use crate::invariants::{
     Checker, KnownFindings, SERVER_SOUND, add_metrics, check_together, judged, of_the_scenario, unjudged,
 };
@@ -50,8 +50,8 @@ use catch_panic::guarded;
 use rayon::prelude::*;
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
-    Application, ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, Phase,
-    PhaseRow, Rehearsal, RunResult, ServiceLevel, Verdict, is_exercised, is_invalidated_by_restore,
+    Application, ChartData, Control, Event, InvariantId, InvariantRow, ObjectiveRow, Phase, PhaseRow,
+    Rehearsal, RunResult, ServiceLevel, Verdict, is_exercised, is_invalidated_by_restore,
 };
 
 const RESULT_VERSION: u32 = 1;
@@ -256,14 +256,8 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
 }
 
 fn objectives(facts: &Facts, invariants: &[InvariantRow], lost: u64) -> Vec<ObjectiveRow> {
-    let unchecked;
-    let row = match invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name()) {
-        Some(row) => row,
-        None => {
-            unchecked = unjudged(InvariantId::NoLostWrites.name(), false, "no write was acknowledged".into());
-            &unchecked
-        }
-    };
+    let unchecked = unjudged(InvariantId::NoLostWrites.name(), false, "no write was acknowledged".into());
+    let row = invariants.iter().find(|row| row.id == unchecked.id).unwrap_or(&unchecked);
     let lost = LostWrites { row, lost };
     objectives::promises(facts)
         .par_iter()
@@ -358,16 +352,6 @@ fn reason(row: &InvariantRow) -> String {
 
 fn control(facts: &Facts) -> Control {
     let objective_ms = facts.contamination_ms();
-    let mut cpu_s = CpuSeconds::default();
-    for (_, event) in facts.events() {
-        if let Event::Cpu { servers, harness, siblings, other, steal, .. } = event {
-            cpu_s.servers += servers;
-            cpu_s.harness += harness;
-            cpu_s.siblings += siblings;
-            cpu_s.other += other;
-            cpu_s.steal += steal;
-        }
-    }
     let contaminated = facts.control.iter().filter(|window| window.contaminates(objective_ms)).count();
     Control {
         stall_max_ms: facts.control.iter().map(|window| window.stall_max_ms).fold(0.0, f64::max),
@@ -375,6 +359,6 @@ fn control(facts: &Facts) -> Control {
         contaminated_windows: contaminated as u64,
         windows: facts.control.len() as u64,
         side_by_side: facts.run.info.side_by_side,
-        cpu_s,
+        cpu_s: cpu_seconds(facts.run, f64::NEG_INFINITY, f64::INFINITY),
     }
 }

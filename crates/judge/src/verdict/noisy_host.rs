@@ -5,11 +5,11 @@ use super::{excuse, excuse_the_server};
 use crate::facts::leadership_from_logs::{Mark, marks};
 use crate::facts::{ELECTION_MS, Facts, FaultFact, OverloadCause, Spans};
 use crate::history::{Request, Shape};
-use crate::objectives::{had_no_failover, promises};
+use crate::objectives::{Measurement, had_no_failover, informative_row, promises};
 use vaultquake_model::{
     Assertion, Credential, Criterion, EndRule, Entry, ErrorKind, Event, FaultKind, InvariantRow,
     OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, ObjectiveRow, Operation, Phase, Role,
-    ServiceLevel, Verdict, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
+    ServiceLevel, Unit, Verdict, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
 /// These say only that something took too long. The other violations of their invariants have no excuse.
@@ -86,20 +86,13 @@ pub(super) fn overload_rows(facts: &Facts) -> Vec<ObjectiveRow> {
     let steady = || facts.phase(Phase::Steady).and_then(|span| facts.overload_in(span.start_ms, span.end_ms));
     let Some(overload) = facts.overload().or_else(steady) else { return Vec::new() };
     let row = |id: &str, cause: Option<OverloadCause>, remedy: &str| {
-        cause.map(|cause| ObjectiveRow {
-            id: id.into(),
-            gating: false,
-            source: "this machine".into(),
-            target: "nothing".into(),
-            measured: Some(cause.percent),
-            unit: "%".into(),
-            interval: None,
+        let OverloadCause { percent, description } = cause?;
+        let figure = Measurement {
+            measured: Some(percent),
             samples: overload.seconds.round() as u64,
-            verdict: Verdict::Inconclusive,
-            note: format!("{}; {remedy}", cause.description),
-            breakdown: Vec::new(),
-            exercised: true,
-        })
+            ..Measurement::unknown(format!("{description}; {remedy}"))
+        };
+        Some(informative_row(id, "this machine", Unit::Percent, figure))
     };
     let rows = [
         row(OVERLOAD_BY_OTHERS_ROW, overload.by_others, "run again when nothing else runs"),
@@ -155,9 +148,7 @@ fn is_certain(facts: &Facts, violation: &Violation) -> bool {
         }
         if let Ok(WrongSetting { node, t_ms, .. }) = serde_json::from_slice(line.as_bytes()) {
             // A leader is never behind.
-            let leads =
-                facts.roles.iter().any(|track| track.node == node && track.at(t_ms) == Some(Role::Active));
-            return leads || is(Code::SettingLost);
+            return facts.had_role(&node, Role::Active, t_ms) || is(Code::SettingLost);
         }
         let Ok(Entry { event: Event::NodeAnswered(response), .. }) = serde_json::from_slice(line.as_bytes())
         else {

@@ -161,18 +161,15 @@ fn next_attempt_within_ms(away_ms: f64) -> f64 {
 fn leaderless(facts: &Facts) -> Vec<(f64, f64)> {
     let mut led: Vec<(f64, f64)> = Vec::new();
     for track in &facts.roles {
-        for segment in track.segments.iter().filter(|segment| segment.role == Role::Active) {
-            let mut spans = vec![(segment.start_ms, segment.last_ms)];
-            for fault in facts.faults.iter().filter(|fault| fault.down().contains(&track.node)) {
-                let (from_ms, to_ms) = (fault.requested_ms, fault.healed_ms().unwrap_or(f64::INFINITY));
-                let cut = |(start_ms, end_ms): (f64, f64)| {
-                    [(start_ms, end_ms.min(from_ms)), (start_ms.max(to_ms), end_ms)]
-                };
-                spans =
-                    spans.into_iter().flat_map(cut).filter(|(start_ms, end_ms)| start_ms < end_ms).collect();
-            }
-            led.extend(spans);
+        let mut spans = Vec::from_iter(track.seen_as(Role::Active));
+        for fault in facts.faults.iter().filter(|fault| fault.down().contains(&track.node)) {
+            let (from_ms, to_ms) = (fault.requested_ms, fault.healed_ms().unwrap_or(f64::INFINITY));
+            let cut = |(start_ms, end_ms): (f64, f64)| {
+                [(start_ms, end_ms.min(from_ms)), (start_ms.max(to_ms), end_ms)]
+            };
+            spans = spans.into_iter().flat_map(cut).filter(|(start_ms, end_ms)| start_ms < end_ms).collect();
         }
+        led.extend(spans);
     }
     led.sort_by(|a, b| a.0.total_cmp(&b.0));
     let (mut gaps, mut until_ms) = (Vec::new(), None::<f64>);

@@ -97,10 +97,7 @@ impl Lease<'_> {
     }
 
     pub fn end_word(&self) -> &'static str {
-        match self.revoked_ms {
-            Some(revoked_ms) if revoked_ms < self.latest_ms => "revocation",
-            _ => "time",
-        }
+        if matches!(self.how_it_ended(), EndReason::Revoked) { "revocation" } else { "time" }
     }
 
     /// The requests that concern the lease, followed by `more`.

@@ -20,7 +20,7 @@ mod lease_bounds;
 #[cfg(test)]
 mod tests;
 
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line, sentences, violation, when};
 use crate::facts::{Facts, seconds};
 use database_roles::{Track, Watch};
 use grace::Grace;
@@ -28,8 +28,8 @@ use lease_bounds::{EndReason, Lease, leases};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    ApplicationEvent, Entry, Event, FaultKind, Operation, Outcome, Span, Verdict, Violation,
-    ViolationCode as Code, Workload,
+    ApplicationEvent, Entry, Event, FaultKind, Operation, Outcome, Span, Violation, ViolationCode as Code,
+    Workload,
 };
 
 /// The server partly counts in whole seconds, and times are measured at both ends.
@@ -141,15 +141,13 @@ pub fn check(facts: &Facts) -> Checked {
     if ended < LEASES_MIN {
         missing.push(format!("only {ended} leases were observed until they ended; {LEASES_MIN} are needed"));
     }
-    let coverage = if missing.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    let note = sentences(missing.into_iter().chain([
+    Checked::new(ended as u64, missing, violations).noted([
         documented(facts),
         note(facts, &operations, &leases, &tally),
         tally.by_clock.note(),
         grace.note(),
         orphan_note,
-    ]));
-    Checked { checked: ended as u64, coverage, note, violations }
+    ])
 }
 
 /// For each lease, the least and the most that its user can have outlived it. The latter is infinite if the user remained.
@@ -450,9 +448,7 @@ fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tall
         .filter(|op| matches!(op.op, Workload::DatabaseRevoke | Workload::DatabaseRevokePrefix))
         .filter_map(|op| op.node.as_ref().map(|node| node.as_str()))
         .collect();
-    let revokers: Vec<&str> = revokers.into_iter().collect();
-    let through =
-        if revokers.is_empty() { String::new() } else { format!(" through {}", revokers.join(", ")) };
+    let through = when(!revokers.is_empty(), format!(" through {}", Vec::from_iter(revokers).join(", ")));
     let mut note = format!(
         "{} leases: {} expired, {} were revoked{through}, {renewed} renewals; {} logins with them succeeded",
         leases.len(),

@@ -5,7 +5,7 @@ use super::*;
 use crate::invariants::testing::{operation, run_of};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::testing::*;
-use vaultquake_model::{Entry, FaultKind, Role, Route};
+use vaultquake_model::{Entry, FaultKind, Role, Route, Verdict};
 
 const LEASES: u64 = 12;
 

@@ -15,7 +15,7 @@
 //! nothing.
 
 use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
-use super::{Checked, line, line_at, listed, sentences, violation, why_incomplete};
+use super::{Checked, line, line_at, listed, sentences, violation, when, why_incomplete};
 use crate::facts::{Facts, KeyOp, ReusedVersions, RoleTrack};
 use crate::history::{First, KeyHistory, value_of};
 use std::cell::LazyCell;
@@ -325,16 +325,15 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
     let has_reads = facts.parts.iter().any(|part| part.op.reads_a_secret());
     let complete =
         (has_reads || !is_blind) && done && failed.is_empty() && unread == 0 && clear && checked > 0;
-    let when = |condition: bool, text: String| if condition { text } else { String::new() };
     let note = sentences([
-        when(acks == 0, "no write was acknowledged".into()),
-        when(!done, "the read-back after recovery is missing or was not finished".into()),
+        when(acks == 0, "no write was acknowledged"),
+        when(!done, "the read-back after recovery is missing or was not finished"),
         failed
             .values()
             .next()
             .map(|why| format!("{} keys could not be read back: {why}", failed.len()))
             .unwrap_or_default(),
-        when(is_blind, "no write from before the last fault could be checked; raise `keys`".into()),
+        when(is_blind, "no write from before the last fault could be checked; raise `keys`"),
         when(unread > 0, format!("{unread} acknowledged writes are of keys that were not read back")),
         when(unclear > 0, format!("{unclear} acknowledgements named no version")),
         when(

@@ -7,14 +7,14 @@
 //!
 //! A certificate is judged by the clock of the leader that issued it. The note says what that means for clients.
 
-use super::{Checked, line, sentences, through, violation};
+use super::{Checked, line, sentences, through, violation, when};
 use crate::facts::Facts;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
-    Certificate, Engine, Event, NodeId, Operation, Outcome, Pki, RevocationList, Verdict, Violation,
+    Certificate, Engine, Event, NodeId, Operation, Outcome, Pki, RevocationList, Violation,
     ViolationCode as Code, Workload,
 };
 
@@ -30,6 +30,7 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 /// The data from the journal, decoded.
+#[derive(Default)]
 struct Found<'f> {
     authority: Option<Vec<u8>>,
     certificates: BTreeMap<&'f str, Vec<u8>>,
@@ -38,7 +39,7 @@ struct Found<'f> {
 
 impl<'f> Found<'f> {
     fn from_facts(facts: &'f Facts) -> Self {
-        let mut found = Self { authority: None, certificates: BTreeMap::new(), lists: BTreeMap::new() };
+        let mut found = Self::default();
         let bytes = |text: &str| STANDARD.decode(text).unwrap_or_default();
         for (_, event) in facts.events() {
             match event {
@@ -63,8 +64,7 @@ pub fn check(facts: &Facts) -> Checked {
         _ => None,
     });
     let (Some(authority), Some((_, role))) = (&found.authority, role) else {
-        let note = "the certificate authority or the role is not known".to_owned();
-        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: vec![] };
+        return Checked::undecided("the certificate authority or the role is not known");
     };
     let mut violations = Vec::new();
     let operations: Vec<_> =
@@ -100,13 +100,9 @@ pub fn check(facts: &Facts) -> Checked {
         {
             shifted.entry(by_s).or_default().add(&certificate, issued_s(facts, op));
         }
-        for why in faults {
-            violations.push(violation(
-                Code::CertificateInvalid,
-                format!("certificate {serial} {why}"),
-                vec![line(op)],
-            ));
-        }
+        let invalid =
+            |why| violation(Code::CertificateInvalid, format!("certificate {serial} {why}"), vec![line(op)]);
+        violations.extend(faults.into_iter().map(invalid));
     }
     let revocations = Revocations::from_operations(&operations);
     for (node, der) in &found.lists {
@@ -120,21 +116,19 @@ pub fn check(facts: &Facts) -> Checked {
         .map(|id| id.as_str())
         .collect();
     let revoked = revocations.acknowledged.len();
-    let is_enough = checked >= CERTIFICATES_MIN && unseen == 0 && silent.is_empty() && revoked > 0;
-    let when = |condition: bool, text: String| if condition { text } else { String::new() };
-    let note = sentences([
+    let doubts = [
         when(
             checked < CERTIFICATES_MIN,
             format!("only {checked} certificates were acknowledged; {CERTIFICATES_MIN} are needed"),
         ),
         when(unseen > 0, format!("{unseen} acknowledged certificates are not in the journal")),
         when(!silent.is_empty(), format!("no list of revoked certificates from {}", silent.join(", "))),
-        when(revoked == 0, "no revocation was acknowledged".into()),
+        when(revoked == 0, "no revocation was acknowledged"),
+    ];
+    Checked::new(checked, doubts, violations).noted([
         format!("{checked} certificates, {revoked} revocations on {} nodes", found.lists.len()),
         sentences(shifted.iter().map(|(by_s, shifted)| shifted.note(*by_s))),
-    ]);
-    let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked, coverage, note, violations }
+    ])
 }
 
 /// The certificates that were issued with one wrong clock, as a client with the right time sees them.

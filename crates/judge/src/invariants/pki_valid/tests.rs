@@ -9,7 +9,7 @@ use rcgen::{
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::testing::node;
-use vaultquake_model::{Entry, ErrorKind, Mount, Route, Span};
+use vaultquake_model::{Entry, ErrorKind, Mount, Route, Span, Verdict};
 
 const DOMAIN: &str = "service.example.com";
 const DAY_S: u64 = 86_400;

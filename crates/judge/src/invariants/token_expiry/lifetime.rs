@@ -1,7 +1,7 @@
 //! Credentials that end at a certain time: at the end of their time to live, at their maximum lifetime, or with a
 //! revocation.
 
-use super::{Acted, Found, Subject, names, was_down};
+use super::{Acted, Subject, names, was_down};
 use crate::facts::{Facts, seconds};
 use crate::invariants::{Checked, line, violation};
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,7 +82,7 @@ fn delay_by_clock_ms(facts: &Facts, subject: &Subject, node: &NodeId, seen_ms: f
     }
 }
 
-pub fn check(facts: &Facts, subject: &Subject) -> Found {
+pub fn check(facts: &Facts, subject: &Subject) -> Checked {
     let mut lifetime = Lifetime::from_subject(subject);
     let mut moved = Moved::default();
     let (mut violations, late_ms) = sightings(facts, subject, &lifetime, &mut moved);
@@ -125,7 +125,7 @@ pub fn check(facts: &Facts, subject: &Subject) -> Found {
     let checked = subject.sightings.iter().filter(|sighting| sighting.alive.is_some()).count() as u64;
     let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
     let note = note.trim_end_matches([',', ':', ' ']).to_owned();
-    Found { checked: Checked { checked, coverage, note: String::new(), violations }, note }
+    Checked { checked, coverage, note, violations }
 }
 
 impl Lifetime {
@@ -290,16 +290,10 @@ fn renewals<'a>(
         let found = match (acted.granted, subject.end) {
             (Some(true), EndRule::RenewedUntil { max_ttl_ms }) => {
                 let over_ms = acted.sent_ms - (subject.minted.t_ms + max_ttl_ms);
-                (over_ms >= ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, acted.entry.t_ms)).then(
-                    || {
-                        (
-                            Code::RenewedPastMaxTtl,
-                            format!(
-                                "{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL"
-                            ),
-                        )
-                    },
-                )
+                let allowed_ms = ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, acted.entry.t_ms);
+                let summary =
+                    format!("{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL");
+                (over_ms >= allowed_ms).then_some((Code::RenewedPastMaxTtl, summary))
             }
             (Some(false), _) => {
                 let early_ms = lifetime.early_ms(facts, subject, node, acted.sent_ms, acted.entry.t_ms)?;

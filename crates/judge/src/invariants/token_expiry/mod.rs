@@ -13,9 +13,9 @@
 mod lifetime;
 mod uses;
 
-use super::{Checked, sentences};
+use super::Checked;
 use crate::facts::{Facts, Skew};
-use vaultquake_model::{Credential, CredentialAction, EndRule, Entry, Event, NodeId, Span, Verdict};
+use vaultquake_model::{Credential, CredentialAction, EndRule, Entry, Event, NodeId, Span};
 
 struct Sighting<'a> {
     entry: &'a Entry,
@@ -48,35 +48,17 @@ struct Subject<'a> {
     acts: Vec<Acted<'a>>,
 }
 
-/// The result for one credential.
-struct Found {
-    checked: Checked,
-    note: String,
-}
-
 pub fn has_data(facts: &Facts) -> bool {
     facts.events().any(|(_, event)| matches!(event, Event::Minted { .. }))
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let mut total = Checked { checked: 0, coverage: Verdict::Pass, note: String::new(), violations: vec![] };
-    let mut notes = Vec::new();
-    for subject in facts.run.journal.iter().filter_map(|minted| Subject::from_entry(facts, minted)) {
-        let Found { checked, note } = match subject.end {
-            EndRule::Uses(uses) => uses::check(facts, &subject, *uses),
-            _ => lifetime::check(facts, &subject),
-        };
-        total.checked += checked.checked;
-        total.coverage = total.coverage.max(checked.coverage);
-        total.violations.extend(checked.violations);
-        notes.push(note);
-    }
-    if notes.is_empty() {
-        total.coverage = Verdict::Inconclusive;
-        notes.push("no token was created for this test".into());
-    }
-    total.note = sentences(notes);
-    total
+    let subjects = facts.run.journal.iter().filter_map(|minted| Subject::from_entry(facts, minted));
+    let checked = subjects.map(|subject| match subject.end {
+        EndRule::Uses(uses) => uses::check(facts, &subject, *uses),
+        _ => lifetime::check(facts, &subject),
+    });
+    checked.reduce(Checked::merge).unwrap_or_else(|| Checked::undecided("no token was created for this test"))
 }
 
 impl<'a> Subject<'a> {

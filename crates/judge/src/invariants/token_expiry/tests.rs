@@ -4,9 +4,9 @@
 use super::*;
 use crate::facts::with_clock;
 use crate::invariants::testing::verdict as judged;
-use vaultquake_model::FaultKind;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::testing::*;
+use vaultquake_model::{FaultKind, Verdict};
 
 /// A token with a time to live of 5 s, created at 2 s, and used through each node every 250 ms until 10 s.
 fn run(alive: impl Fn(&str, f64) -> Option<bool>) -> SavedRun {

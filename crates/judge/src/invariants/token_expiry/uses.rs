@@ -3,7 +3,7 @@
 //! One use too many is proof. A use without a clear response may have counted or not. So it can explain a refusal, but
 //! it never proves a use too many.
 
-use super::{Found, Subject, names, was_down};
+use super::{Subject, names, was_down};
 use crate::facts::Facts;
 use crate::invariants::{Checked, line, violation};
 use std::collections::BTreeSet;
@@ -12,7 +12,7 @@ use vaultquake_model::{Credential, NodeId, Verdict, ViolationCode as Code};
 /// A token with limited uses lives this much longer than the time in which it is used.
 const SPARE_LIFE_MS: f64 = 60_000.0;
 
-pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
+pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Checked {
     let Subject { name, acts, .. } = subject;
     let what = match subject.credential {
         Credential::LimitedSecretId => "logins",
@@ -72,5 +72,5 @@ pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
     let is_enough = granted > 0 && !may_have_expired && unseen.is_empty();
     let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
     let checked = u64::from(granted + refused);
-    Found { checked: Checked { checked, coverage, note: String::new(), violations }, note }
+    Checked { checked, coverage, note, violations }
 }
