@@ -16,7 +16,7 @@ const KINDS_MAX: usize = 100;
 pub fn junit(result: &RunResult) -> String {
     let name = name(result);
     let mut suite = TestSuite::new(name.as_str());
-    suite.set_time(time(result));
+    suite.set_time(seconds(result.duration_ms));
     suite.extra.insert("timestamp".into(), result.started_at.to_string().into());
     let server = labels::servers_name(&result.server);
     let seed = result.seed.to_string();
@@ -50,7 +50,7 @@ pub fn junit(result: &RunResult) -> String {
         suite.add_test_case(case(&name, &row.id, row.gating, row.verdict, &text, &detail));
     }
     let mut report = Report::new("vaultquake");
-    report.set_time(time(result));
+    report.set_time(seconds(result.duration_ms));
     report.add_test_suite(suite);
     written(&report)
 }
@@ -65,17 +65,14 @@ pub struct Check {
 }
 
 pub fn junit_of_checks(name: &str, checks: &[Check]) -> String {
+    let of =
+        |check: &Check| case(name, &check.name, check.decides, check.verdict, &check.text, &check.detail);
+    junit_of_cases(name, checks.iter().map(of))
+}
+
+pub(super) fn junit_of_cases(name: &str, cases: impl IntoIterator<Item = TestCase>) -> String {
     let mut suite = TestSuite::new(name);
-    for check in checks {
-        suite.add_test_case(case(
-            name,
-            &check.name,
-            check.decides,
-            check.verdict,
-            &check.text,
-            &check.detail,
-        ));
-    }
+    suite.add_test_cases(cases);
     let mut report = Report::new("vaultquake");
     report.add_test_suite(suite);
     written(&report)
@@ -115,7 +112,7 @@ fn verdict_case(result: &RunResult, name: &str) -> TestCase {
     let repeat = format!("repeat: {}", result.command);
     let detail = reasons.iter().skip(1).chain([&sentence, &repeat]).cloned().collect::<Vec<_>>().join("\n");
     let mut case = case(name, "verdict", true, result.verdict, &message, &detail);
-    case.set_time(time(result));
+    case.set_time(seconds(result.duration_ms));
     case
 }
 
@@ -182,6 +179,6 @@ fn push_sentence(text: &mut String, note: &str) {
     }
 }
 
-fn time(result: &RunResult) -> Duration {
-    Duration::try_from_secs_f64(result.duration_ms / 1e3).unwrap_or_default()
+pub(super) fn seconds(ms: f64) -> Duration {
+    Duration::try_from_secs_f64(ms / 1e3).unwrap_or_default()
 }

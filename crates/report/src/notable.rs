@@ -3,7 +3,7 @@
 use crate::number_format;
 use crate::result_rows::Part;
 use std::collections::HashMap;
-use vaultquake_model::{Failover, FaultRow, Outage, RunResult, Verdict};
+use vaultquake_model::{Failover, FaultRow, Outage, RunResult};
 
 /// At most `most` items, those with the highest rank. Of equal ones the earliest.
 pub fn highest<T>(items: &[T], most: usize, rank: impl Fn(&T) -> f64) -> Vec<&T> {
@@ -53,11 +53,7 @@ pub fn failovers(result: &RunResult, most: usize) -> Vec<&Failover> {
 
 /// Those that fail, then the undecided ones.
 pub fn parts(parts: &[Part], most: usize) -> Vec<&Part> {
-    highest(parts, most, |part| match part.verdict {
-        Verdict::Fail => 2.0,
-        Verdict::Inconclusive => 1.0,
-        Verdict::Pass => 0.0,
-    })
+    highest(parts, most, |part| f64::from(part.verdict as u8))
 }
 
 /// All failovers in one sentence, if only `shown` of them are listed.

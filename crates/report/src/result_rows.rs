@@ -106,14 +106,10 @@ fn breakdown(part: &Breakdown, unit: &str) -> Part {
     }
 }
 
-fn measured(value: Option<f64>, unit: &str, bounds: Option<[f64; 2]>) -> String {
-    value.map_or_else(
-        || "no data".to_owned(),
-        |value| {
-            let (factor, unit) = number_format::readable(value, bounds, unit);
-            number_format::measured(value * factor, unit, bounds.map(|ends| ends.map(|end| end * factor)))
-        },
-    )
+pub fn measured(value: Option<f64>, unit: &str, bounds: Option<[f64; 2]>) -> String {
+    let Some(value) = value else { return "no data".to_owned() };
+    let (factor, unit) = number_format::readable(value, bounds, unit);
+    number_format::measured(value * factor, unit, bounds.map(|ends| ends.map(|end| end * factor)))
 }
 
 fn interval(value: Option<f64>, bounds: Option<[f64; 2]>, unit: &str) -> String {

@@ -80,10 +80,7 @@ fn measured(row: &PromiseRow) -> String {
     match row.measured {
         None => "–".into(),
         Some(value) if row.unit == "%" => number_format::percent(value),
-        Some(value) => {
-            let (factor, unit) = number_format::readable(value, None, &row.unit);
-            number_format::measured(value * factor, unit, None)
-        }
+        value => crate::result_rows::measured(value, &row.unit, None),
     }
 }
 

@@ -39,12 +39,8 @@ fn last(row: &FigureTrend) -> String {
 }
 
 fn band(row: &FigureTrend) -> String {
-    row.band.map_or_else(
-        || "–".to_owned(),
-        |band| {
-            format!("{} to {}", number_format::three_digits(band.low), number_format::three_digits(band.high))
-        },
-    )
+    let Some(band) = row.band else { return "–".to_owned() };
+    format!("{} to {}", number_format::three_digits(band.low), number_format::three_digits(band.high))
 }
 
 fn change(row: &FigureTrend) -> Text {

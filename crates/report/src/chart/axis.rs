@@ -23,7 +23,7 @@ pub fn latency_axis(svg: &mut Svg, area: Area, y: &Log) {
     for tick in y.ticks() {
         let at = y.at(tick);
         svg.line((area.left, at), (area.right, at), &grid());
-        svg.text(area.left - 6.0, at + 4.0, Label::new(Anchor::End, ColourRole::Muted), &latency_label(tick));
+        svg.text(area.left - 6.0, at + 4.0, Label::muted(Anchor::End), &latency_label(tick));
     }
 }
 
@@ -33,7 +33,7 @@ pub fn number_axis(svg: &mut Svg, area: Area, y: &Linear, ticks: &[f64]) {
         let at = y.at(*tick);
         svg.line((area.left, at), (area.right, at), &grid());
         let text = number_format::three_digits(*tick);
-        svg.text(area.left - 6.0, at + 4.0, Label::new(Anchor::End, ColourRole::Muted), &text);
+        svg.text(area.left - 6.0, at + 4.0, Label::muted(Anchor::End), &text);
     }
 }
 

@@ -29,7 +29,7 @@ pub fn calendar(scope: &CalendarScope, entries: &[&CalendarEntry], size: Size) -
     for (day, date) in ticks.into_iter().step_by(step) {
         svg.line((x(day), 2.0), (x(day), height), &Style::stroke(ColourRole::Line, 1.0));
         if x(day) + TICK_WIDTH <= size.width() {
-            let label = Label::new(Anchor::Start, ColourRole::Muted);
+            let label = Label::muted(Anchor::Start);
             svg.text(x(day) + 4.0, 12.0, label, &date.strftime(format).to_string());
         }
     }

@@ -25,8 +25,8 @@ pub fn budget(budget: &Budget, size: Size) -> String {
     }
     svg.text(1.0, BAR_TOP - 6.0, Label::new(Anchor::Start, ColourRole::Text).bold(), &burned);
     let below = BAR_TOP + BAR + 14.0;
-    svg.text(1.0, below, Label::new(Anchor::Start, ColourRole::Muted), "0");
+    svg.text(1.0, below, Label::muted(Anchor::Start), "0");
     let whole = number_format::duration(budget.month_budget_ms);
-    svg.text(end, below, Label::new(Anchor::End, ColourRole::Muted), &format!("{whole} a month"));
+    svg.text(end, below, Label::muted(Anchor::End), &format!("{whole} a month"));
     svg.finish()
 }

@@ -64,14 +64,9 @@ pub fn anatomy(failover: &Failover, index: usize, size: Size) -> Option<String> 
     for tick in ticks(0.0, end_ms / 1e3, size.pick(12, 5)) {
         let at = x.at(tick * 1e3);
         svg.line((at, axis_top), (at, axis_top + 4.0), &Style::stroke(ColourRole::Muted, 1.0));
-        svg.text(
-            at,
-            axis_top + 16.0,
-            Label::new(Anchor::Middle, ColourRole::Muted),
-            &number_format::three_digits(tick),
-        );
+        svg.text(at, axis_top + 16.0, Label::muted(Anchor::Middle), &number_format::three_digits(tick));
     }
-    let label = Label::new(Anchor::Middle, ColourRole::Muted);
+    let label = Label::muted(Anchor::Middle);
     svg.text(width / 2.0, axis_top + 31.0, label, "seconds since the fault took effect");
     Some(svg.finish())
 }

@@ -37,7 +37,7 @@ pub fn growth(id: &str, series: &[&GrowthSeries], step_ms: f64) -> String {
     let y =
         Linear { from: 0.0, to: highest as f64 / per_unit * 1.1, start_px: PLOT.bottom, end_px: PLOT.top };
     number_axis(&mut svg, PLOT, &y, &ticks(0.0, y.to, 4));
-    svg.text(PLOT.left - 6.0, 14.0, Label::new(Anchor::End, ColourRole::Muted), unit);
+    svg.text(PLOT.left - 6.0, 14.0, Label::muted(Anchor::End), unit);
     for tick in time_ticks_s(0.0, end_s, 5).into_iter().filter(|tick| *tick > 0.0) {
         let at = x.at(tick);
         svg.line((at, PLOT.top), (at, PLOT.bottom), &grid());
@@ -56,16 +56,10 @@ pub fn growth(id: &str, series: &[&GrowthSeries], step_ms: f64) -> String {
         let points = series.points.iter().enumerate().filter_map(|(step, value)| {
             Some((x.at((step as f64 + 0.5) * step_ms / 1e3), y.at((*value)? as f64 / per_unit)))
         });
-        let mut path = Path::default();
-        for (place, (x, y)) in points.enumerate() {
-            if place == 0 {
-                path.move_to(x, y);
-                svg.circle(x, y, 2.0, &Style::fill(ink));
-            } else {
-                path.line_to(x, y);
-            }
+        if let Some((x, y)) = points.clone().next() {
+            svg.circle(x, y, 2.0, &Style::fill(ink));
         }
-        svg.path(&path, &look);
+        svg.path(&Path::through(points), &look);
     }
     svg.finish()
 }

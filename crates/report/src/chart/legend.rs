@@ -1,6 +1,5 @@
 //! The legend of a chart. It wraps into several rows if needed.
 
-use super::palette::ColourRole;
 use super::svg::{Anchor, Label, Style, Svg, text_width};
 
 pub struct Entry {
@@ -20,12 +19,7 @@ pub fn height(entries: &[Entry], width: f64) -> f64 {
 pub fn draw(svg: &mut Svg, entries: &[Entry], left: f64, top: f64, width: f64) {
     for (entry, (x, y)) in entries.iter().zip(places(entries, width)) {
         svg.rect(left + x, top + y + 3.0, SWATCH, 11.0, &entry.look);
-        svg.text(
-            left + x + SWATCH + 5.0,
-            top + y + 12.5,
-            Label::new(Anchor::Start, ColourRole::Muted),
-            entry.words,
-        );
+        svg.text(left + x + SWATCH + 5.0, top + y + 12.5, Label::muted(Anchor::Start), entry.words);
     }
 }
 

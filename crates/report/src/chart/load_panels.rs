@@ -39,7 +39,7 @@ pub fn draw(
     let title = fitting_bold(&load.name, area.right - 130.0);
     svg.text(0.0, area.top + 11.0, Label::new(Anchor::Start, ColourRole::Text).bold().size(12.0), &title);
     let throughput_area = Area { top, bottom: top + THROUGHPUT, ..area };
-    svg.text(area.right, area.top + 11.0, Label::new(Anchor::End, ColourRole::Muted), "requests per second");
+    svg.text(area.right, area.top + 11.0, Label::muted(Anchor::End), "requests per second");
     throughput(svg, throughput_area, x, &points);
     for outage in outages(result, &load.name) {
         gap(svg, throughput_area, x, outage);
@@ -61,7 +61,7 @@ pub fn draw(
     svg.text(
         area.right,
         latency_area.top - 3.0,
-        Label::new(Anchor::End, ColourRole::Muted).halo(),
+        Label::muted(Anchor::End).halo(),
         "latency, without refused requests",
     );
 }
@@ -143,7 +143,7 @@ fn latency(svg: &mut Svg, area: Area, x: &Linear, points: &[Bucket], promised: O
         svg.text(
             middle.0,
             middle.1,
-            Label::new(Anchor::Middle, ColourRole::Muted),
+            Label::muted(Anchor::Middle),
             "no request was served, so there is no latency",
         );
         return;
@@ -177,7 +177,7 @@ fn latency(svg: &mut Svg, area: Area, x: &Linear, points: &[Bucket], promised: O
     }
     if let Some((us, words)) = promised {
         let at = y.at(us) - 4.0;
-        svg.text(area.left + 4.0, at, Label::new(Anchor::Start, ColourRole::Tail).halo().size(10.0), &words);
+        svg.text(area.left + 4.0, at, Label::of_promise(), &words);
     }
 }
 

@@ -31,7 +31,7 @@ pub fn draw(svg: &mut Svg, area: Area, x: &Linear, picture: &ChartData) {
     }
     let changes = term_changes(picture);
     if !changes.is_empty() {
-        svg.text(area.left - 6.0, top + 11.0, Label::new(Anchor::End, ColourRole::Muted), "term");
+        svg.text(area.left - 6.0, top + 11.0, Label::muted(Anchor::End), "term");
     }
     let mut free_from = area.left;
     for (ms, term) in changes {
@@ -39,7 +39,7 @@ pub fn draw(svg: &mut Svg, area: Area, x: &Linear, picture: &ChartData) {
         let text = term.to_string();
         if ms <= x.to && at >= free_from {
             svg.line((at, top), (at, top + 12.0), &Style::stroke(ColourRole::Muted, 1.0));
-            svg.text(at + 3.0, top + 11.0, Label::new(Anchor::Start, ColourRole::Muted), &text);
+            svg.text(at + 3.0, top + 11.0, Label::muted(Anchor::Start), &text);
             free_from = at + text_width(&text) + 8.0;
         }
     }

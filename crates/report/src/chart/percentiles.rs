@@ -7,6 +7,7 @@ use super::latency_limit::promised_p99_us;
 use super::palette::ColourRole;
 use super::scale::{Linear, Log, apart};
 use super::svg::{Anchor, Label, Path, Style, Svg};
+use crate::result_rows::grouped;
 use vaultquake_model::{ChartData, PercentileCurve, RunResult};
 
 const HEIGHT: f64 = 250.0;
@@ -15,14 +16,9 @@ const NINES_MAX: f64 = 5.0;
 
 /// One drawing for each load with a curve, and the name of the load. The wide version fits next to another one.
 pub fn percentiles(result: &RunResult, picture: &ChartData, size: Size) -> Vec<(String, String)> {
-    let mut names: Vec<&str> = vec![];
-    for curve in picture.percentile_curves.iter().filter(|curve| !points(curve).is_empty()) {
-        if !names.contains(&curve.name.as_str()) {
-            names.push(&curve.name);
-        }
-    }
-    let draw = |(i, name): (usize, &&str)| ((*name).to_owned(), drawing(i, name, result, picture, size));
-    names.iter().enumerate().map(draw).collect()
+    let drawable = picture.percentile_curves.iter().filter(|curve| !points(curve).is_empty());
+    let loads = grouped(drawable, |curve| &curve.name).into_iter().enumerate();
+    loads.map(|(i, (name, _))| (name.to_owned(), drawing(i, name, result, picture, size))).collect()
 }
 
 fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, size: Size) -> String {
@@ -55,13 +51,9 @@ fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, si
     percentile_axis(&mut svg, area, &x);
     let mut ends = vec![];
     for curve in &curves {
-        let mut path = Path::default();
-        let mut end = (area.right, area.bottom);
-        for (i, (nines, us)) in points(curve).into_iter().enumerate() {
-            end = (x.clamped(nines), y.at(us));
-            if i == 0 { path.move_to(end.0, end.1) } else { path.line_to(end.0, end.1) }
-        }
-        svg.path(&path, &look(&curve.phase).0);
+        let line = Vec::from_iter(points(curve).into_iter().map(|(nines, us)| (x.clamped(nines), y.at(us))));
+        let end = line.last().copied().unwrap_or((area.right, area.bottom));
+        svg.path(&Path::through(line), &look(&curve.phase).0);
         svg.circle(end.0, end.1, 2.4, &Style::fill(look(&curve.phase).1));
         ends.push(end);
     }
@@ -69,12 +61,7 @@ fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, si
         let (at, height) = (x.at(2.0), y.at(us));
         svg.line((area.left, height), (at, height), &Style::stroke(ColourRole::Tail, 1.0).dashed("6 4"));
         svg.circle(at, height, 3.5, &Style::fill(ColourRole::Surface).outlined(ColourRole::Tail, 1.6));
-        svg.text(
-            area.left + 4.0,
-            height - 5.0,
-            Label::new(Anchor::Start, ColourRole::Tail).halo().size(10.0),
-            &words,
-        );
+        svg.text(area.left + 4.0, height - 5.0, Label::of_promise(), &words);
     }
     let heights: Vec<f64> = ends.iter().map(|(_, height)| *height).collect();
     for (curve, height) in curves.iter().zip(apart(&heights, 13.0, area.top, area.bottom)) {
@@ -101,11 +88,11 @@ fn percentile_axis(svg: &mut Svg, area: Area, x: &Linear) {
         if nines <= x.to + 1e-6 {
             let at = x.at(nines);
             svg.line((at, area.top), (at, area.bottom), &grid());
-            svg.text(at, area.bottom + 14.0, Label::new(Anchor::Middle, ColourRole::Muted), text);
+            svg.text(at, area.bottom + 14.0, Label::muted(Anchor::Middle), text);
         }
     }
     let middle = (area.left + area.right) / 2.0;
-    svg.text(middle, area.bottom + 29.0, Label::new(Anchor::Middle, ColourRole::Muted), "percentile");
+    svg.text(middle, area.bottom + 29.0, Label::muted(Anchor::Middle), "percentile");
 }
 
 fn look(phase: &str) -> (Style, ColourRole) {

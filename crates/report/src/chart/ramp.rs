@@ -42,28 +42,19 @@ pub fn ramp(result: &RunResult, stages: &[&RampStage], index: usize, size: Size)
     for tick in ticks(0.0, x.to, size.pick(10, 4)) {
         let at = x.at(tick);
         svg.line((at, area.top), (at, area.bottom), &grid());
-        let label = Label::new(Anchor::Middle, ColourRole::Muted);
+        let label = Label::muted(Anchor::Middle);
         svg.text(at, area.bottom + 14.0, label, &number_format::three_digits(tick));
     }
     let middle = (area.left + area.right) / 2.0;
-    let label = Label::new(Anchor::Middle, ColourRole::Muted);
+    let label = Label::muted(Anchor::Middle);
     svg.text(middle, area.bottom + 30.0, label, "planned requests per second");
-    svg.text(area.left, 10.0, Label::new(Anchor::Start, ColourRole::Muted), "p99");
+    svg.text(area.left, 10.0, Label::muted(Anchor::Start), "p99");
     if let Some((us, words)) = promised {
         let at = y.at(us);
         svg.line((area.left, at), (area.right, at), &Style::stroke(ColourRole::Tail, 1.0).dashed("6 4"));
-        svg.text(
-            area.left + 4.0,
-            at - 5.0,
-            Label::new(Anchor::Start, ColourRole::Tail).halo().size(10.0),
-            &words,
-        );
+        svg.text(area.left + 4.0, at - 5.0, Label::of_promise(), &words);
     }
-    let mut path = Path::default();
-    for (i, stage) in stages.iter().enumerate() {
-        let (at, height) = (x.at(stage.rate), y.at(us(stage)));
-        if i == 0 { path.move_to(at, height) } else { path.line_to(at, height) }
-    }
+    let path = Path::through(stages.iter().map(|stage| (x.at(stage.rate), y.at(us(stage)))));
     svg.path(&path, &Style::stroke(ColourRole::Median, 1.6));
     for stage in stages {
         point(&mut svg, x.at(stage.rate), y.at(us(stage)), stage.holds);

@@ -80,7 +80,13 @@ fn round_up(value: f64) -> f64 {
 
 /// About `most` round values from `from` to `to`: multiples of 1, 2 or 5 times a power of ten.
 pub fn ticks(from: f64, to: f64, most: usize) -> Vec<f64> {
-    ticks_of(from, to, most, &[1.0, 2.0, 5.0, 10.0])
+    if !(from.is_finite() && to.is_finite()) || to <= from {
+        return vec![];
+    }
+    let wanted = (to - from) / most.max(2) as f64;
+    let power = 10f64.powf(wanted.log10().floor());
+    let step = [1.0, 2.0, 5.0, 10.0].iter().map(|factor| factor * power).find(|step| *step >= wanted * 0.999);
+    multiples(from, to, step.unwrap_or(power * 10.0))
 }
 
 /// Round times in seconds: like [`ticks`] below a minute, then whole minutes and hours.
@@ -91,16 +97,6 @@ pub fn time_ticks_s(from: f64, to: f64, most: usize) -> Vec<f64> {
         Some(step) if wanted > 10.0 => multiples(from, to, *step),
         _ => ticks(from, to, most),
     }
-}
-
-fn ticks_of(from: f64, to: f64, most: usize, factors: &[f64]) -> Vec<f64> {
-    if !(from.is_finite() && to.is_finite()) || to <= from {
-        return vec![];
-    }
-    let wanted = (to - from) / most.max(2) as f64;
-    let power = 10f64.powf(wanted.log10().floor());
-    let step = factors.iter().map(|factor| factor * power).find(|step| *step >= wanted * 0.999);
-    multiples(from, to, step.unwrap_or(power * 10.0))
 }
 
 fn multiples(from: f64, to: f64, step: f64) -> Vec<f64> {

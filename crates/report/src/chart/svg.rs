@@ -5,6 +5,7 @@ use super::palette::ColourRole;
 use crate::sanitize;
 use std::fmt::Write;
 
+#[derive(Default)]
 pub struct Svg {
     id: String,
     width: f64,
@@ -40,24 +41,20 @@ impl Style {
         Self { pattern: Some(pattern), ..Self::default() }
     }
 
-    pub fn outlined(mut self, ink: ColourRole, width: f64) -> Self {
-        self.stroke = Some((ink, width));
-        self
+    pub fn outlined(self, ink: ColourRole, width: f64) -> Self {
+        Self { stroke: Some((ink, width)), ..self }
     }
 
-    pub fn dashed(mut self, dash: &'static str) -> Self {
-        self.dash = Some(dash);
-        self
+    pub fn dashed(self, dash: &'static str) -> Self {
+        Self { dash: Some(dash), ..self }
     }
 
-    pub fn opacity(mut self, opacity: f64) -> Self {
-        self.opacity = Some(opacity);
-        self
+    pub fn opacity(self, opacity: f64) -> Self {
+        Self { opacity: Some(opacity), ..self }
     }
 
-    pub fn round(mut self, radius: f64) -> Self {
-        self.round = Some(radius);
-        self
+    pub fn round(self, radius: f64) -> Self {
+        Self { round: Some(radius), ..self }
     }
 
     fn attributes(&self) -> String {
@@ -114,19 +111,25 @@ impl Label {
         Self { anchor, size: TEXT_SIZE, ink, bold: false, halo: false }
     }
 
-    pub fn bold(mut self) -> Self {
-        self.bold = true;
-        self
+    pub fn muted(anchor: Anchor) -> Self {
+        Self::new(anchor, ColourRole::Muted)
     }
 
-    pub fn halo(mut self) -> Self {
-        self.halo = true;
-        self
+    /// For the line of a promised latency.
+    pub fn of_promise() -> Self {
+        Self::new(Anchor::Start, ColourRole::Tail).halo().size(10.0)
     }
 
-    pub fn size(mut self, size: f64) -> Self {
-        self.size = size;
-        self
+    pub fn bold(self) -> Self {
+        Self { bold: true, ..self }
+    }
+
+    pub fn halo(self) -> Self {
+        Self { halo: true, ..self }
+    }
+
+    pub fn size(self, size: f64) -> Self {
+        Self { size, ..self }
     }
 }
 
@@ -174,51 +177,33 @@ pub fn fitting(text: &str, width: f64) -> String {
 impl Svg {
     /// `id` must be unique within the page, because patterns are referenced by it.
     pub fn new(id: &str, width: f64, height: f64, title: &str, description: &str) -> Self {
-        Self {
-            id: id.to_owned(),
-            width,
-            height,
-            title: escape(title),
-            description: escape(description),
-            definitions: String::new(),
-            body: String::new(),
-        }
+        let (title, description) = (escape(title), escape(description));
+        Self { id: id.to_owned(), width, height, title, description, ..Self::default() }
     }
 
     pub fn rect(&mut self, x: f64, y: f64, width: f64, height: f64, look: &Style) {
-        let _ = writeln!(
-            self.body,
-            "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\"{}/>",
-            number(x),
-            number(y),
-            number(width.max(0.0)),
-            number(height.max(0.0)),
-            look.attributes()
-        );
+        let [x, y, width, height] = [x, y, width.max(0.0), height.max(0.0)].map(number);
+        self.shape(&format!("rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\""), look);
     }
 
     pub fn line(&mut self, from: (f64, f64), to: (f64, f64), look: &Style) {
-        let _ = writeln!(
-            self.body,
-            "<line x1=\"{}\" y1=\"{}\" x2=\"{}\" y2=\"{}\"{}/>",
-            number(from.0),
-            number(from.1),
-            number(to.0),
-            number(to.1),
-            look.attributes()
-        );
+        let [x1, y1, x2, y2] = [from.0, from.1, to.0, to.1].map(number);
+        self.shape(&format!("line x1=\"{x1}\" y1=\"{y1}\" x2=\"{x2}\" y2=\"{y2}\""), look);
     }
 
     pub fn circle(&mut self, x: f64, y: f64, radius: f64, look: &Style) {
-        let attributes = look.attributes();
-        let (x, y, radius) = (number(x), number(y), number(radius));
-        let _ = writeln!(self.body, "<circle cx=\"{x}\" cy=\"{y}\" r=\"{radius}\"{attributes}/>");
+        let [x, y, radius] = [x, y, radius].map(number);
+        self.shape(&format!("circle cx=\"{x}\" cy=\"{y}\" r=\"{radius}\""), look);
     }
 
     pub fn path(&mut self, path: &Path, look: &Style) {
         if !path.0.is_empty() {
-            let _ = writeln!(self.body, "<path d=\"{}\"{}/>", path.0, look.attributes());
+            self.shape(&format!("path d=\"{}\"", path.0), look);
         }
+    }
+
+    fn shape(&mut self, element: &str, look: &Style) {
+        let _ = writeln!(self.body, "<{element}{}/>", look.attributes());
     }
 
     pub fn text(&mut self, x: f64, y: f64, label: Label, text: &str) {
@@ -300,6 +285,14 @@ impl Svg {
 pub struct Path(String);
 
 impl Path {
+    pub fn through(points: impl IntoIterator<Item = (f64, f64)>) -> Self {
+        let mut path = Self::default();
+        for (x, y) in points {
+            if path.0.is_empty() { path.move_to(x, y) } else { path.line_to(x, y) }
+        }
+        path
+    }
+
     pub fn move_to(&mut self, x: f64, y: f64) {
         let _ = write!(self.0, "M{} {}", number(x), number(y));
     }
@@ -324,19 +317,8 @@ fn number(value: f64) -> String {
 
 /// Escapes text for XML content and attributes.
 pub fn escape(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '&' => escaped.push_str("&amp;"),
-            '"' => escaped.push_str("&quot;"),
-            '\'' => escaped.push_str("&#39;"),
-            letter if sanitize::is_harmful(letter) => escaped.push(' '),
-            letter => escaped.push(letter),
-        }
-    }
-    escaped
+    let text = sanitize::visible(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    text.replace('"', "&quot;").replace('\'', "&#39;")
 }
 
 #[cfg(test)]

@@ -65,10 +65,10 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
         let at = x.at(tick * 1e3);
         svg.line((at, head), (at, plots_bottom), &grid());
         let text = number_format::three_digits(tick / unit_s);
-        svg.text(at, plots_bottom + 14.0, Label::new(Anchor::Middle, ColourRole::Muted), &text);
+        svg.text(at, plots_bottom + 14.0, Label::muted(Anchor::Middle), &text);
     }
     let middle = (left + right) / 2.0;
-    let axis_label = Label::new(Anchor::Middle, ColourRole::Muted);
+    let axis_label = Label::muted(Anchor::Middle);
     svg.text(middle, plots_bottom + 28.0, axis_label, &format!("{unit} since the run began"));
     if is_crowded(result) {
         fault_row(&mut svg, &result.faults, &x, head - 4.0);
@@ -162,7 +162,7 @@ fn label(fault: &FaultRow) -> String {
 }
 
 fn fault_row(svg: &mut Svg, faults: &[FaultRow], x: &Linear, bottom: f64) {
-    svg.text(x.start_px - 6.0, bottom - 1.0, Label::new(Anchor::End, ColourRole::Muted), "faults");
+    svg.text(x.start_px - 6.0, bottom - 1.0, Label::muted(Anchor::End), "faults");
     for (went_wrong, ink, height) in [(false, ColourRole::Fault, 8.0), (true, ColourRole::Failed, 18.0)] {
         let of_kind = faults.iter().filter(|fault| notable::went_wrong(fault) == went_wrong);
         let spans = of_kind.map(|fault| {
@@ -199,12 +199,7 @@ fn marks(svg: &mut Svg, fault: &FaultRow, place: Option<&(usize, Anchor)>, x: &L
         svg.line((at, label_top), (at, bottom), &Style::stroke(ColourRole::Fault, 1.0).dashed("4 3"));
         let free = at + text_width("healed") + 8.0 < x.end_px;
         if place.is_some() && free && at - x.clamped(fault.requested_ms) > bold_width(&label(fault)) + 8.0 {
-            svg.text(
-                at + 4.0,
-                label_top + 10.0,
-                Label::new(Anchor::Start, ColourRole::Muted).halo(),
-                "healed",
-            );
+            svg.text(at + 4.0, label_top + 10.0, Label::muted(Anchor::Start).halo(), "healed");
         }
     }
     if let Some((_, anchor)) = place {

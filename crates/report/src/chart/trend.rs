@@ -29,13 +29,7 @@ pub fn trend_line(id: &str, trend: &FigureTrend) -> String {
         let (top, bottom) = (y(band.high), y(band.low));
         svg.rect(0.0, top, WIDTH, (bottom - top).max(1.0), &Style::fill(ColourRole::Standby).opacity(0.6));
     }
-    let mut path = Path::default();
-    for (place, point) in points.iter().enumerate() {
-        match place {
-            0 => path.move_to(x(place), y(point.value)),
-            _ => path.line_to(x(place), y(point.value)),
-        }
-    }
+    let path = Path::through(points.iter().enumerate().map(|(place, point)| (x(place), y(point.value))));
     svg.path(&path, &Style::stroke(ColourRole::Median, 1.5));
     for (place, point) in points.iter().enumerate() {
         let ink = match point.verdict {

@@ -37,12 +37,7 @@ pub fn operations(operations: &[Operation], id: &str, size: Size) -> Option<Stri
     for tick in ticks(0.0, x.to, size.pick(10, 4)) {
         let at = x.at(tick);
         svg.line((at, TOP), (at, bottom + 4.0), &super::axis::grid());
-        svg.text(
-            at,
-            bottom + 16.0,
-            Label::new(Anchor::Middle, ColourRole::Muted),
-            &number_format::three_digits(tick),
-        );
+        svg.text(at, bottom + 16.0, Label::muted(Anchor::Middle), &number_format::three_digits(tick));
     }
     for (i, (op, label)) in shown.iter().zip(&labels).enumerate() {
         let top = TOP + i as f64 * ROW;
@@ -54,7 +49,7 @@ pub fn operations(operations: &[Operation], id: &str, size: Size) -> Option<Stri
         svg.rect(start.min(x.end_px - BAR_MIN), top + 17.0, (end - start).max(BAR_MIN), BAR, &look);
     }
     let since = format!("milliseconds since {}", number_format::moment(from_us as f64 / 1e3));
-    svg.text(width / 2.0, bottom + 31.0, Label::new(Anchor::Middle, ColourRole::Muted), &since);
+    svg.text(width / 2.0, bottom + 31.0, Label::muted(Anchor::Middle), &since);
     Some(svg.finish())
 }
 

@@ -3,9 +3,8 @@
 //! `<skipped>`.
 
 use super::detail;
-use crate::junit::written;
+use crate::junit::{seconds, written};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
-use std::time::Duration;
 use vaultquake_model::{CaseResult, CaseStatus, ConformanceResult};
 
 pub fn junit(result: &ConformanceResult) -> String {
@@ -41,8 +40,4 @@ fn test_case(server: &str, case: &CaseResult) -> TestCase {
         written.set_system_out(format!("{}\n{detail}", case.meaning).trim_end());
     }
     written
-}
-
-fn seconds(ms: f64) -> Duration {
-    Duration::try_from_secs_f64(ms / 1e3).unwrap_or_default()
 }

@@ -7,10 +7,9 @@ use crate::document::SectionKind::Main;
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Muted, Strong};
 use crate::document::{self, Block, Format, Layout, Span, Table, Text, banner, each, group, row};
-use crate::junit::{case, written};
+use crate::junit::{case, junit_of_cases};
 use crate::number_format::{count, counted, duration};
 use crate::twin::twin_lines;
-use quick_junit::{Report, TestSuite};
 use vaultquake_model::{Calendar, CalendarEntry, CalendarScope, EndingProof, Verdict, utc_date};
 
 const DRAWN_MAX: usize = 40;
@@ -19,25 +18,14 @@ const TERMINAL_ROWS_MAX: usize = 40;
 pub fn calendar_html(calendar: &Calendar) -> String {
     let (word, title) = (word(calendar.verdict), title(&calendar.scope));
     let head = banner(calendar.verdict, word, (&title).into(), Lead.text(&calendar.headline));
-    let page = group![
-        head,
-        about(&calendar.scope),
-        time_line(calendar),
-        twin_lines(calendar.twin.as_ref(), Format::Html),
-        body(calendar, Format::Html)
-    ];
+    let page = group![head, about(&calendar.scope), time_line(calendar), body(calendar, Format::Html)];
     document::html::render(&format!("{word}: {title}"), &page)
 }
 
 pub fn calendar_markdown(calendar: &Calendar) -> String {
     let (word, headline) = (format!("{}:", word(calendar.verdict)), Strong.text(&calendar.headline));
     let head = banner(calendar.verdict, &word, title(&calendar.scope).into(), Lead.text(headline));
-    let text = group![
-        head,
-        twin_lines(calendar.twin.as_ref(), Format::Markdown),
-        body(calendar, Format::Markdown),
-        about(&calendar.scope)
-    ];
+    let text = group![head, body(calendar, Format::Markdown), about(&calendar.scope)];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
 }
 
@@ -45,17 +33,14 @@ pub fn calendar_markdown(calendar: &Calendar) -> String {
 pub fn calendar_terminal(calendar: &Calendar, colour: bool) -> String {
     let title = Strong.text(title(&calendar.scope));
     let head = banner(calendar.verdict, word(calendar.verdict), title, Lead.text(&calendar.headline));
-    document::terminal::render(
-        &group![head, twin_lines(calendar.twin.as_ref(), Format::Terminal), body(calendar, Format::Terminal)],
-        colour,
-    )
+    document::terminal::render(&group![head, body(calendar, Format::Terminal)], colour)
 }
 
 /// One test case for the verdict, and one for each date and each gap that decides.
 pub fn calendar_junit(calendar: &Calendar) -> String {
-    let mut suite = TestSuite::new("calendar");
+    let mut cases = Vec::new();
     let mut add = |name: &str, verdict, text: &str, detail: &str| {
-        suite.add_test_case(case("calendar", name, true, verdict, text, detail));
+        cases.push(case("calendar", name, true, verdict, text, detail));
     };
     add("verdict", calendar.verdict, &calendar.headline, "");
     for entry in &calendar.entries {
@@ -66,9 +51,7 @@ pub fn calendar_junit(calendar: &Calendar) -> String {
     for gap in calendar.gaps.iter().filter(|gap| gap.verdict != Verdict::Pass) {
         add(&format!("uncovered {}", gap.path), gap.verdict, &gap.why, "");
     }
-    let mut report = Report::new("vaultquake");
-    report.add_test_suite(suite);
-    written(&report)
+    junit_of_cases("calendar", cases)
 }
 
 pub(super) fn details(entry: &CalendarEntry) -> String {
@@ -148,7 +131,7 @@ fn body(calendar: &Calendar, format: Format) -> Block {
         Topic::new("Proofs", "", proofs),
         Topic::new("Examined", "These numbers include what ends later or never.", examined),
     ];
-    each(topics, |topic| topic.section(format).into())
+    group![twin_lines(calendar.twin.as_ref(), format), each(topics, |topic| topic.section(format).into())]
 }
 
 fn date_row(entry: &CalendarEntry, format: Format) -> document::Row {

@@ -6,7 +6,7 @@ use crate::document::Table;
 use crate::number_format::{self, bytes};
 use vaultquake_model::{
     AttemptRow, CopyStage, CopyStep, CountRow, KmsOpening, KmsOutcome, KmsRequests, LogLevel, LogRow,
-    RehearsalReport, SecretsRow, Seen, SettingsChange, ThingRow, UpgradeReport, Verdict,
+    RehearsalReport, SecretsRow, Seen, SettingsChange, ThingRow, UpgradeReport,
 };
 
 pub(super) fn sections(whole: &RehearsalReport) -> Vec<Topic> {
@@ -39,11 +39,7 @@ fn seen(seen: Seen, is_used: bool) -> &'static str {
 fn things(report: &UpgradeReport, used: &[usize]) -> Topic {
     let mut rows: Vec<(usize, &ThingRow)> = report.things.iter().enumerate().collect();
     // What needs a look comes first.
-    rows.sort_by_key(|(_, row)| match row.verdict {
-        Verdict::Fail => 0,
-        Verdict::Inconclusive => 1,
-        Verdict::Pass => 2,
-    });
+    rows.sort_by_key(|(_, row)| std::cmp::Reverse(row.verdict));
     let loads = rows.iter().filter(|(_, row)| row.after == Seen::Works).count();
     let intro = format!(
         "{loads} of {} parts load afterwards. Clients used {} of them, and only those are known to work.",

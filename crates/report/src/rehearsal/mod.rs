@@ -19,6 +19,7 @@ pub use storage_migration::{migration_html, migration_junit, migration_markdown,
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::Style::Strong;
 use crate::document::{self, Block, Format, banner, each, group, list};
+use crate::number_format::{bytes, duration};
 use crate::twin::twin_lines;
 use topic::{TIME, word};
 use vaultquake_model::{RehearsalReport, Rehearsed, UpgradeReport, Verdict};
@@ -111,24 +112,14 @@ fn title(report: &RehearsalReport) -> String {
 
 /// Names and values for the top of the report.
 fn about(report: &UpgradeReport) -> Vec<(&'static str, String)> {
-    let began = report.began_at.strftime(TIME).to_string();
-    let mut about = vec![("Rehearsed", began), ("Took", crate::number_format::duration(report.took_ms))];
-    about.push((
-        "Snapshot",
-        if report.snapshot_bytes == 0 {
-            "none".into()
-        } else {
-            crate::number_format::bytes(report.snapshot_bytes)
-        },
-    ));
-    if let Some(taken) = report.snapshot_taken_at {
-        about.push(("Snapshot taken", taken.strftime(TIME).to_string()));
-    }
-    if let Some(ms) = report.restore_ms {
-        about.push(("Restored in", crate::number_format::duration(ms)));
-    }
-    if report.paths_hidden {
-        about.push(("Paths", "replaced by tokens".to_owned()));
-    }
-    about
+    let size = if report.snapshot_bytes == 0 { "none".into() } else { bytes(report.snapshot_bytes) };
+    let facts = [
+        ("Rehearsed", Some(report.began_at.strftime(TIME).to_string())),
+        ("Took", Some(duration(report.took_ms))),
+        ("Snapshot", Some(size)),
+        ("Snapshot taken", report.snapshot_taken_at.map(|taken| taken.strftime(TIME).to_string())),
+        ("Restored in", report.restore_ms.map(duration)),
+        ("Paths", report.paths_hidden.then(|| "replaced by tokens".to_owned())),
+    ];
+    facts.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
 }

@@ -6,10 +6,10 @@ use crate::document::SectionKind::Main;
 use crate::document::Shape::{Number, Prose};
 use crate::document::Style::Strong;
 use crate::document::{self, Block, Format, Layout, Table, banner, each, group, list, row};
-use crate::junit::{case, written};
+use crate::junit::{case, junit_of_cases};
+use crate::labels::verdict_word;
 use crate::number_format::{bytes, count, duration};
 use crate::twin::twin_lines;
-use quick_junit::{Report, TestSuite};
 use vaultquake_model::{RestoreCheck, RestoreReport, RestoreStep, Verdict};
 
 const NOT_TIMED: &str = "Not included: noticing the loss, getting machines, fetching the snapshot and \
@@ -18,39 +18,26 @@ const NOT_TIMED: &str = "Not included: noticing the loss, getting machines, fetc
                          looks at them more often than by default.";
 
 pub fn restore_html(report: &RestoreReport) -> String {
-    let (word, title) = (word(report.verdict), title(report));
+    let (word, title) = (verdict_word(report.verdict), title(report));
     let head = banner(report.verdict, word, (&title).into(), Lead.text(&report.headline));
     document::html::render(
         &format!("{word}: {title}"),
-        &group![
-            head,
-            about(report),
-            twin_lines(report.twin.as_ref(), Format::Html),
-            body(report, Format::Html)
-        ],
+        &group![head, about(report), body(report, Format::Html)],
     )
 }
 
 pub fn restore_markdown(report: &RestoreReport) -> String {
-    let (word, headline) = (format!("{}:", word(report.verdict)), Strong.text(&report.headline));
+    let (word, headline) = (format!("{}:", verdict_word(report.verdict)), Strong.text(&report.headline));
     let head = banner(report.verdict, &word, title(report).into(), Lead.text(headline));
-    let text = group![
-        head,
-        twin_lines(report.twin.as_ref(), Format::Markdown),
-        body(report, Format::Markdown),
-        about(report)
-    ];
+    let text = group![head, body(report, Format::Markdown), about(report)];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
 }
 
 /// Ends with a line break.
 pub fn restore_terminal(report: &RestoreReport, colour: bool) -> String {
-    let head =
-        banner(report.verdict, word(report.verdict), Strong.text(title(report)), Lead.text(&report.headline));
-    document::terminal::render(
-        &group![head, twin_lines(report.twin.as_ref(), Format::Terminal), body(report, Format::Terminal)],
-        colour,
-    )
+    let title = Strong.text(title(report));
+    let head = banner(report.verdict, verdict_word(report.verdict), title, Lead.text(&report.headline));
+    document::terminal::render(&group![head, body(report, Format::Terminal)], colour)
 }
 
 pub fn restore_junit(report: &RestoreReport) -> String {
@@ -59,21 +46,8 @@ pub fn restore_junit(report: &RestoreReport) -> String {
 
 /// One test case for each check.
 pub(super) fn checks_junit(name: &str, checks: &[RestoreCheck]) -> String {
-    let mut suite = TestSuite::new(name);
-    for check in checks {
-        suite.add_test_case(case(name, &check.name, true, check.verdict, &check.text, ""));
-    }
-    let mut junit = Report::new("vaultquake");
-    junit.add_test_suite(suite);
-    written(&junit)
-}
-
-fn word(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Pass => "PASS",
-        Verdict::Fail => "FAIL",
-        Verdict::Inconclusive => "INCONCLUSIVE",
-    }
+    let cases = checks.iter().map(|check| case(name, &check.name, true, check.verdict, &check.text, ""));
+    junit_of_cases(name, cases)
 }
 
 fn title(report: &RestoreReport) -> String {
@@ -122,7 +96,8 @@ fn body(report: &RestoreReport, format: Format) -> Block {
         Topic::new("Where the time went", NOT_TIMED, steps_table(&report.steps)),
         Topic::new("What the snapshot holds", "", mounts(report).layout(Layout::Compact)),
     ];
-    group![checks_by_verdict(&report.checks), each(topics, |topic| topic.section(format).into())]
+    let topics = each(topics, |topic| topic.section(format).into());
+    group![twin_lines(report.twin.as_ref(), format), checks_by_verdict(&report.checks), topics]
 }
 
 fn mounts(report: &RestoreReport) -> Table {

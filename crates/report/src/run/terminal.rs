@@ -24,12 +24,9 @@ const FAILOVERS_MAX: usize = 8;
 
 /// One run: verdict, summary, reasons, table, violations and failovers. Ends with a line break.
 pub fn terminal(result: &RunResult, colour: bool) -> String {
-    let alerts = alerts::findings(result);
     let details = group![
         violated(result, KINDS_MAX, |_| true),
-        inherited(result),
-        each(alerts.iter().take(LINES_MAX), |finding| Hanging.text(Strong.text(finding))),
-        more(alerts.len(), LINES_MAX, "alerts in the report"),
+        findings(result, LINES_MAX),
         each(notable::failovers(result, FAILOVERS_MAX), failover),
         Normal.text(notable::all_failovers(result, FAILOVERS_MAX).unwrap_or_default()),
     ];
@@ -45,14 +42,11 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
     let missed = Vec::from_iter(others.iter().filter(|row| row.has_failed).map(|row| row.id.as_str()));
     let missed = (!missed.is_empty())
         .then(|| format!("Missed, but not what this scenario tests: {}.", missed.join(", ")));
-    let alerts = alerts::findings(result);
     let details =
         group![
             violated(result, BRIEF_MAX, |row| row.verdict == Verdict::Fail
                 && (row.gating || result.verdict == Verdict::Fail)),
-            inherited(result),
-            each(alerts.iter().take(BRIEF_MAX), |finding| Hanging.text(Strong.text(finding))),
-            more(alerts.len(), BRIEF_MAX, "alerts in the report"),
+            findings(result, BRIEF_MAX),
             Normal.text(missed.unwrap_or_default()),
             Line.text(Muted.text(format!(
                 "--all-rows and the report show {}.",
@@ -63,9 +57,12 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
     render(&group![head(result), Block::Gap, table, indented(2, details)], colour)
 }
 
-fn inherited(result: &RunResult) -> Block {
+fn findings(result: &RunResult, alerts_max: usize) -> Block {
     let inherited = result.invariants.iter().flat_map(|row| &row.metrics).flat_map(|it| &it.inherited);
-    each(inherited, |finding| Hanging.text(Strong.text(finding.to_string())))
+    let alerts = alerts::findings(result);
+    let lines = inherited.map(ToString::to_string).chain(alerts.iter().take(alerts_max).cloned());
+    let lines = each(lines, |line| Hanging.text(Strong.text(line)));
+    group![lines, more(alerts.len(), alerts_max, "alerts in the report")]
 }
 
 fn head(result: &RunResult) -> Block {
