@@ -104,19 +104,19 @@ impl Bench {
                         let thread = scope.spawn(move || self.run_one(job, siblings, &own_stop));
                         Running { job, began: Instant::now(), stop, thread }
                     })),
-                    Step::StopYoungest => running.last().into_iter().for_each(|it| it.abort(GAVE_WAY)),
+                    Step::StopYoungest => running.last().into_iter().for_each(|run| run.abort(GAVE_WAY)),
                     Step::Wait => {}
                 }
                 std::thread::sleep(WINDOW);
                 if Instant::now() > self.deadline {
-                    running.iter().for_each(|it| it.abort(OUT_OF_TIME));
+                    running.iter().for_each(|run| run.abort(OUT_OF_TIME));
                 }
                 running
                     .iter()
-                    .filter(|it| it.job.variant.cannot_set_up(it.job.event))
-                    .for_each(|it| it.abort(FILE_FAILS));
-                let ended = Vec::from_iter(running.extract_if(.., |it| it.thread.is_finished()));
-                let rest = running.iter().map(|it| it.job.length().saturating_sub(it.began.elapsed()));
+                    .filter(|run| run.job.variant.cannot_set_up(run.job.event))
+                    .for_each(|run| run.abort(FILE_FAILS));
+                let ended = Vec::from_iter(running.extract_if(.., |run| run.thread.is_finished()));
+                let rest = running.iter().map(|run| run.job.length().saturating_sub(run.began.elapsed()));
                 let left = time_for(rest.chain(waiting.iter().map(Job::length)), places.now);
                 let status = |done| match left.as_secs() {
                     0 => format!("{done} of {total}"),
@@ -237,8 +237,8 @@ fn in_short(result: &Result<DrillResult, Unusable>, upper_bound: Option<DrillRes
         reading
             .clients
             .iter()
-            .filter(|it| it.failure.is_some())
-            .map(|it| format!("{} did not come back", it.id)),
+            .filter(|client| client.failure.is_some())
+            .map(|client| format!("{} did not come back", client.id)),
     );
     parts
         .extend((reading.lost_writes > 0).then(|| format!("{} lost", counted(reading.lost_writes, "write"))));

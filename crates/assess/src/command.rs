@@ -94,7 +94,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     check_out(&options.out).map_err(CommandError::setup)?;
     let started_at = jiff::Timestamp::now();
     let folder = new_folder(&options.out, started_at, &deployment.name);
-    let needs_postgres = old.iter().chain([&deployment]).any(|it| storage(it) == Storage::Postgresql);
+    let needs_postgres = old.iter().chain([&deployment]).any(|side| storage(side) == Storage::Postgresql);
     let (laboratory, server) =
         open_laboratory(options, servers, needs_postgres, &folder.join("runs"), &console)?;
     for own in old.iter_mut().chain([&mut deployment]).filter(|_| options.server.is_some()) {
@@ -171,7 +171,7 @@ fn read_traffic(deployment: &mut Deployment, console: &Console) -> Option<Rates>
 }
 
 fn new_folder(out: &Path, started_at: jiff::Timestamp, name: &str) -> PathBuf {
-    let name = name.replace(|it: char| !it.is_ascii_alphanumeric(), "-");
+    let name = name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
     let name = format!("{}-assess-{name:.60}", started_at.strftime("%Y%m%dT%H%M%SZ"));
     let numbered = (2..).map(|number| out.join(format!("{name}.{number}")));
     std::iter::once(out.join(&name)).chain(numbered).find(|folder| !folder.exists()).unwrap_or_default()

@@ -27,7 +27,9 @@ pub fn list(variant: &Variant, accepted: &[AcceptedFinding]) -> Vec<Difference> 
         of_runs.into_iter().chain(of_copies).chain(variant.plan.differences.clone()).chain(of_stand_ins);
     let mut all = Vec::from_iter(reported.filter_map(|found| placed(found, variant)).chain(not_run(variant)));
     all.iter_mut().for_each(|difference| difference.accept(accepted));
-    all.sort_by_key(|own| (!own.can_change_result, own.places.iter().any(|place| !place.lines.is_empty())));
+    all.sort_by_key(|entry| {
+        (!entry.can_change_result, entry.places.iter().any(|place| !place.lines.is_empty()))
+    });
     merged(all)
 }
 
@@ -86,7 +88,7 @@ fn merged(all: Vec<Difference>) -> Vec<Difference> {
 }
 
 pub fn merged_by(all: Vec<Difference>, is_alike: fn(&Difference, &Difference) -> bool) -> Vec<Difference> {
-    let kind = |own: &Difference| (own.untested.clone(), own.can_change_result, own.accepted.clone());
+    let kind = |entry: &Difference| (entry.untested.clone(), entry.can_change_result, entry.accepted.clone());
     let mut merged: Vec<Difference> = Vec::new();
     for next in all {
         let Some(known) =
@@ -158,7 +160,8 @@ impl Difference {
     /// Empty if it concerns the surroundings of all files.
     pub fn place(&self) -> String {
         let (named, rest) = self.places.split_at(self.places.len().min(FILES_NAMED_MAX));
-        let named = named.iter().map(|own| file_with_lines(&own.file, &Vec::from_iter(own.lines.clone())));
+        let named =
+            named.iter().map(|place| file_with_lines(&place.file, &Vec::from_iter(place.lines.clone())));
         listed(named.chain((!rest.is_empty()).then(|| counted(rest.len() as u64, "other file"))), "and")
     }
 

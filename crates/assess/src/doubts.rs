@@ -17,7 +17,7 @@ const FAILOVER_DEFAULT: Span = Span::from_secs(60);
 
 pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
     let mut by_reason: Vec<(&str, Vec<&str>)> = Vec::new();
-    for NotRun { event, why, .. } in not_run.iter().filter(|it| it.is_needed) {
+    for NotRun { event, why, .. } in not_run.iter().filter(|drill| drill.is_needed) {
         match by_reason.iter_mut().find(|(other, _)| other == why) {
             Some((_, events)) => events.push(describe(*event).subject),
             None => by_reason.push((why, vec![describe(*event).subject])),
@@ -40,7 +40,8 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
             .iter()
             .map(|file| format!("{} was not used: {}", file.path.display(), file.why)),
     );
-    let has_stand_in = variant.events().any(|event| variant.readings(event).iter().any(|it| it.has_stand_in));
+    let has_stand_in =
+        variant.events().any(|event| variant.readings(event).iter().any(|run| run.has_stand_in));
     if let Some(storage) = variant.deployment.server.config.untested_storage.as_ref().filter(|_| has_stand_in)
     {
         undecided

@@ -125,7 +125,9 @@ impl Session<'_> {
         let differences = differences::list(&own, &self.accepted);
         for entry in accept(&mut risks, &self.accepted) {
             let mut listed = differences.iter().chain(change.iter().flat_map(|change| &change.untested));
-            if !listed.any(|own| own.code == entry.code && own.accepted.as_ref() == Some(&entry.reason)) {
+            if !listed
+                .any(|listed| listed.code == entry.code && listed.accepted.as_ref() == Some(&entry.reason))
+            {
                 self.bench.console.line(&entry.stale_remark());
             }
         }

@@ -39,13 +39,14 @@ pub fn doubtful(own: &Variant) -> impl Iterator<Item = Event> {
         let can_recover = own.deployment.facts.node_count() > 2 && *event != Event::AuditBlocked;
         can_recover
             && !own.foresees(*event)
-            && only_run(*event).is_some_and(|it| it.direct.lasting_share > 0.0 || it.breakdown.is_some())
+            && only_run(*event).is_some_and(|run| run.direct.lasting_share > 0.0 || run.breakdown.is_some())
     };
     let stuck = <[Event; 1]>::try_from(Vec::from_iter(own.events().filter(is_stuck))).ok();
-    let has_loss = own.events().any(|event| own.readings(event).iter().any(|it| it.lost_writes > 0));
-    let feared = own.deployment.findings.iter().filter(|it| it.harm == Harm::LosesData && !has_loss);
+    let has_loss = own.events().any(|event| own.readings(event).iter().any(|run| run.lost_writes > 0));
+    let feared =
+        own.deployment.findings.iter().filter(|finding| finding.harm == Harm::LosesData && !has_loss);
     let lucky = feared
-        .filter_map(|it| it.shown_by)
+        .filter_map(|finding| finding.shown_by)
         .filter(|event| only_run(*event).is_some() && !own.foresees(*event));
     BTreeSet::from_iter(stuck.into_iter().flatten().chain(lucky)).into_iter()
 }
@@ -331,7 +332,8 @@ fn objection(kind: &FixKind, side_effects: &[Comparison], patched: &Variant) -> 
         (Metric::Unpaged, _) => *kind == FixKind::AlertOnOutage,
         _ => changes_timing,
     };
-    if let Some(worse) = side_effects.iter().find(|it| it.outcome == Outcome::Worse && can_cause(&it.metric))
+    if let Some(worse) =
+        side_effects.iter().find(|effect| effect.outcome == Outcome::Worse && can_cause(&effect.metric))
     {
         return Some(format!("it makes {} worse: {}", describe(worse.event).subject, worse.in_words()));
     }

@@ -105,7 +105,7 @@ fn blockers_of_run(reading: &DrillResult, deployment: &Deployment) -> Vec<(Block
 
 /// Whether a supervisor starts a client again that has exited.
 pub fn is_restarted(deployment: &Deployment) -> bool {
-    deployment.operations.restarts_clients.as_ref().is_some_and(|it| it.value)
+    deployment.operations.restarts_clients.as_ref().is_some_and(|restarts| restarts.value)
 }
 
 /// Of several runs, a silence counts only if no run was paged.
@@ -145,7 +145,11 @@ pub fn forecast(variant: &Variant, slo_percent: Option<f64>) -> Forecast {
     let cost = |drill: &Drill| event_cost(drill, variant, budget);
     let events: Vec<EventCost> = variant.plan.drills.iter().filter_map(cost).collect();
     let sum = |part: fn(&Spread) -> f64| events.iter().map(|cost| part(&cost.month_s)).sum::<f64>() + 0.0;
-    let month_s = Spread { low: sum(|it| it.low), typical: sum(|it| it.typical), high: sum(|it| it.high) };
+    let month_s = Spread {
+        low: sum(|spread| spread.low),
+        typical: sum(|spread| spread.typical),
+        high: sum(|spread| spread.high),
+    };
     let percent = ErrorBudget::availability_percent;
     Forecast {
         slo_percent: slo,
@@ -189,7 +193,7 @@ fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<E
         measured_s,
         is_upper_bound: variant.upper_bound(event).is_some(),
         needs_person: (!blockers.is_empty())
-            .then(|| crate::words::listed(blockers.iter().map(|(it, _)| it.in_words()), "and")),
+            .then(|| crate::words::listed(blockers.iter().map(|(blocker, _)| blocker.in_words()), "and")),
         outage_s,
         budget_bears: budget.allows(outage_s),
         per_month: per_month.typical,

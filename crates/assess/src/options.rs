@@ -83,7 +83,7 @@ pub struct AssessOptions {
 fn parse_slo(text: &str) -> Result<f64, &'static str> {
     let percent = text.trim().trim_end_matches('%').trim_end().parse().ok();
     percent
-        .filter(|it| (50.0..100.0).contains(it))
+        .filter(|percent| (50.0..100.0).contains(percent))
         .ok_or("write a percentage from 50 to below 100, such as 99.95")
 }
 

@@ -136,9 +136,9 @@ pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
 }
 
 fn unknown_safeguards(facts: &Facts) -> Option<Paragraph> {
-    let unknown = Safeguard::ALL.into_iter().filter(|own| !facts.safeguards.get(*own).is_known());
+    let unknown = Safeguard::ALL.into_iter().filter(|guard| !facts.safeguards.get(*guard).is_known());
     let lines = Vec::from_iter(
-        unknown.map(Safeguard::describe).map(|own| format!("  {}: true   # {}", own.key, own.holds)),
+        unknown.map(Safeguard::describe).map(|guard| format!("  {}: true   # {}", guard.key, guard.holds)),
     );
     (!lines.is_empty()).then(|| Paragraph {
         remarks: vec![

@@ -94,7 +94,7 @@ impl DrillResult {
     ) -> Result<Self, Unusable> {
         let result = &run.result;
         let texts = |causes: &'static [Cause]| {
-            run.doubts.iter().filter(|it| causes.contains(&it.cause)).map(|it| it.text.clone())
+            run.doubts.iter().filter(|doubt| causes.contains(&doubt.cause)).map(|doubt| doubt.text.clone())
         };
         let breakdown = breakdown(result);
         // A server that breaks down also keeps its fault from being healed.
@@ -203,7 +203,7 @@ impl DrillResult {
             Metric::ClientDown(id) => counted(self.client(id)?.failure.is_some()),
             Metric::Staleness(id) => self.client(id)?.staleness_s?,
             Metric::Unpaged => {
-                counted(*self.paged.as_ref().filter(|it| **it != Paged::Undecided)? == Paged::Nobody)
+                counted(*self.paged.as_ref().filter(|paged| **paged != Paged::Undecided)? == Paged::Nobody)
             }
             Metric::LostWrites => self.lost_writes as f64,
         })
@@ -219,7 +219,10 @@ fn breakdown(result: &RunResult) -> Option<String> {
     let ids = [InvariantId::ServerSound, InvariantId::ReplicasEqual].map(InvariantId::name);
     let failed =
         result.invariants.iter().filter(|row| ids.contains(&row.id.as_str()) && row.verdict == Verdict::Fail);
-    failed.flat_map(|row| &row.violations).find(|it| it.known.is_none()).map(|it| it.summary.clone())
+    failed
+        .flat_map(|row| &row.violations)
+        .find(|violation| violation.known.is_none())
+        .map(|violation| violation.summary.clone())
 }
 
 fn client_reading(id: &str, run: &LaboratoryRun, meter: &Meter) -> Option<ClientReading> {
@@ -232,7 +235,7 @@ fn client_reading(id: &str, run: &LaboratoryRun, meter: &Meter) -> Option<Client
     Some(ClientReading {
         id: id.to_owned(),
         disruption,
-        staleness_s: minutes.map(|it| it * 60.0),
+        staleness_s: minutes.map(|minutes| minutes * 60.0),
         failure: found.failure,
         repeats: found.repeats.clone(),
     })
@@ -263,7 +266,7 @@ fn paged(run: &LaboratoryRun, deployment: &Deployment) -> Option<Paged> {
         rules
             .iter()
             .map(|rule| &rule.value)
-            .filter(|(own, _)| own == name)
+            .filter(|(alert, _)| alert == name)
             .nth(number.parse::<usize>().ok()?.checked_sub(1)?)
     });
     match fired.min_by_key(|(_, wait)| *wait) {

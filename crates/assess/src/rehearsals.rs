@@ -31,7 +31,7 @@ pub struct Rehearsals<'r> {
 
 impl Rehearsals<'_> {
     pub fn restore(&self) -> Rehearsed<RestoreReport> {
-        let modified = |path: &&PathBuf| path.metadata().and_then(|it| it.modified()).ok();
+        let modified = |path: &&PathBuf| path.metadata().and_then(|metadata| metadata.modified()).ok();
         let newest = self.deployment.snapshots.iter().max_by_key(modified)?;
         let has_neighbours = self
             .deployment

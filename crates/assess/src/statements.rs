@@ -70,7 +70,7 @@ impl Statements {
         let before = self.counts();
         let (restore, page) = restored
             .as_ref()
-            .and_then(|it| it.as_ref().ok())
+            .and_then(|result| result.as_ref().ok())
             .map(|(report, page)| (report, page.clone()))
             .unzip();
         let restores = self.judge_restore(deployment, restored);
@@ -186,8 +186,11 @@ impl Statements {
         let count = |is_it: fn(&Paged) -> bool| {
             forecast.events.iter().filter(|cost| cost.paged.as_ref().is_some_and(is_it)).count()
         };
-        let (all, silent, open) =
-            (count(|_| true), count(|it| *it == Paged::Nobody), count(|it| *it == Paged::Undecided));
+        let (all, silent, open) = (
+            count(|_| true),
+            count(|paged| *paged == Paged::Nobody),
+            count(|paged| *paged == Paged::Undecided),
+        );
         let (standing, mut text) = match (all, silent) {
             (0, _) if deployment.rules.is_none() => match deployment.facts.monitoring.known() {
                 Some(Monitoring::None) => (Standing::AtRisk, "An outage pages nobody.".to_owned()),

@@ -81,8 +81,9 @@ impl Evidence<'_> {
         };
         let known = self.known();
         let attempts = self.without_key.into_iter().flatten().flatten();
-        let without_seal_key =
-            attempts.map(|own| Opening { attempt: own.what.to_owned(), error: own.error }).collect();
+        let without_seal_key = attempts
+            .map(|attempt| Opening { attempt: attempt.what.to_owned(), error: attempt.error })
+            .collect();
         TotalLoss { standing, headline, losses, known, without_seal_key }
     }
 
@@ -133,8 +134,10 @@ impl Evidence<'_> {
 
     /// The sentence of the first safeguard that is known to be missing.
     fn missing(&self, needed: &[Safeguard]) -> Option<&str> {
-        let text =
-            needed.iter().find(|own| self.facts().safeguards.get(**own).known() == Some(&false))?.describe();
+        let text = needed
+            .iter()
+            .find(|guard| self.facts().safeguards.get(**guard).known() == Some(&false))?
+            .describe();
         Some(self.finding(text.code).unwrap_or(vaultquake_rules::rule(text.code).summary))
     }
 
@@ -143,9 +146,9 @@ impl Evidence<'_> {
         if let Some(cause) = self.missing(needed) {
             return Loss::new(loss.of, Standing::AtRisk, cause);
         }
-        let unknown = needed.iter().filter(|own| !self.facts().safeguards.get(**own).is_known());
+        let unknown = needed.iter().filter(|guard| !self.facts().safeguards.get(**guard).is_known());
         let (unknown, clauses): (Vec<_>, Vec<_>) =
-            unknown.map(|own| (own.describe().key, own.describe().holds)).unzip();
+            unknown.map(|guard| (guard.describe().key, guard.describe().holds)).unzip();
         if unknown.is_empty() || loss.standing == Standing::AtRisk {
             return Loss { unknown, ..loss };
         }
@@ -277,7 +280,7 @@ mod tests {
 
     /// That of a deployment with all safeguards, after one replacement in its sheet.
     fn headline(old: &str, new: &str, restore: Option<Restore>) -> String {
-        let stated = Safeguard::ALL.map(|own| format!("  {}: true\n", own.describe().key)).concat();
+        let stated = Safeguard::ALL.map(|guard| format!("  {}: true\n", guard.describe().key)).concat();
         let sheet = format!("{}safeguards:\n{stated}", SOUND[2].1).replace(old, new);
         let variant = variant(&[SOUND[0], SOUND[1], (SOUND[2].0, &sheet)]);
         variant.events().for_each(|event| variant.record(event, Ok(outage(5.0))));
@@ -290,7 +293,7 @@ mod tests {
         let others =
             [(BackupOffRegion, "the region"), (KeyOffRegion, "the region"), (KeyProtected, "the seal's key")];
         for (safeguard, lost) in
-            OF_BACKUP.map(|own| (own, "all nodes or the region")).into_iter().chain(others)
+            OF_BACKUP.map(|guard| (guard, "all nodes or the region")).into_iter().chain(others)
         {
             let line = format!("{}: true", safeguard.describe().key);
             assert_eq!(

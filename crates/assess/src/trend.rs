@@ -120,7 +120,8 @@ impl Saved {
     }
 
     pub fn is_of(&self, deployment: &str, record: Option<&Record>) -> bool {
-        self.deployment == deployment && self.record().map(|own| &own.name) == record.map(|other| &other.name)
+        self.deployment == deployment
+            && self.record().map(|saved| &saved.name) == record.map(|other| &other.name)
     }
 
     pub fn since(&self, old: &Self) -> Since {

@@ -122,8 +122,9 @@ impl Variant {
     /// Takes over the readings of a variant that differs only in having more alerts. Where one of those fired, the run does
     /// not show whether anybody is paged without it.
     pub fn inherit_readings(&self, with_more_alerts: &Self) {
-        let has_alert =
-            |name: &str| self.deployment.rules.iter().flat_map(|it| &it.alerts).any(|it| it.value.0 == name);
+        let has_alert = |name: &str| {
+            self.deployment.rules.iter().flat_map(|rules| &rules.alerts).any(|alert| alert.value.0 == name)
+        };
         for event in self.events() {
             for mut reading in with_more_alerts.exact_readings(event) {
                 reading.paged.take_if(|paged| matches!(paged, Paged::Alert { name, .. } if !has_alert(name)));
@@ -136,7 +137,7 @@ impl Variant {
     pub fn values(&self, event: Event, metric: &Metric) -> (Vec<PathBuf>, Vec<f64>) {
         self.exact_readings(event)
             .into_iter()
-            .filter_map(|it| Some((it.run.clone(), it.value(metric)?)))
+            .filter_map(|run| Some((run.run.clone(), run.value(metric)?)))
             .unzip()
     }
 

@@ -38,14 +38,14 @@ impl Address {
 
     /// Whether Consul or Kubernetes decides for which nodes the name stands.
     pub fn is_a_service(&self) -> bool {
-        let has = |label: &str| self.host.split('.').skip(1).any(|it| it == label);
+        let has = |label: &str| self.host.split('.').skip(1).any(|part| part == label);
         !self.is_a_pod() && (has("svc") || has("service") && has("consul") || self.host.ends_with("-active"))
     }
 
     /// `vault-1` and `vault-1.example.com` are the same machine.
     pub fn is_same_as(&self, other: &Self) -> bool {
         let is_short_for = |short: &str, long: &str| {
-            short.contains(|it: char| it.is_ascii_digit()) && long.split('.').next() == Some(short)
+            short.contains(|c: char| c.is_ascii_digit()) && long.split('.').next() == Some(short)
         };
         let (own, others) = (&self.host, &other.host);
         self.port == other.port && (own == others || is_short_for(own, others) || is_short_for(others, own))
@@ -55,7 +55,7 @@ impl Address {
 /// Whether a word of the text begins with the name of Vault or OpenBao.
 pub(crate) fn names_the_server(text: &str) -> bool {
     let text = text.to_lowercase();
-    let mut words = text.split(|it: char| !it.is_ascii_alphabetic());
+    let mut words = text.split(|c: char| !c.is_ascii_alphabetic());
     words.any(|word| {
         word != "vaultwarden" && (word == "bao" || word.starts_with("vault") || word.starts_with("openbao"))
     })
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn addresses_are_compared_by_machine_and_port() {
-        let same = |own, other| Address::of(own).is_same_as(&Address::of(other));
+        let same = |one, other| Address::of(one).is_same_as(&Address::of(other));
         assert!(
             same("https://Vault-1.example.com:8200/", "vault-1:8200") && same("https://[::2]", "[::2]:443")
         );

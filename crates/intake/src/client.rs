@@ -98,7 +98,7 @@ impl Options {
     }
 
     pub fn enabled(&self, path: &[&str]) -> Option<&Attribute> {
-        self.get(path).filter(|it| it.value.flag() == Some(true))
+        self.get(path).filter(|option| option.value.flag() == Some(true))
     }
 
     /// The type and the body of its method of auto-auth, which has the type as a label or as an option.
@@ -138,7 +138,8 @@ impl Options {
 
     pub fn backoff(&self, option: &str) -> Option<(Span, usize)> {
         let attribute = self.of_method(&[option])?;
-        let seconds = attribute.value.seconds().filter(|it| *it > 0.0 && *it < f64::from(u32::MAX))?;
+        let seconds =
+            attribute.value.seconds().filter(|seconds| *seconds > 0.0 && *seconds < f64::from(u32::MAX))?;
         Some((Span(Duration::from_secs_f64(seconds)), attribute.line))
     }
 
@@ -156,12 +157,14 @@ impl Options {
     pub fn gives_up_after(&self) -> Option<(Span, usize)> {
         let option =
             self.enabled(&["template_config", "exit_on_retry_failure"]).filter(|_| self.has_templates())?;
-        let given =
-            self.get(&["vault", "retry", "num_retries"]).and_then(|it| it.value.text()?.parse::<f64>().ok());
+        let given = self
+            .get(&["vault", "retry", "num_retries"])
+            .and_then(|option| option.value.text()?.parse::<f64>().ok());
         // 0 means the default, and -1 no retry.
-        let retries = given.filter(|it| *it != 0.0).map_or(RETRIES, |it| it.clamp(0.0, RETRIES_MAX) as u32);
-        let first = self.backoff("min_backoff").map_or(FIRST_BACKOFF, |it| it.0);
-        let longest = self.backoff("max_backoff").map_or(LONGEST_BACKOFF, |it| it.0);
+        let retries =
+            given.filter(|count| *count != 0.0).map_or(RETRIES, |count| count.clamp(0.0, RETRIES_MAX) as u32);
+        let first = self.backoff("min_backoff").map_or(FIRST_BACKOFF, |backoff| backoff.0);
+        let longest = self.backoff("max_backoff").map_or(LONGEST_BACKOFF, |backoff| backoff.0);
         let pauses =
             std::iter::successors(Some(first.min(longest).0), |pause| Some((*pause * 2).min(longest.0)));
         let reads = FAILED_READ.0 * (retries + 1);
@@ -169,7 +172,9 @@ impl Options {
     }
 
     pub fn exit_on_err(&self) -> Option<usize> {
-        self.of_method(&["exit_on_err"]).filter(|it| it.value.flag() == Some(true)).map(|it| it.line)
+        self.of_method(&["exit_on_err"])
+            .filter(|option| option.value.flag() == Some(true))
+            .map(|option| option.line)
     }
 
     /// With `exit_on_err`, the first login that fails ends it. It renews its token after two thirds of the TTL, and logs in
@@ -183,8 +188,8 @@ impl Options {
 
 fn below<'h>(block: &'h Hcl, path: &[&str]) -> Option<&'h Attribute> {
     let (key, rest) = path.split_first()?;
-    let mut named = block.entries().into_iter().rev().filter(|it| it.key.eq_ignore_ascii_case(key));
-    named.find_map(|it| if rest.is_empty() { Some(it) } else { below(&it.value, rest) })
+    let mut named = block.entries().into_iter().rev().filter(|entry| entry.key.eq_ignore_ascii_case(key));
+    named.find_map(|entry| if rest.is_empty() { Some(entry) } else { below(&entry.value, rest) })
 }
 
 #[cfg(test)]
@@ -234,7 +239,7 @@ mod tests {
             ("template {", "other {", None),
         ] {
             let it = client("a", &AGENT.replace(old, new)).unwrap().unwrap();
-            assert_eq!(it.exits_after.map(|it| it.value), ms.map(Span::from_ms), "{new}");
+            assert_eq!(it.exits_after.map(|exit| exit.value), ms.map(Span::from_ms), "{new}");
         }
         let it = client("a", "auto_auth { method { type = \"aws\" exit_on_err = true } }").unwrap().unwrap();
         assert_eq!(it.exits_after.unwrap().value, Span::from_secs(256 * 3600));

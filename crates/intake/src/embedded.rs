@@ -16,8 +16,9 @@ pub fn embedded(source: &Source) -> Vec<Source> {
             rest.iter().position(|line| line.trim() == word).unwrap_or(rest.len())
         } else if opens_block_scalar(line) {
             let indent = rest.iter().find(|line| !line.trim().is_empty()).map_or(0, |line| indent_of(line));
-            let is_inside =
-                |it: &&&str| it.trim().is_empty() || indent_of(it) >= indent.max(indent_of(line) + 1);
+            let is_inside = |inner: &&&str| {
+                inner.trim().is_empty() || indent_of(inner) >= indent.max(indent_of(line) + 1)
+            };
             rest.iter().take_while(is_inside).count()
         } else {
             continue;

@@ -36,7 +36,7 @@ impl Root {
             files.iter().map(|file| normalised(file).parent().unwrap_or(Path::new("")).to_owned());
         let first = folders.next().unwrap_or_default();
         Self(folders.fold(first, |root, folder| {
-            root.iter().zip(&folder).take_while(|(a, b)| a == b).map(|it| it.0).collect()
+            root.iter().zip(&folder).take_while(|(a, b)| a == b).map(|pair| pair.0).collect()
         }))
     }
 
@@ -92,7 +92,7 @@ pub fn environment_in(name: &str) -> Option<&'static str> {
     let name = name.to_lowercase().replace("pre-prod", "preprod").replace("non-prod", "nonprod");
     words(&name).into_iter().find_map(|word| {
         let word = word.trim_end_matches(|c: char| c.is_ascii_digit());
-        ENVIRONMENTS.iter().find(|names| names.split(' ').any(|it| it == word))?.split(' ').next()
+        ENVIRONMENTS.iter().find(|names| names.split(' ').any(|name| name == word))?.split(' ').next()
     })
 }
 

@@ -49,8 +49,9 @@ pub struct OperationNotes {
 impl OperationNotes {
     /// What applying an edit of this line does to running nodes, if it is part of their boot script.
     pub fn edit_warning(&self, place: &Place) -> Option<&str> {
-        let covers = |own: &&EditWarning| own.file == place.file && own.lines.contains(&place.line);
-        self.edit_warnings.iter().find(covers).map(|own| own.text.as_str())
+        let covers =
+            |warning: &&EditWarning| warning.file == place.file && warning.lines.contains(&place.line);
+        self.edit_warnings.iter().find(covers).map(|warning| warning.text.as_str())
     }
 }
 

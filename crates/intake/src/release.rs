@@ -54,7 +54,8 @@ pub fn of_image(image: &str) -> Option<Release> {
 
 /// The first version in a text.
 pub fn of_text(product: Product, text: &str) -> Option<Release> {
-    let mut numbers = text.split(|c: char| !c.is_ascii_digit() && c != '.').map(|it| it.trim_matches('.'));
+    let mut numbers =
+        text.split(|c: char| !c.is_ascii_digit() && c != '.').map(|number| number.trim_matches('.'));
     let version = numbers.find(|number| Version::parse(number).is_some())?;
     let is_enterprise = text.contains(&format!("{version}+ent")) || text.contains(&format!("{version}-ent"));
     Some(Release { product: Some(product), version: Some(version.to_owned()), is_enterprise })
@@ -69,7 +70,7 @@ pub fn mentions(text: &str) -> Mentions {
         }
         found.release = found.release.or_else(|| release_in(&lower));
         let after = |name: &str| {
-            ["VAULT_", "BAO_"].iter().find_map(|it| Some(line.split_once(&format!("{it}{name}"))?.1))
+            ["VAULT_", "BAO_"].iter().find_map(|prefix| Some(line.split_once(&format!("{prefix}{name}"))?.1))
         };
         found.variables.extend(VARIABLES.into_iter().filter(|name| after(name).is_some()).map(str::to_owned));
         let seal = after("SEAL_TYPE").map(|rest| rest.trim_matches([' ', ':', '=', '"', '\'']));

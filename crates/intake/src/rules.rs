@@ -67,8 +67,8 @@ pub(crate) fn is_rule_file(source: &Source) -> bool {
         return false;
     }
     match parse(source) {
-        Ok(rules) => rules.iter().any(|it| {
-            names_the_server(&it.value.expr) || it.value.alert.as_deref().is_some_and(names_the_server)
+        Ok(rules) => rules.iter().any(|rule| {
+            names_the_server(&rule.value.expr) || rule.value.alert.as_deref().is_some_and(names_the_server)
         }),
         // Reading it then tells what is wrong.
         Err(_) => {
@@ -85,11 +85,11 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
         bail!("no rule reads a metric of Vault or OpenBao; add the file with those rules");
     }
     let (kept, left_out) = those_that_page(rules);
-    let (rules, left_out) = (kept, left_out.into_iter().filter_map(|it| it.value.alert).collect());
-    let for_drills = rules.iter().map(|it| written(&it.value)).collect::<String>();
+    let (rules, left_out) = (kept, left_out.into_iter().filter_map(|rule| rule.value.alert).collect());
+    let for_drills = rules.iter().map(|rule| written(&rule.value)).collect::<String>();
     let alerts = alerts_of(&rules)
         .into_iter()
-        .map(|it| Placed { value: (it.value.name, it.value.wait), place: it.place });
+        .map(|alert| Placed { value: (alert.value.name, alert.value.wait), place: alert.place });
     let mut differences = Vec::new();
     for source in &sources {
         let unused =
@@ -125,18 +125,19 @@ pub(crate) fn difference_at<'p>(
 fn those_that_page(rules: Vec<Placed<RawRule>>) -> (Vec<Placed<RawRule>>, Vec<Placed<RawRule>>) {
     let has_severity = |rule: &RawRule, among: &str| {
         let own = rule.labels.as_ref().and_then(|labels| labels.get("severity")?.as_ref());
-        own.is_some_and(|own| among.split(' ').any(|severity| own.eq_ignore_ascii_case(severity)))
+        own.is_some_and(|label| among.split(' ').any(|severity| label.eq_ignore_ascii_case(severity)))
     };
-    let has_urgent = rules.iter().any(|it| has_severity(&it.value, URGENT));
+    let has_urgent = rules.iter().any(|rule| has_severity(&rule.value, URGENT));
     let pages = |rule: &RawRule| {
-        let is_unrelated = |it: &Selector| {
-            let text = format!("{} {}", rule.alert.as_deref().unwrap_or_default(), it.metric).to_lowercase();
-            it.metric != "up" && UNRELATED.split(' ').any(|word| text.contains(word))
+        let is_unrelated = |selector: &Selector| {
+            let text =
+                format!("{} {}", rule.alert.as_deref().unwrap_or_default(), selector.metric).to_lowercase();
+            selector.metric != "up" && UNRELATED.split(' ').any(|word| text.contains(word))
         };
         !(has_urgent && has_severity(rule, NOT_URGENT) || selectors(rule).iter().any(is_unrelated))
     };
-    let is_any = rules.iter().any(|it| it.value.alert.is_some() && pages(&it.value));
-    rules.into_iter().partition(|it| !is_any || it.value.alert.is_none() || pages(&it.value))
+    let is_any = rules.iter().any(|rule| rule.value.alert.is_some() && pages(&rule.value));
+    rules.into_iter().partition(|rule| !is_any || rule.value.alert.is_none() || pages(&rule.value))
 }
 
 pub(crate) fn alerts(rules: &Rules) -> Vec<Placed<Alert>> {
@@ -148,8 +149,8 @@ fn alerts_of(rules: &[Placed<RawRule>]) -> Vec<Placed<Alert>> {
         let value = Alert {
             name: rule.alert.clone()?,
             expr: rule.expr.clone(),
-            wait: rule.wait.as_deref().and_then(|it| prometheus_duration(it).ok()).unwrap_or_default(),
-            metrics: selectors(rule).into_iter().map(|it| it.metric).collect(),
+            wait: rule.wait.as_deref().and_then(|time| prometheus_duration(time).ok()).unwrap_or_default(),
+            metrics: selectors(rule).into_iter().map(|selector| selector.metric).collect(),
         };
         Some(Placed { value, place: place.clone() })
     };
@@ -159,7 +160,7 @@ fn alerts_of(rules: &[Placed<RawRule>]) -> Vec<Placed<Alert>> {
 fn parse(source: &Source) -> Result<Vec<Placed<RawRule>>> {
     // The parser's message may quote the file.
     let files: Vec<File> = serde_saphyr::from_multiple(&source.text).map_err(|error| {
-        let place = source.place(error.location().map_or(1, |it| it.line() as usize));
+        let place = source.place(error.location().map_or(1, |at| at.line() as usize));
         format!(
             "{place}: these are no valid rules; check them with `promtool check rules`, and render a \
              template first"
@@ -169,7 +170,7 @@ fn parse(source: &Source) -> Result<Vec<Placed<RawRule>>> {
     let groups = files.filter_map(|file| file.groups.or(file.spec.and_then(|spec| spec.groups))).flatten();
     let rules = groups.filter_map(|group| group.rules).flatten();
     Ok(rules
-        .map(|it| Placed { place: source.place(it.referenced.line() as usize), value: it.value })
+        .map(|rule| Placed { place: source.place(rule.referenced.line() as usize), value: rule.value })
         .collect())
 }
 
@@ -181,17 +182,19 @@ fn about_the_cluster(sources: &[Source]) -> Result<Vec<Placed<RawRule>>> {
     }
     let is_named =
         |rule: &RawRule| names_the_server(&rule.expr) || rule.alert.as_deref().is_some_and(names_the_server);
-    let named = || rules.iter().map(|it| &it.value).filter(|it| is_named(it));
+    let named = || rules.iter().map(|rule| &rule.value).filter(|rule| is_named(rule));
     let jobs: BTreeSet<_> =
-        named().flat_map(selectors).filter(is_scraped).filter_map(|it| job(&it)).collect();
-    let recorded: BTreeSet<_> = named().filter_map(|it| it.record.clone()).collect();
-    let needed: BTreeSet<_> = named().flat_map(selectors).map(|it| it.metric).collect();
+        named().flat_map(selectors).filter(is_scraped).filter_map(|selector| job(&selector)).collect();
+    let recorded: BTreeSet<_> = named().filter_map(|rule| rule.record.clone()).collect();
+    let needed: BTreeSet<_> = named().flat_map(selectors).map(|selector| selector.metric).collect();
     rules.retain(|Placed { value: rule, .. }| {
-        let covers = |it: &Selector| it.metric == "up" && job(it).is_none_or(|job| jobs.contains(&job));
-        let mut words = rule.expr.split(|it: char| !it.is_ascii_alphanumeric() && !"_:".contains(it));
+        let covers = |selector: &Selector| {
+            selector.metric == "up" && job(selector).is_none_or(|job| jobs.contains(&job))
+        };
+        let mut words = rule.expr.split(|c: char| !c.is_ascii_alphanumeric() && !"_:".contains(c));
         is_named(rule)
             || words.any(|word| recorded.contains(word))
-            || rule.record.as_ref().is_some_and(|it| needed.contains(it))
+            || rule.record.as_ref().is_some_and(|name| needed.contains(name))
             || selectors(rule).iter().any(covers)
     });
     for Placed { value: rule, place } in &rules {
@@ -201,7 +204,7 @@ fn about_the_cluster(sources: &[Source]) -> Result<Vec<Placed<RawRule>>> {
         if scaled_expression(&rule.expr, 1.0, Span::default()).is_err() {
             bail!("{place}: the `expr` of this rule is no PromQL; check it with `promtool check rules`");
         }
-        if rule.wait.iter().chain(&rule.keep_firing_for).any(|it| prometheus_duration(it).is_err()) {
+        if rule.wait.iter().chain(&rule.keep_firing_for).any(|time| prometheus_duration(time).is_err()) {
             bail!("{place}: a time of this rule is no duration; write for example `for: 1m`");
         }
     }
@@ -241,7 +244,7 @@ fn job(selector: &Selector) -> Option<String> {
 /// For each label, the value that most selectors ask for.
 fn target_labels(rules: &[Placed<RawRule>]) -> BTreeMap<String, String> {
     let mut counts = BTreeMap::new();
-    for selector in rules.iter().flat_map(|it| selectors(&it.value)).filter(is_scraped) {
+    for selector in rules.iter().flat_map(|rule| selectors(&rule.value)).filter(is_scraped) {
         for label in wanted_labels(&selector) {
             *counts.entry(label).or_insert(0) += 1;
         }
@@ -257,9 +260,9 @@ fn wanted_labels(selector: &Selector) -> Vec<(String, String)> {
     let parts: Vec<_> = matchers.split(['"', '\'', '`']).collect();
     let label = |pair: &[&str]| {
         let (name, operator) = pair[0].split_once('=')?;
-        let name = name.trim_matches(|it: char| it == ',' || it.is_whitespace());
+        let name = name.trim_matches(|c: char| c == ',' || c.is_whitespace());
         let value = if operator.trim() == "~" { example_of(pair[1])? } else { pair[1].to_owned() };
-        let is_wanted = TARGET_LABELS.split_whitespace().any(|it| it == name) && !value.is_empty();
+        let is_wanted = TARGET_LABELS.split_whitespace().any(|label| label == name) && !value.is_empty();
         is_wanted.then(|| (name.to_owned(), value))
     };
     parts.chunks_exact(2).filter_map(label).collect()
@@ -268,11 +271,11 @@ fn wanted_labels(selector: &Selector) -> Vec<(String, String)> {
 /// A text that a simple regular expression matches.
 fn example_of(pattern: &str) -> Option<String> {
     let whole = pattern.trim_start_matches('^').trim_end_matches('$');
-    let whole = whole.strip_prefix('(').and_then(|it| it.strip_suffix(')')).unwrap_or(whole);
-    let branch = whole.split('|').find(|it| names_the_server(it)).or(whole.split('|').next())?;
+    let whole = whole.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(whole);
+    let branch = whole.split('|').find(|branch| names_the_server(branch)).or(whole.split('|').next())?;
     let text = if branch == ".*" || branch == ".+" { "vault" } else { branch };
     let text = text.replace(".*", "").replace(".+", "0").replace("[0-9]+", "0").replace("[0-9]", "0");
-    text.chars().all(|it| it.is_ascii_alphanumeric() || "-_./".contains(it)).then_some(text)
+    text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c)).then_some(text)
 }
 
 #[cfg(test)]
@@ -306,8 +309,11 @@ mod tests {
         for (text, line) in [(GROUPS, 7), (&object, 12)] {
             assert!(is_rule_file(&source(text)));
             let rules = read(vec![source(text)]).unwrap();
-            let alerts: Vec<_> =
-                rules.alerts.iter().map(|it| (it.value.0.as_str(), it.value.1.0.as_secs())).collect();
+            let alerts: Vec<_> = rules
+                .alerts
+                .iter()
+                .map(|alert| (alert.value.0.as_str(), alert.value.1.0.as_secs()))
+                .collect();
             assert_eq!((alerts, rules.alerts[0].place.line), (vec![("Sealed", 300), ("Down", 0)], line));
             assert_eq!(json!(rules.labels), json!({ "env": "prod", "job": "secrets" }));
             assert!(!rules.for_drills.contains("hunter2"), "{}", rules.for_drills);

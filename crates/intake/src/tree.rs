@@ -34,7 +34,7 @@ impl Tree {
     pub fn below(&self, path: &Path) -> impl Iterator<Item = &Source> + use<'_> {
         let path = normalised(path);
         let from_there = self.0.range(path.clone()..);
-        from_there.take_while(move |(own, _)| own.starts_with(&path)).map(|(_, source)| source)
+        from_there.take_while(move |(file, _)| file.starts_with(&path)).map(|(_, source)| source)
     }
 
     /// The files directly in this folder.

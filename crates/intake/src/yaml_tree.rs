@@ -114,7 +114,7 @@ impl Builder<'_> {
         [mark.saturating_sub(skipped), mark, mark + 1].into_iter().find_map(|start| {
             let lines = self.lines.get(start.checked_sub(1)?..)?;
             let indent = lines.get(skipped)?.strip_suffix(first)?.len();
-            let is_same = |(line, own): (&&str, &str)| line.get(indent..).unwrap_or_default() == own;
+            let is_same = |(line, wanted): (&&str, &str)| line.get(indent..).unwrap_or_default() == wanted;
             lines.iter().zip(text.lines()).all(is_same).then_some((start, indent))
         })
     }

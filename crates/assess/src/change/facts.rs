@@ -14,11 +14,11 @@ pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
     else {
         return None;
     };
-    let files = |own: &Deployment| own.files.iter().filter(|file| file.taken_for.is_of_backup()).count();
+    let files = |side: &Deployment| side.files.iter().filter(|file| file.taken_for.is_of_backup()).count();
     let what =
         format!("The change removes the backup that ran every {interval}, and the files show no other.");
     let advice = "Keep it. If something else makes the backups now, give --accept `code: no-backup`.";
-    let is_stated = |own: &Deployment| matches!(own.facts.backup, Fact::Stated(..));
+    let is_stated = |side: &Deployment| matches!(side.facts.backup, Fact::Stated(..));
     (files(new) < files(old) && (is_stated(old) || !is_stated(new)))
         .then(|| Risk::new(Code::NoBackup, Harm::LosesData, what).at([place]).advising(advice))
 }
@@ -26,8 +26,8 @@ pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
 /// The facts that may have got worse, each with a sentence.
 pub fn not_compared(old: &Deployment, new: &Deployment) -> Vec<(Place, String)> {
     let (before, after, mut found) = (&old.facts, &new.facts, Vec::new());
-    let backups = [old, new].map(|own| match own.backup_of_jobs() {
-        Fact::Unknown => own.facts.backup.clone(),
+    let backups = [old, new].map(|side| match side.backup_of_jobs() {
+        Fact::Unknown => side.facts.backup.clone(),
         of_jobs => of_jobs,
     });
     if let (Some(Backup::Every(was)), Some(Backup::Every(is))) = (backups[0].value(), backups[1].value())

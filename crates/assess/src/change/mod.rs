@@ -51,11 +51,16 @@ pub fn judge_change(
         only_in(new, old).into_iter().partition(Risk::is_established);
     let gone_risks = only_in(old, new);
     let comparisons = comparisons.unwrap_or_default();
-    let sentence = |it: &Comparison| format!("After {}, {}.", describe(it.event).subject, it.in_words());
+    let sentence = |comparison: &Comparison| {
+        format!("After {}, {}.", describe(comparison.event).subject, comparison.in_words())
+    };
 
-    let unclear = comparisons.iter().filter(|it| it.outcome == Outcome::Unclear && it.looks_worse());
-    let mut undecided =
-        Vec::from_iter(unclear.map(|it| sentence(it) + " That may be worse, but the runs do not agree."));
+    let unclear = comparisons
+        .iter()
+        .filter(|comparison| comparison.outcome == Outcome::Unclear && comparison.looks_worse());
+    let mut undecided = Vec::from_iter(
+        unclear.map(|comparison| sentence(comparison) + " That may be worse, but the runs do not agree."),
+    );
     undecided.extend(untested.iter().filter(|entry| entry.is_open()).map(Difference::with_way_out));
     if both_ran {
         let guards = new.variant.plan.guards.iter();
@@ -66,13 +71,13 @@ pub fn judge_change(
         }));
         for (side, which) in [(old, "old"), (new, "new")] {
             // What neither side can run is named once.
-            let is_news = |it: &NotRun| which == "new" || side.variant.plan.drill(it.event).is_some();
-            let failed = side.variant.not_run().into_iter().filter(|it| it.is_needed && is_news(it));
-            undecided.extend(failed.map(|it| {
+            let is_news = |drill: &NotRun| which == "new" || side.variant.plan.drill(drill.event).is_some();
+            let failed = side.variant.not_run().into_iter().filter(|drill| drill.is_needed && is_news(drill));
+            undecided.extend(failed.map(|drill| {
                 format!(
                     "{} was not compared, because it did not run with the {which} files: {}.",
-                    describe(it.event).title,
-                    it.why
+                    describe(drill.event).title,
+                    drill.why
                 )
             }));
         }
@@ -104,7 +109,7 @@ pub fn judge_change(
         }),
     );
 
-    let first = |outcome| comparisons.iter().find(|it| it.outcome == outcome).map(sentence);
+    let first = |outcome| comparisons.iter().find(|comparison| comparison.outcome == outcome).map(sentence);
     let (standing, headline) =
         if let Some(worse) = new_risks.first().map(|risk| risk.what.clone()).or(first(Outcome::Worse)) {
             (Standing::AtRisk, worse)
@@ -126,7 +131,9 @@ pub fn judge_change(
         };
     let with_causes = |risk: &Risk| [std::slice::from_ref(&risk.what), &risk.causes].concat().join(" ");
     let is_explained = |event| new_risks.iter().any(|risk| risk.events.contains(&event));
-    let measured = comparisons.iter().filter(|own| own.outcome == Outcome::Worse && !is_explained(own.event));
+    let measured = comparisons
+        .iter()
+        .filter(|comparison| comparison.outcome == Outcome::Worse && !is_explained(comparison.event));
     Change {
         standing,
         headline,

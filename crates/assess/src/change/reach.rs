@@ -57,13 +57,18 @@ impl Reach<'_> {
     /// Those that can change a result, and that only one side has or that concern a changed file as a whole.
     fn uneven_differences(&self, touched: &BTreeSet<Place>) -> Vec<Difference> {
         let [old, new] = self.variants.map(|variant| differences::list(variant, self.accepted));
-        let lacks = |list: &[Difference], own: &Difference| list.iter().all(|other| other.done != own.done);
-        let is_touched = |own: &Difference| {
-            own.places.iter().any(|at| at.lines.is_empty() && touched.iter().any(|line| line.file == at.file))
+        let lacks = |list: &[Difference], difference: &Difference| {
+            list.iter().all(|other| other.done != difference.done)
         };
-        let of_new = new.iter().filter(|own| lacks(&old, own) || is_touched(own));
-        let uneven = of_new.chain(old.iter().filter(|own| lacks(&new, own)));
-        uneven.filter(|own| own.can_change_result).cloned().collect()
+        let is_touched = |difference: &Difference| {
+            difference
+                .places
+                .iter()
+                .any(|at| at.lines.is_empty() && touched.iter().any(|line| line.file == at.file))
+        };
+        let of_new = new.iter().filter(|difference| lacks(&old, difference) || is_touched(difference));
+        let uneven = of_new.chain(old.iter().filter(|difference| lacks(&new, difference)));
+        uneven.filter(|difference| difference.can_change_result).cloned().collect()
     }
 
     /// Adds every changed line to `touched`.

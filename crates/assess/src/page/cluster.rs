@@ -62,7 +62,8 @@ pub fn told(record: &Record) -> Table {
         (
             "expiry",
             Vec::from_iter(
-                first_expiry.map(|own| format!("{} on {}", own.of, own.expires.strftime("%Y-%m-%d"))),
+                first_expiry
+                    .map(|expiry| format!("{} on {}", expiry.of, expiry.expires.strftime("%Y-%m-%d"))),
             ),
         ),
         ("longest TTL", Vec::from_iter(longest_ttl.map(|(ttl, path)| format!("{ttl} at {path}")))),

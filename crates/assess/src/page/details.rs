@@ -61,24 +61,24 @@ pub fn risks(assessment: &Assessment) -> Option<Block> {
 }
 
 fn comparisons<'c>(all: impl IntoIterator<Item = &'c Comparison>) -> Table {
-    let line = |it: &Comparison| {
-        let outcome = match it.outcome {
+    let line = |trial: &Comparison| {
+        let outcome = match trial.outcome {
             Outcome::Better => QuietBadge(Verdict::Pass).text("better"),
             Outcome::Worse => QuietBadge(Verdict::Fail).text("worse"),
             Outcome::Same => "the same".into(),
-            Outcome::Unclear if it.looks_worse() => QuietBadge(Verdict::Inconclusive).text("may be worse"),
+            Outcome::Unclear if trial.looks_worse() => QuietBadge(Verdict::Inconclusive).text("may be worse"),
             Outcome::Unclear => "may be better".into(),
         };
-        let side = |values, folders| Text::from(it.side(values)) + Span::Block(Small.text(runs(folders)));
+        let side = |values, folders| Text::from(trial.side(values)) + Span::Block(Small.text(runs(folders)));
         row![
-            describe(it.event).title,
-            it.metric_name(),
-            side(&it.before, &it.runs_before),
-            side(&it.after, &it.runs_after),
+            describe(trial.event).title,
+            trial.metric_name(),
+            side(&trial.before, &trial.runs_before),
+            side(&trial.after, &trial.runs_after),
             outcome
         ]
     };
-    let shown = all.into_iter().filter(|it| it.metric.is_a_time() || it.outcome != Outcome::Same);
+    let shown = all.into_iter().filter(|trial| trial.metric.is_a_time() || trial.outcome != Outcome::Same);
     let columns =
         [("Drill", Short), ("Metric", Short), ("Before", Short), ("After", Short), ("Result", Short)];
     Table::new(&columns, shown.map(line)).layout(Layout::Cards)
@@ -117,10 +117,9 @@ pub fn fixes(assessment: &Assessment) -> Option<Block> {
     };
     let patch = assessment.patch.as_ref().map(|patch| {
         let name = patch.file.to_string_lossy();
-        let doubts =
-            patch.side_effects.iter().filter(|it| it.looks_worse()).map(|it| {
-                format!("With it, {} may be worse: {}.", describe(it.event).subject, it.in_words())
-            });
+        let doubts = patch.side_effects.iter().filter(|trial| trial.looks_worse()).map(|trial| {
+            format!("With it, {} may be worse: {}.", describe(trial.event).subject, trial.in_words())
+        });
         let untried = listed(patch.not_tried.iter().map(|event| describe(*event).subject), "or");
         let untried = Text::from(untried).between("It was not tried with ", ".");
         group![
@@ -191,8 +190,10 @@ pub fn forecast(assessment: &Assessment) -> Option<Block> {
          time in which a third of them fail counts as a third.",
         forecast.route
     );
-    let assumed = |it: &Assumption| {
-        Tag.text(if it.is_yours { "yours" } else { "ours" }) + " " + with_code(&it.text, Format::Html)
+    let assumed = |assumption: &Assumption| {
+        Tag.text(if assumption.is_yours { "yours" } else { "ours" })
+            + " "
+            + with_code(&assumption.text, Format::Html)
     };
     Some(Main.titled(
         "Forecast",
@@ -206,8 +207,9 @@ pub fn forecast(assessment: &Assessment) -> Option<Block> {
 
 pub fn scope(assessment: &Assessment) -> Block {
     let sentences = |all: &[String]| list(all.iter().map(|sentence| with_code(sentence, Format::Html)));
-    let needless = assessment.not_run.iter().filter(|it| !it.is_needed);
-    let needless = Vec::from_iter(needless.map(|it| format!("{}: {}.", describe(it.event).title, it.why)));
+    let needless = assessment.not_run.iter().filter(|drill| !drill.is_needed);
+    let needless =
+        Vec::from_iter(needless.map(|drill| format!("{}: {}.", describe(drill.event).title, drill.why)));
     let files = assessment
         .files
         .iter()

@@ -24,13 +24,16 @@ pub fn section(differences: &[Difference], format: Format) -> Option<Block> {
 }
 
 pub fn entries<'d>(differences: impl IntoIterator<Item = &'d Difference>) -> Block {
-    let entry = |own: &Difference| {
-        let mark =
-            QuietBadge(Verdict::Inconclusive).text(if own.is_open() { "can change a result" } else { "" });
-        let details = Text::from(own.place()).between("In ", ". ")
-            + with_code(&format!("Not tested: {}.", own.untested), Format::Html)
-            + Text::from(own.accepted.clone().unwrap_or_default()).between(" You accept this: ", "");
-        (mark.between("", " ") + with_code(&own.done, Format::Html), Small.text(details))
+    let entry = |difference: &Difference| {
+        let mark = QuietBadge(Verdict::Inconclusive).text(if difference.is_open() {
+            "can change a result"
+        } else {
+            ""
+        });
+        let details = Text::from(difference.place()).between("In ", ". ")
+            + with_code(&format!("Not tested: {}.", difference.untested), Format::Html)
+            + Text::from(difference.accepted.clone().unwrap_or_default()).between(" You accept this: ", "");
+        (mark.between("", " ") + with_code(&difference.done, Format::Html), Small.text(details))
     };
     Block::List(differences.into_iter().map(entry).collect())
 }

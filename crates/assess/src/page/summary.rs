@@ -82,10 +82,10 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
     let with_patch = assessment.patch.as_ref().map(|patch| {
         let count = assessment.fixes.iter().filter(|fix| fix.is_in_patch).count();
         let fixes = if count == 1 { "a fix".to_owned() } else { format!("{count} fixes") };
-        let month = patch.forecast.as_ref().map(|it| {
+        let month = patch.forecast.as_ref().map(|forecast| {
             format!(
                 " With it, the tested events cost {} a month instead of {}.",
-                duration(it.month_s.typical),
+                duration(forecast.month_s.typical),
                 duration(assessment.forecast.month_s.typical)
             )
         });

@@ -42,8 +42,10 @@ pub struct Timing {
 impl Timing {
     pub fn longest<'d>(deployments: impl IntoIterator<Item = &'d Deployment>) -> Self {
         deployments.into_iter().fold(Self::default(), |longest, deployment| {
-            let exits_s =
-                deployment.clients.iter().filter_map(|it| Some(it.exits_after.as_ref()?.value.0.as_secs()));
+            let exits_s = deployment
+                .clients
+                .iter()
+                .filter_map(|client| Some(client.exits_after.as_ref()?.value.0.as_secs()));
             Self {
                 tight_probe_s: longest.tight_probe_s.max(tight_probe_s(deployment).unwrap_or(0)),
                 start_limit_s: longest.start_limit_s.max(start_limit_s(deployment).unwrap_or(0)),

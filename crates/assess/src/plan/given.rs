@@ -27,7 +27,7 @@ pub fn server_key(
         let host = own.unwrap_or(&present[0]).node_host();
         let host = NodeHost {
             names: own.map(|_| host.names).unwrap_or_default(),
-            config: named(own.map(|own| &own.files)),
+            config: named(own.map(|given| &given.files)),
             next_config: named(next.get(index).map(|next| &next.files)),
             next_environment: next.get(index).map(|next| next.node_host().environment),
             supervisor: super::upkeep::supervisor(event, deployment, host.supervisor),

@@ -37,9 +37,9 @@ pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> 
             planned.push(dead_voters(writer, record, Event::DeadVotersRemoved));
         }
     }
-    let add = |(event, fault, own): Planned| {
+    let add = |(event, fault, extra): Planned| {
         let blueprint = if event == Event::Takeover { BLUEPRINT } else { BLUEPRINT_OF_VOTERS };
-        files.push((file_name(event), scenario(writer, event, &fault, blueprint, own)));
+        files.push((file_name(event), scenario(writer, event, &fault, blueprint, extra)));
         Drill { event, hold: fault.hold, first_host: 1 }
     };
     planned.into_iter().map(add).collect()

@@ -53,7 +53,7 @@ fn what_the_machine_cannot_test_is_named() {
     };
     let plan = variant_on(bare, &[RAFT, HAPROXY, AGENT, RULES]).plan;
     assert_eq!(plan.gaps.len(), 3, "{:?}", plan.gaps);
-    assert!(plan.not_run.iter().any(|it| it.event == Event::DiskFull && it.is_needed));
+    assert!(plan.not_run.iter().any(|drill| drill.event == Event::DiskFull && drill.is_needed));
 }
 
 #[test]

@@ -54,7 +54,7 @@ impl Writer<'_> {
 
     pub fn blueprint(&self, nodes: u8) -> String {
         let devices = self.deployment.facts.audit.value().cloned().unwrap_or_default();
-        let has = |is_socket| devices.iter().any(|it| (it.value == AuditDevice::Socket) == is_socket);
+        let has = |is_socket| devices.iter().any(|device| (device.value == AuditDevice::Socket) == is_socket);
         let audit = [
             has(false).then(|| map! { "kind" => "file", "name" => "audit" }),
             has(true).then(|| map! { "kind" => "socket", "name" => "collector" }),
@@ -92,7 +92,8 @@ impl Writer<'_> {
         let summary = format!("{subject} loses no acknowledged write, and the cluster recovers.");
         let mut file = head(event, &summary, BLUEPRINT).with("autopilot", self.autopilot(event));
         let synchronous = self.deployment.operations.synchronous_commit.as_ref();
-        if storage(self.deployment) == Storage::Postgresql && synchronous.is_some_and(|it| !it.value) {
+        if storage(self.deployment) == Storage::Postgresql && synchronous.is_some_and(|commit| !commit.value)
+        {
             let options = json!({ "synchronous_commit": "off" });
             file.merge(map! { "storage" => Storage::Postgresql.name(), "postgresql" => options });
         }

@@ -91,7 +91,7 @@ fn the_token_of_a_seal_needs_a_source_and_renewal() {
             .deployment
             .findings
             .iter()
-            .any(|own| own.code == Code::SealWithoutToken)
+            .any(|finding| finding.code == Code::SealWithoutToken)
     };
     assert!(lacks_one("", "", "") && !lacks_one("", "", "systemctl edit vault"));
     assert!(!lacks_one("token = \"a\"", "", "") && !lacks_one("", "Environment=VAULT_TOKEN=a", ""));
@@ -151,8 +151,8 @@ fn autopilot_decides_what_becomes_of_absent_and_replaced_nodes() {
         ["[ $# = 0 ] && curl https://a/v1/sys/storage/raft/remove-peer", "# a\nlog(' #1'); remove_peer(id)"]
     {
         let differences = with(program).plan.differences;
-        let guess = differences.iter().find(|it| it.untested == "whether your program does it");
-        assert!(guess.is_some_and(|it| it.can_change_result), "{program}");
+        let guess = differences.iter().find(|entry| entry.untested == "whether your program does it");
+        assert!(guess.is_some_and(|guess| guess.can_change_result), "{program}");
     }
 }
 

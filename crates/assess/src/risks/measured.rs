@@ -49,9 +49,10 @@ fn subjects(costs: &[&EventCost]) -> String {
 }
 
 fn lost_writes(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
-    let losses = |cost: &EventCost| variant.readings(cost.event).into_iter().filter(|it| it.lost_writes > 0);
+    let losses =
+        |cost: &EventCost| variant.readings(cost.event).into_iter().filter(|run| run.lost_writes > 0);
     let costs = Vec::from_iter(forecast.events.iter().filter(|cost| losses(cost).next().is_some()));
-    let most = costs.iter().flat_map(|cost| losses(cost)).map(|it| it.lost_writes).max()?;
+    let most = costs.iter().flat_map(|cost| losses(cost)).map(|run| run.lost_writes).max()?;
     let loss = if costs.iter().all(|cost| losses(cost).any(|run| run.has_lost_store)) {
         "every secret, because all nodes come back with an empty store".to_owned()
     } else {
@@ -59,8 +60,8 @@ fn lost_writes(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     };
     let what = format!("{} loses {loss}.", capitalised(&subjects(&costs)));
     let deployment = &variant.deployment;
-    let setting = deployment.operations.synchronous_commit.as_ref().filter(|it| !it.value);
-    let place = setting.map_or(&deployment.server.storage_place, |it| &it.place).clone();
+    let setting = deployment.operations.synchronous_commit.as_ref().filter(|commit| !commit.value);
+    let place = setting.map_or(&deployment.server.storage_place, |commit| &commit.place).clone();
     let evidence =
         costs.iter().filter_map(|cost| Some(losses(cost).next()?.run.join("report.html"))).collect();
     Some(Risk { evidence, ..Risk::new(Code::LostWrites, Harm::LosesData, what).at([place]).seen_in(&costs) })
@@ -193,7 +194,7 @@ fn explain(
     match (blocker, first.event) {
         (Blocker::Cluster, Event::AuditBlocked) => (
             format!("A blocked audit device stops requests until a person repairs it. {watched}"),
-            deployment.facts.audit.value().into_iter().flatten().map(|it| it.place.clone()).collect(),
+            deployment.facts.audit.value().into_iter().flatten().map(|device| device.place.clone()).collect(),
             Some(
                 "Use two audit devices that cannot fail together, and none that can block. Enable a new \
                  device before you disable an old one.",
@@ -231,7 +232,12 @@ fn explain(
                 variant.plan.route
             ),
             Vec::from_iter(
-                deployment.balancer.as_ref().map(|it| &it.place).or(deployment.facts.route.place()).cloned(),
+                deployment
+                    .balancer
+                    .as_ref()
+                    .map(|balancer| &balancer.place)
+                    .or(deployment.facts.route.place())
+                    .cloned(),
             ),
             Some(
                 if deployment.facts.leader_service.as_ref().is_some_and(|service| service.readiness.is_none())
@@ -263,7 +269,7 @@ fn client_name(client: &Client) -> String {
 }
 
 fn client_place(client: &Client) -> Place {
-    client.exits_after.as_ref().map_or_else(|| client.source.place(1), |it| it.place.clone())
+    client.exits_after.as_ref().map_or_else(|| client.source.place(1), |exit| exit.place.clone())
 }
 
 fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
@@ -302,7 +308,7 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let deployment = &variant.deployment;
     let ends_by_itself = |cost: &&EventCost| {
         describe(cost.event).is_failover
-            && variant.readings(cost.event).iter().any(|it| it.entrance.lasting_share == 0.0)
+            && variant.readings(cost.event).iter().any(|run| run.entrance.lasting_share == 0.0)
     };
     let costs = Vec::from_iter(forecast.events.iter().filter(ends_by_itself));
     let limit_s = deployment.promises.failover.map(|limit| limit.0.as_secs_f64());

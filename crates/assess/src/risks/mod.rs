@@ -88,8 +88,9 @@ pub fn accept<'e>(risks: &mut [Risk], entries: &'e [AcceptedFinding]) -> Vec<&'e
     let mut stale = Vec::from_iter(entries);
     for risk in risks.iter_mut() {
         let finding = risk.as_finding();
-        let covers =
-            |entry: &AcceptedFinding| risk.stands_for.iter().chain([&finding]).any(|own| entry.covers(own));
+        let covers = |entry: &AcceptedFinding| {
+            risk.stands_for.iter().chain([&finding]).any(|finding| entry.covers(finding))
+        };
         stale.retain(|entry| !covers(entry));
         risk.accepted = entries.iter().find(|entry| covers(entry)).map(|entry| entry.reason.clone());
     }
@@ -100,7 +101,7 @@ pub fn accept<'e>(risks: &mut [Risk], entries: &'e [AcceptedFinding]) -> Vec<&'e
 /// Whether the drill that can show what was read has shown this risk, and both are about the same file.
 fn explains(read: &Risk, measured: &Risk) -> bool {
     let shares_a_file =
-        read.places.iter().any(|own| measured.places.iter().any(|other| own.file == other.file));
+        read.places.iter().any(|place| measured.places.iter().any(|other| place.file == other.file));
     let is_shown = read.shown_by.is_some_and(|event| measured.events.contains(&event))
         || (read.code, measured.code) == (Code::SealWithoutToken, Code::FileDoesNotWork);
     let fits = SLOW_BY_FILES.contains(&read.code) == (measured.code == Code::SlowFailover);

@@ -139,10 +139,10 @@ impl<'r> Growth<'r> {
                 let before = old
                     .nodes
                     .iter()
-                    .find(|own| own.node == node.node)?
+                    .find(|earlier| earlier.node == node.node)?
                     .disks
                     .iter()
-                    .find(|own| own.path == disk.path)?;
+                    .find(|earlier| earlier.path == disk.path)?;
                 Some((per_day(disk.used_mib, before.used_mib, age), age))
             });
             let of_leases = self.leases.filter(|_| node.store_disk() == Some(disk));

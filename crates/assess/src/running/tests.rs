@@ -20,7 +20,7 @@ fn assessed(variant: &Variant, earlier: &[&Record]) -> (Standing, String) {
         risks
             .into_iter()
             .map(|risk| risk.what)
-            .chain(statements.all.into_iter().map(|own| own.text))
+            .chain(statements.all.into_iter().map(|statement| statement.text))
             .collect(),
     )
 }

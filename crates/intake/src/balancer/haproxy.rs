@@ -41,14 +41,18 @@ pub(crate) struct Backend<'s> {
 impl<'s> Backend<'s> {
     pub fn find(sections: &'s Sections<'s>) -> Option<Self> {
         let all = (0..sections.0.len()).rev().map(|index| Self { sections, index });
-        let defaults: BTreeSet<_> =
-            sections.0.iter().flat_map(|it| it.with("default_backend")).map(|line| line.word(1)).collect();
-        all.filter(|it| it.likeness() > 0).max_by_key(|it| {
-            let section = it.section();
+        let defaults: BTreeSet<_> = sections
+            .0
+            .iter()
+            .flat_map(|section| section.with("default_backend"))
+            .map(|line| line.word(1))
+            .collect();
+        all.filter(|backend| backend.likeness() > 0).max_by_key(|backend| {
+            let section = backend.section();
             let is_special = ["standby", "read", "ui"]
                 .iter()
-                .any(|word| section.name().split(['_', '-']).any(|it| it == *word));
-            (it.likeness(), !is_special, section.kind() == "listen" || defaults.contains(section.name()))
+                .any(|word| section.name().split(['_', '-']).any(|part| part == *word));
+            (backend.likeness(), !is_special, section.kind() == "listen" || defaults.contains(section.name()))
         })
     }
 
@@ -126,7 +130,7 @@ impl<'s> Backend<'s> {
         [("fall", 3, inter), ("rise", 2, time("downinter").unwrap_or(inter))].map(
             |(option, default, first)| {
                 let checks =
-                    self.value(server, option).and_then(|it| it.parse::<u16>().ok()).unwrap_or(default);
+                    self.value(server, option).and_then(|text| text.parse::<u16>().ok()).unwrap_or(default);
                 Span(first.0 + time("fastinter").unwrap_or(inter).0 * u32::from(checks.saturating_sub(1)))
             },
         )
@@ -147,10 +151,10 @@ impl<'s> Backend<'s> {
 
     pub fn behaviour(&self) -> Behaviour {
         let servers = || self.section().servers();
-        let checked = || servers().filter(|it| self.is_checked(it));
+        let checked = || servers().filter(|server| self.is_checked(server));
         let [drops_after, returns_after] =
-            [0, 1].map(|it| checked().map(|line| self.times(line)[it]).max().unwrap_or_default());
-        let unchecked = servers().find(|it| !self.is_checked(it) && !it.has("disabled"));
+            [0, 1].map(|index| checked().map(|line| self.times(line)[index]).max().unwrap_or_default());
+        let unchecked = servers().find(|server| !self.is_checked(server) && !server.has("disabled"));
         let first_server_line = servers().next().unwrap_or(&self.section().head).number;
         let mut timeouts = self.sections.applying(self.index, "timeout");
         let waits_for = if unchecked.is_some() { "connect" } else { "check" };
@@ -160,7 +164,7 @@ impl<'s> Backend<'s> {
         let check_timeout = checked().map(|server| self.inter(server)).chain(timeout).min();
         let timeout = timeout.max(checked().map(|server| self.inter(server)).max());
         let attempts =
-            checked().filter_map(|it| self.value(it, "fall")?.parse::<u16>().ok()).max().unwrap_or(3);
+            checked().filter_map(|server| self.value(server, "fall")?.parse::<u16>().ok()).max().unwrap_or(3);
         Behaviour {
             servers: servers().map(address).collect(),
             finds_servers: servers().any(|line| line.word(0) == "server-template"),
@@ -173,7 +177,9 @@ impl<'s> Backend<'s> {
             switch_time: Span(
                 returns_after.0.max(drops_after.0 + timeout.unwrap_or_default().0 * u32::from(attempts)),
             ),
-            line: unchecked.or(self.http_check().map(|it| it.line)).map_or(first_server_line, |it| it.number),
+            line: unchecked
+                .or(self.http_check().map(|check| check.line))
+                .map_or(first_server_line, |line| line.number),
             first_server_line,
         }
     }
@@ -224,5 +230,5 @@ fn conditions<'s>(section: &'s Section<'s>) -> impl Iterator<Item = &'s Line<'s>
 
 fn chooses_as_in_production<'s>(section: &'s Section<'s>) -> bool {
     let mut words = conditions(section).flat_map(|line| line.words.iter().skip(2));
-    words.any(|word| *word == "-f" || OF_PRODUCTION.iter().any(|it| word.contains(it)))
+    words.any(|word| *word == "-f" || OF_PRODUCTION.iter().any(|part| word.contains(part)))
 }

@@ -16,7 +16,7 @@ impl<'s> HttpCheck<'s> {
         let option = sections.applying(backend, "option").find(|line| line.word(1) == "httpchk")?;
         // Rules of the backend replace all those of its defaults.
         let mut rules =
-            sections.lineage(backend).map(|it| sections.0[it].with("http-check").collect::<Vec<_>>());
+            sections.lineage(backend).map(|index| sections.0[index].with("http-check").collect::<Vec<_>>());
         let rules = rules.find(|rules| !rules.is_empty()).unwrap_or_default();
         let sent = |key| rules.iter().find_map(|line| Some((*line, value_of(line, key)?)));
         let (method, uri) = match option.words[..] {

@@ -66,7 +66,7 @@ fn program_of(text: &str) -> Option<BalancerProgram> {
     let lines = || text.lines().map(|line| line.split('#').next().unwrap_or_default().trim());
     let first = lines().find(|line| !line.is_empty())?;
     let begins =
-        |line: &str, words: &[&str]| line.split_whitespace().next().is_some_and(|it| words.contains(&it));
+        |line: &str, words: &[&str]| line.split_whitespace().next().is_some_and(|word| words.contains(&word));
     let is_haproxy =
         first.starts_with(".if ") || Sections::parse(first).is_ok_and(|sections| !sections.0.is_empty());
     if is_haproxy && lines().any(|line| begins(line, &["server", "server-template"])) {

@@ -32,8 +32,8 @@ pub(crate) struct Upstream<'d> {
 impl<'d> Upstream<'d> {
     pub fn find(file: &'d Directive) -> Result<Option<Self>, ConfigError> {
         let all = NginxRoute::all(file)?.into_iter().rev().map(|route| Self { route });
-        let fit = |own: &Self| (own.likeness(), own.route.rank(), own.route.ends_tls());
-        Ok(all.filter(|own| own.likeness() > 0).max_by_key(fit))
+        let fit = |upstream: &Self| (upstream.likeness(), upstream.route.rank(), upstream.route.ends_tls());
+        Ok(all.filter(|upstream| upstream.likeness() > 0).max_by_key(fit))
     }
 
     /// Empty if `proxy_pass` has an address itself.
@@ -42,25 +42,25 @@ impl<'d> Upstream<'d> {
     }
 
     pub fn connect_timeout(&self) -> Span {
-        let given = self.route.setting("proxy_connect_timeout").and_then(|it| duration(it.word(1), "s"));
+        let given = self.route.setting("proxy_connect_timeout").and_then(|line| duration(line.word(1), "s"));
         given.unwrap_or(Span::from_secs(60))
     }
 
     /// Whether a request that a sealed node refuses goes to the next one.
     pub fn leaves_sealed(&self) -> bool {
         let next = self.route.setting("proxy_next_upstream");
-        next.is_some_and(|it| it.has("http_503") && !it.has("off"))
+        next.is_some_and(|next| next.has("http_503") && !next.has("off"))
     }
 
     pub fn behaviour(&self) -> Behaviour {
-        let avoided = |server| server_option(server, "fail_timeout").and_then(|it| duration(it, "s"));
-        let counting = self.servers().filter(|it| server_option(it, "max_fails") != Some("0"));
+        let avoided = |server| server_option(server, "fail_timeout").and_then(|time| duration(time, "s"));
+        let counting = self.servers().filter(|server| server_option(server, "max_fails") != Some("0"));
         let returns_after =
-            counting.map(|it| avoided(it).unwrap_or(Span::from_secs(10))).max().unwrap_or_default();
+            counting.map(|server| avoided(server).unwrap_or(Span::from_secs(10))).max().unwrap_or_default();
         let line = self.servers().next().unwrap_or(self.route.pass).line;
         Behaviour {
             servers: self.addresses(),
-            finds_servers: self.servers().any(|it| it.has("resolve")),
+            finds_servers: self.servers().any(|server| server.has("resolve")),
             check: if self.leaves_sealed() { CheckKind::DropsSealed } else { CheckKind::None },
             probe: None,
             forwards_with_tls: (!self.route.is_stream()).then(|| self.route.has_tls_to_nodes()),
@@ -74,13 +74,13 @@ impl<'d> Upstream<'d> {
     }
 
     fn addresses(&self) -> Vec<Address> {
-        let listed: Vec<_> = self.servers().map(|it| Address::of(it.word(1))).collect();
+        let listed: Vec<_> = self.servers().map(|server| Address::of(server.word(1))).collect();
         if listed.is_empty() { vec![Address::of(self.route.target())] } else { listed }
     }
 
     /// How much shows that it leads to the API.
     fn likeness(&self) -> usize {
-        let has = |port| self.addresses().iter().any(|it| it.port == Some(port));
+        let has = |port| self.addresses().iter().any(|address| address.port == Some(port));
         let is_named = names_the_server(self.route.target()) && !has(CLUSTER_PORT);
         2 * usize::from(has(Address::API_PORT)) + usize::from(is_named)
     }

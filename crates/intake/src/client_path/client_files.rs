@@ -21,8 +21,8 @@ pub(crate) fn find_templates(deployment: &mut Deployment, installed: &[Source], 
                 let ends = source.file.iter().rev().zip(Path::new(&path).iter().rev()).skip(1);
                 let starts = source.file.iter().zip(&client.source.file);
                 (
-                    ends.take_while(|(own, other)| own == other).count(),
-                    starts.take_while(|(own, other)| own == other).count(),
+                    ends.take_while(|(one, other)| one == other).count(),
+                    starts.take_while(|(one, other)| one == other).count(),
                 )
             };
             if let Some(found) = tree.sources().filter(has_name).chain(rendered).max_by_key(likeness).cloned()

@@ -19,10 +19,10 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
         let Some(options) = Options::of(client) else { continue };
         client.role = role(client, &options, &deployment.operations.roles).cloned();
         client.is_pinned_to_node = deployment.facts.node_count() > 1
-            && options.address().is_some_and(|(own, _)| {
-                !own.is_local()
-                    && !own.is_a_service()
-                    && (own.is_a_pod() || nodes.iter().any(|it| it.is_same_as(&own)))
+            && options.address().is_some_and(|(address, _)| {
+                !address.is_local()
+                    && !address.is_a_service()
+                    && (address.is_a_pod() || nodes.iter().any(|node| node.is_same_as(&address)))
             });
         match client.role.as_ref().and_then(|role| role.token_ttl).filter(|ttl| !ttl.0.is_zero()) {
             Some(ttl) => client.exits_after = options.exits_after(&client.source, ttl),
@@ -58,9 +58,8 @@ pub(crate) fn ended_agent(deployment: &Deployment, tree: &Tree) -> Option<[Place
 
 /// The role whose name is in the client's paths, or else the only one.
 fn role<'r>(client: &Client, options: &Options, roles: &'r [Role]) -> Option<&'r Role> {
-    let words = |text: &str| {
-        format!("-{}-", text.to_lowercase().replace(|it: char| !it.is_ascii_alphanumeric(), "-"))
-    };
+    let words =
+        |text: &str| format!("-{}-", text.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
     let files = ["role_id_file_path", "secret_id_file_path", "secret_id_response_wrapping_path"];
     let paths = files.iter().filter_map(|key| options.of_method(&["config", key])?.value.text());
     let paths: String = paths.chain([client.id.clone()]).map(|path| words(&path)).collect();

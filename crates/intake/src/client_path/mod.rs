@@ -23,7 +23,7 @@ pub(crate) fn complete(deployment: &mut Deployment, options: &mut ServerOptions)
     let mut addresses = ServerFiles::of(&deployment.server).node_addresses();
     let route = deployment.facts.route.value();
     if let Some(unused) =
-        deployment.balancer.take_if(|own| route.is_some_and(|route| *route != Route::Program(own.program)))
+        deployment.balancer.take_if(|file| route.is_some_and(|route| *route != Route::Program(file.program)))
     {
         let file = unused.source.file.display();
         deployment.assumptions.push(format!("{file} is not tested, because clients take another route."));

@@ -37,7 +37,7 @@ impl<'s> ServerFiles<'s> {
     /// The first node's option or stanza at the top level.
     pub fn get(&self, key: &str) -> Option<Placed<&Hcl>> {
         self.nodes.first()?.iter().rev().find_map(|(source, file)| {
-            let entry = file.entries().into_iter().rfind(|it| it.name() == key)?;
+            let entry = file.entries().into_iter().rfind(|entry| entry.name() == key)?;
             Some(Placed { value: &entry.value, place: source.place(entry.line) })
         })
     }
@@ -66,15 +66,17 @@ impl<'s> ServerFiles<'s> {
     fn reachable_on(&self, port: Option<u16>) -> impl Iterator<Item = &Hcl> {
         self.listeners().into_iter().filter(move |body| {
             let address = body.get("address").and_then(Hcl::text).map(|text| Address::of(&text));
-            address.is_some_and(|own| {
-                (own.host == "0.0.0.0" || !own.is_local()) && (port.is_none() || port == own.port)
+            address.is_some_and(|address| {
+                (address.host == "0.0.0.0" || !address.is_local()) && (port.is_none() || port == address.port)
             })
         })
     }
 
     pub fn has_open_metrics(&self) -> bool {
         let telemetry = self.listeners().into_iter().filter_map(|body| body.get("telemetry"));
-        telemetry.filter_map(|it| it.get("unauthenticated_metrics_access")).any(|it| it.flag() != Some(false))
+        telemetry
+            .filter_map(|block| block.get("unauthenticated_metrics_access"))
+            .any(|flag| flag.flag() != Some(false))
     }
 
     /// An address that is the only one of its kind may be that of a balancer, and is left out.
@@ -84,23 +86,28 @@ impl<'s> ServerFiles<'s> {
             self.nodes.iter().flatten().for_each(|(_, file)| addresses(file, key, &mut found));
             found
         };
-        let several = ["api_addr", "leader_api_addr"].map(of).into_iter().filter(|it| it.len() > 1).flatten();
-        let of_raft =
-            of("cluster_addr").into_iter().map(|it| Address { port: Some(Address::API_PORT), ..it });
+        let several =
+            ["api_addr", "leader_api_addr"].map(of).into_iter().filter(|found| found.len() > 1).flatten();
+        let of_raft = of("cluster_addr")
+            .into_iter()
+            .map(|address| Address { port: Some(Address::API_PORT), ..address });
         several.chain(of_raft).collect()
     }
 
     fn listeners(&self) -> Vec<&Hcl> {
         let entries = self.nodes.first().into_iter().flatten().flat_map(|(_, file)| file.entries());
-        let blocks = entries.filter(|it| it.name() == "listener").flat_map(Attribute::blocks);
-        blocks.filter(|it| it.kind("listener").as_deref() == Some("tcp")).map(|it| it.body).collect()
+        let blocks = entries.filter(|entry| entry.name() == "listener").flat_map(Attribute::blocks);
+        blocks
+            .filter(|block| block.kind("listener").as_deref() == Some("tcp"))
+            .map(|block| block.body)
+            .collect()
     }
 }
 
 /// At any depth.
 fn addresses(block: &Hcl, key: &str, found: &mut BTreeSet<Address>) {
     for entry in block.entries() {
-        found.extend(entry.value.text().filter(|_| entry.key == key).map(|it| Address::of(&it)));
+        found.extend(entry.value.text().filter(|_| entry.key == key).map(|url| Address::of(&url)));
         addresses(&entry.value, key, found);
     }
 }

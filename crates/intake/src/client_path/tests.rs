@@ -150,9 +150,9 @@ fn clients_get_their_own_ids_and_their_roles() {
         let mut wrapped = Deployment { operations: it.operations.clone(), ..changed(NGINX, WRAPPED) };
         assert_eq!(found(&mut wrapped), []);
         it.clients.push(it.clients[0].clone());
-        assert_eq!(found(&mut it).first().map(|it| it.0), code);
+        assert_eq!(found(&mut it).first().map(|finding| finding.0), code);
         let clients: Vec<_> =
-            it.clients.iter().map(|it| (&*it.id, &*it.role.as_ref().unwrap().name)).collect();
+            it.clients.iter().map(|client| (&*client.id, &*client.role.as_ref().unwrap().name)).collect();
         assert_eq!(clients, [("agent", "shop"), ("agent-2", "shop")]);
     }
 }

@@ -11,7 +11,7 @@ pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
     let lists = files.iter().flat_map(|lines| rule_lists(lines).into_iter().map(move |list| (lines, list)));
     let (lines, list) = lists.max_by_key(|(_, list)| list.is_about_servers)?;
     let real: Vec<&str> =
-        files.iter().flat_map(|it| (0..it.text.len()).map(|index| it.real(index))).collect();
+        files.iter().flat_map(|file| (0..file.text.len()).map(|index| file.real(index))).collect();
     let label = rules.labels.get("job").map(String::as_str);
     let scraped = label.filter(|_| rules.scrape.is_some()).map(|job| format!("job={job:?}"));
     let job = scraped.or_else(|| job_matcher(&real, label));

@@ -24,7 +24,7 @@ pub(crate) fn propose(deployment: &Deployment) -> Option<Fix> {
     let balancer = deployment
         .balancer
         .as_ref()
-        .filter(|it| deployment.facts.node_count() > 1 && it.servers != Some(1))?;
+        .filter(|balancer| deployment.facts.node_count() > 1 && balancer.servers != Some(1))?;
     let (lines, text) = (Lines::of(&balancer.source)?, &balancer.source.text);
     let mut editor = Editor { lines, edited: BTreeMap::new(), added: BTreeMap::new(), changes: Vec::new() };
     match balancer.program {
@@ -132,7 +132,7 @@ fn health_check(editor: &mut Editor, backend: &Backend, old: Option<&HttpCheck>)
         let (path, query) = old.request.uri.split_once('?')?;
         let kept: Vec<_> = query
             .split('&')
-            .filter(|it| !it.starts_with("sealedcode") && !it.starts_with("uninitcode"))
+            .filter(|pair| !pair.starts_with("sealedcode") && !pair.starts_with("uninitcode"))
             .collect();
         let uri = format!("{path}?{}", kept.join("&"));
         return editor
@@ -185,7 +185,7 @@ fn set_directive(editor: &mut Editor, upstream: &Upstream, name: &'static str, v
     let own = upstream.route.blocks.last().and_then(|block| block.all(name).last());
     let real = editor.lines.real(pass.line - 1);
     let has_its_line = real.trim_start().starts_with("proxy_pass")
-        && real.split('#').next().is_some_and(|it| it.trim_end().ends_with(';'));
+        && real.split('#').next().is_some_and(|code| code.trim_end().ends_with(';'));
     let done = match own {
         Some(old) => editor.replace(old.line, &text[old.span.clone()], &format!("{new};")),
         None if has_its_line => {
@@ -211,7 +211,7 @@ struct Editor<'s> {
 
 impl Editor<'_> {
     fn note(&mut self, change: &str) {
-        if !change.is_empty() && !self.changes.iter().any(|it| it == change) {
+        if !change.is_empty() && !self.changes.iter().any(|known| known == change) {
             self.changes.push(change.to_owned());
         }
     }

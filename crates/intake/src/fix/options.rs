@@ -18,7 +18,8 @@ const MAX_BACKOFF_SECONDS_MAX: f64 = 300.0;
 pub(super) fn faster_election(configurations: &[Vec<Source>]) -> Option<Fix> {
     let mut fix: Option<Fix> = None;
     for sources in configurations {
-        let parsed: Vec<Hcl> = sources.iter().map(|it| Hcl::parse(&it.text).ok()).collect::<Option<_>>()?;
+        let parsed: Vec<Hcl> =
+            sources.iter().map(|source| Hcl::parse(&source.text).ok()).collect::<Option<_>>()?;
         let last = |name: &str| {
             let mut files = sources.iter().zip(&parsed).rev();
             files.find_map(|(source, hcl)| Some((source, blocks(hcl, name).pop()?)))
@@ -29,7 +30,7 @@ pub(super) fn faster_election(configurations: &[Vec<Source>]) -> Option<Fix> {
             "consul" => ("session_ttl", "\"10s\"", SESSION_SECONDS_MIN),
             _ => return None,
         };
-        if number(body, key).is_some_and(|own| own > 0.0 && own <= limit) {
+        if number(body, key).is_some_and(|current| current > 0.0 && current <= limit) {
             continue;
         }
         let of_node = fix_with(FixKind::FasterElection, source, &[Setting { body, key, value }])?;
@@ -61,7 +62,7 @@ pub(super) fn client_retries_sooner(id: &str, source: &Source) -> Option<Fix> {
             ("min_backoff", "\"1s\"", MIN_BACKOFF_SECONDS_MAX),
             ("max_backoff", "\"30s\"", MAX_BACKOFF_SECONDS_MAX),
         ] {
-            if number(body, key).is_some_and(|own| own > limit) {
+            if number(body, key).is_some_and(|current| current > limit) {
                 settings.push(Setting { body, key, value });
             }
         }

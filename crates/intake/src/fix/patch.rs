@@ -70,7 +70,7 @@ impl Patch {
     fn add_file(&mut self, name: &Path, lines: &[Line]) {
         let previous = std::iter::once("").chain(lines.iter().map(Line::text));
         let is_secret: Vec<bool> =
-            previous.zip(lines).map(|(it, line)| may_hold_secret(it, line.text())).collect();
+            previous.zip(lines).map(|(above, line)| may_hold_secret(above, line.text())).collect();
         let hunks = hunks(lines, &is_secret);
         if hunks.is_empty() {
             return;

@@ -42,7 +42,7 @@ pub fn facts(record: &Record) -> Facts {
 fn audit_devices(record: &Record) -> Fact<Vec<Placed<AuditDevice>>> {
     let Some(all) = &record.audit else { return Fact::Unknown };
     let devices = Vec::from_iter(all.iter().filter_map(device));
-    let disks = all.iter().map(|own| record.nodes.first()?.disk_of(own.file.as_ref()?));
+    let disks = all.iter().map(|device| record.nodes.first()?.disk_of(device.file.as_ref()?));
     let fact = |devices| read(Some(devices), "sys/audit");
     match disks.collect::<Option<Vec<_>>>() {
         _ if !crate::may_share_a_disk(&devices) => fact(devices),

@@ -17,8 +17,9 @@ fn surveyed(record: &str, files: &[(&str, &str)]) -> Deployment {
 #[test]
 fn each_weakness_is_the_only_finding() {
     use {Code::*, Harm::*};
-    let found =
-        |text: &str| Vec::from_iter(surveyed(text, &[]).findings.iter().map(|own| (own.code, own.harm)));
+    let found = |text: &str| {
+        Vec::from_iter(surveyed(text, &[]).findings.iter().map(|finding| (finding.code, finding.harm)))
+    };
     assert_eq!(found(SOUND), []);
     for (old, new, code, harm) in [
         ("members:", DEAD, DeadVoters, NeedsPerson),

@@ -167,7 +167,7 @@ fn override_pod(set: &mut Node, resource: &Node) {
             resource
                 .list("spec.vaultPodSpec.containers")
                 .iter()
-                .find(|own| own.text("name") == Some("vault")),
+                .find(|container| container.text("name") == Some("vault")),
         );
         merge(server, resource.at("spec.vaultContainerSpec"));
     }

@@ -32,12 +32,12 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
         sightings.push(Sighting::new(Property::UnpinnedVersion, &container.place_of("image")));
     }
     let near = objects.iter().filter(|object| may_be_in(object, namespace(workload)));
-    let renews = |own: &&Node| {
-        kind(own) == "Certificate"
-            && own.text("spec.secretName").is_some_and(|secret| uses_secret(pod, secret))
+    let renews = |object: &&Node| {
+        kind(object) == "Certificate"
+            && object.text("spec.secretName").is_some_and(|secret| uses_secret(pod, secret))
     };
     if near.clone().any(renews)
-        && !objects.iter().any(|own| kind(own) == "CronJob" && own.mentions("kubectl"))
+        && !objects.iter().any(|job| kind(job) == "CronJob" && job.mentions("kubectl"))
     {
         // cert-manager renews it unseen, so no person restarts the pods for it.
         let stale =
@@ -86,7 +86,7 @@ fn uses_secret(node: &Node, secret: &str) -> bool {
 }
 
 fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -> Option<Sighting> {
-    let (_, target, source) = WRITERS.iter().find(|(own, ..)| *own == kind(writer))?;
+    let (_, target, source) = WRITERS.iter().find(|(known, ..)| *known == kind(writer))?;
     let secret =
         Some(writer.text(target).unwrap_or(name(writer))).filter(|secret| uses_secret(pod, secret))?;
     let is_source = |object: &&&Node| match *source {
@@ -97,13 +97,14 @@ fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -
         let host = Address::of(url).host;
         let mut labels = host.split('.');
         let service = labels.next();
-        server.services().into_iter().any(|own| Some(resources::name(own)) == service)
+        server.services().into_iter().any(|other| Some(resources::name(other)) == service)
             && labels.next().is_none_or(|space| {
                 Some(space) == server.set.metadata.namespace.as_deref().or(namespace(writer))
             })
     };
     let sources = objects.iter().filter(is_source);
-    let urls = Vec::from_iter(sources.filter_map(|own| ADDRESSES.iter().find_map(|path| own.text(path))));
+    let urls =
+        Vec::from_iter(sources.filter_map(|source| ADDRESSES.iter().find_map(|path| source.text(path))));
     (!urls.is_empty() && urls.iter().all(is_own)).then(|| Sighting {
         name: secret.to_owned(),
         ..Sighting::new(Property::SecretFromOwnCluster, &writer.place)

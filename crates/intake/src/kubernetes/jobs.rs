@@ -123,7 +123,7 @@ impl<'o> Job<'o> {
                     services.contains(&service)
                         && own_namespace
                             .or(namespace(&self.object))
-                            .is_none_or(|own| own == space || is_unevaluated(space) && is_near)
+                            .is_none_or(|known| known == space || is_unevaluated(space) && is_near)
                 }
                 _ => false,
             })

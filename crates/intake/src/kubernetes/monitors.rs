@@ -149,8 +149,10 @@ impl Selection<'_> {
             let target = port.target_port.as_ref().map_or(json!(port.port), |target| json!(target));
             wanted = target.as_str().map_or_else(|| target.to_string(), String::from);
         }
-        let mut ports =
-            workload.list("spec.template.spec.containers").iter().flat_map(|own| own.list("ports"));
+        let mut ports = workload
+            .list("spec.template.spec.containers")
+            .iter()
+            .flat_map(|container| container.list("ports"));
         wanted
             .parse()
             .ok()

@@ -24,7 +24,7 @@ pub fn namespace(object: &Node) -> Option<&str> {
 
 /// A file may leave the namespace to the command that applies it.
 pub fn may_be_in(object: &Node, other: Option<&str>) -> bool {
-    namespace(object).zip(other).is_none_or(|(own, other)| own == other)
+    namespace(object).zip(other).is_none_or(|(one, other)| one == other)
 }
 
 /// The object that `from` means by this name.
@@ -44,7 +44,7 @@ pub fn server_container(object: &Node) -> Option<&Node> {
     let pod = object.at(POD).filter(|_| matches!(kind(object), "StatefulSet" | "Deployment"))?;
     pod.list("containers").iter().find(|container| {
         let command = command(container);
-        let has = |word: &str| command.split_whitespace().any(|own| own == word);
+        let has = |word: &str| command.split_whitespace().any(|part| part == word);
         let has_api = container.list("ports").iter().any(|port| port.text("containerPort") == Some("8200"));
         let has_image = container.text("image").and_then(release::of_image).is_some();
         let is_named = matches!(container.text("name"), Some("vault" | "openbao"));

@@ -109,7 +109,7 @@ fn supervised(server: &Server, workload: &Node, container: &Node) -> ServerProce
         .container
         .resources
         .as_ref()
-        .and_then(|own| resources::number(own.limits.as_ref()?.get("memory")?));
+        .and_then(|needs| resources::number(needs.limits.as_ref()?.get("memory")?));
     for (holder, key, matters) in [
         (container, "command", server.process.does_more),
         (container, "resources.limits.memory", memory.is_some_and(|limit| limit < MEMORY_MIN)),

@@ -114,12 +114,12 @@ fn has_file(node: &Node, path: &std::path::Path) -> bool {
 fn doubt(release: &HelmRelease, values: &Values, keys: &[&str]) -> Option<String> {
     let unevaluated = unevaluated(values, keys).map(|key| format!("`{key}` could not be evaluated"));
     let mistyped =
-        values.mistyped().find(|own| overlaps(own, keys)).map(|key| format!("`{key}` has the wrong type"));
+        values.mistyped().find(|key| overlaps(key, keys)).map(|key| format!("`{key}` has the wrong type"));
     release.hidden_values.clone().or(unevaluated).or(mistyped)
 }
 
 fn unevaluated<'v>(values: &'v Values, keys: &[&str]) -> Option<&'v String> {
-    values.unevaluated.iter().find(|own| overlaps(own, keys))
+    values.unevaluated.iter().find(|key| overlaps(key, keys))
 }
 
 fn overlaps(own: &str, keys: &[&str]) -> bool {
@@ -185,7 +185,7 @@ fn in_values(release: &HelmRelease, values: &Values, risk: Risk) -> Option<Findi
     if let Some((key, advice)) = values
         .chart
         .ignored_keys()
-        .find(|key| keys.iter().any(|own| own.starts_with(key)))
+        .find(|key| keys.iter().any(|path| path.starts_with(key)))
         .zip(finding.fix.advice.as_mut())
     {
         *advice += &format!(" Only a newer chart reads `{key}`.");

@@ -39,7 +39,7 @@ pub fn add<'o>(
     }));
     let mut routed = Vec::new();
     for entrance in
-        objects.iter().filter(|object| OF_HTTP.iter().chain(&OF_TCP).any(|own| *own == kind(object)))
+        objects.iter().filter(|object| OF_HTTP.iter().chain(&OF_TCP).any(|known| *known == kind(object)))
     {
         deployed.findings.extend(dead_end(server, workload, entrance));
         let reached = direct.iter().filter(|way| leads_to("", entrance, namespace(entrance), way.written));
@@ -66,7 +66,7 @@ pub fn add<'o>(
     deployed.facts.route = match choose(server, from_outside.collect()) {
         Some(route) => {
             if route.value() == Some(&Route::Leader)
-                && of_clients.is_some_and(|own| own.value() != route.value())
+                && of_clients.is_some_and(|inside| inside.value() != route.value())
             {
                 let sentence = "The drills use the leader's service, as clients from outside do. \
                                 The injector or another client inside uses the service of all servers.";

@@ -57,7 +57,7 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
             .filter_map(|key| other.get(key))
             .any(|field| is_unevaluated(&field.words()));
         if !is_whole || has_placeholder {
-            resources.unread.extend(GRANTING.into_iter().filter(|own| *own == kind(other)));
+            resources.unread.extend(GRANTING.into_iter().filter(|granting| *granting == kind(other)));
         }
     }
     deployed.take(&object.place.file, FileRole::KubernetesObjects);
@@ -208,7 +208,7 @@ impl Workload<'_> {
             version = version.doubted("that tag moves with each patch release");
         }
         let lacks_image =
-            |pod: &PodSpec| pod.containers.iter().all(|own| own.image != server.container.image);
+            |pod: &PodSpec| pod.containers.iter().all(|other| other.image != server.container.image);
         let has_old_pod = server.pods().into_iter().filter_map(|pod| pod.spec.as_ref()).any(lacks_image);
         let unofficial =
             release::of_image(image).is_none().then_some("the image is none of the official ones");

@@ -134,7 +134,7 @@ fn nodes(job: &Node, key: &str, discovery: &Node, rules: &Rules) -> Value {
     let wanted = labels.remove("job");
     let own = first.text("labels.job");
     // The names of the release and of the namespace may be in no file.
-    let ending = own.map(|own| &own[own.find(['-', '/']).unwrap_or(0)..]);
+    let ending = own.map(|label| &label[label.find(['-', '/']).unwrap_or(0)..]);
     let fits = |wanted: &String| ending.is_some_and(|ending| wanted.ends_with(ending));
     let wanted = wanted.filter(|wanted| setting("job").is_some() || fits(wanted));
     labels.extend(wanted.or(own.map(String::from)).map(|job| ("job".to_owned(), job)));

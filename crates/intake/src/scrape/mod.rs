@@ -32,7 +32,7 @@ pub(crate) fn configurations<'s>(
     for source in texts.filter(|source| source.text.lines().any(|line| line.starts_with("scrape_configs:"))) {
         match yaml_tree::documents(source) {
             // Promtail has the same key.
-            Ok(documents) => found.extend(documents.into_iter().filter(|own| own.get("clients").is_none())),
+            Ok(documents) => found.extend(documents.into_iter().filter(|file| file.get("clients").is_none())),
             Err(place) => {
                 let why = format!("{place} is no YAML; render it, and check it with `promtool check config`");
                 deployment.leave(&source.file, &why);
@@ -47,7 +47,9 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
     let Some(mut rules) = deployment.rules.take() else { return };
     let mut all = Vec::new();
     for file in configurations {
-        all.extend(file.list("scrape_configs").iter().map(|own| (file, job::with_target_files(own, tree))));
+        all.extend(
+            file.list("scrape_configs").iter().map(|entry| (file, job::with_target_files(entry, tree))),
+        );
     }
     let (mut chosen, mut others): (Vec<_>, Vec<_>) = all.iter().partition(|(_, job)| is_for_servers(job));
     if chosen.iter().any(|(_, job)| has_known_target(job, deployment)) {
@@ -121,10 +123,11 @@ fn is_for_servers(job: &Node) -> bool {
 fn has_known_target(job: &Node, deployment: &Deployment) -> bool {
     let nodes = ServerFiles::of(&deployment.server).node_addresses();
     let clients = deployment.clients.iter().map(|client| &client.source);
-    let texts = Vec::from_iter(clients.chain(deployment.balancer.as_ref().map(|own| &own.source)));
+    let texts = Vec::from_iter(clients.chain(deployment.balancer.as_ref().map(|balancer| &balancer.source)));
     job::targets(job).any(|target| {
         nodes.iter().any(|node| Address { port: target.port, ..node.clone() }.is_same_as(&target))
-            || !target.is_local() && texts.iter().any(|own| own.text.contains(&format!("{}:", target.host)))
+            || !target.is_local()
+                && texts.iter().any(|source| source.text.contains(&format!("{}:", target.host)))
     })
 }
 

@@ -53,7 +53,10 @@ fn what_a_drill_would_hide_is_decisive() {
         ("bearer_tokn", "proxy_url", "outside the sandbox"),
     ] {
         let differences = read(old, new).rules.unwrap().differences;
-        assert!(differences.iter().any(|own| own.can_change_result && own.done.contains(words)), "{new}");
+        assert!(
+            differences.iter().any(|entry| entry.can_change_result && entry.done.contains(words)),
+            "{new}"
+        );
     }
 }
 

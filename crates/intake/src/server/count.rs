@@ -10,7 +10,8 @@ pub fn count(nodes: &[Node], balancer: Option<&Balancer>) -> Fact<u8> {
     let node = &nodes[0];
     let of_files = Placed { value: saturated(nodes.len()), place: node.storage.place.clone() };
     let of_loops = nodes.iter().flat_map(|node| &node.texts).filter_map(|text| text.peers.clone());
-    let of_balancer = balancer.and_then(|own| Some(Placed { value: own.servers?, place: own.place.clone() }));
+    let of_balancer = balancer
+        .and_then(|balancer| Some(Placed { value: balancer.servers?, place: balancer.place.clone() }));
     let counts = nodes.iter().filter_map(count_of_joins).chain(of_loops).chain([of_files]).chain(of_balancer);
     // One file or one address shows nothing, because it may stand for many.
     let counts = counts.filter(|count| count.value > 1 && node.can_have_peers());
@@ -36,7 +37,7 @@ fn count_of_joins(node: &Node) -> Option<Placed<u8>> {
     let listed = joins.addresses.len();
     let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
     let own = node.option("api_addr").map(|url| without_digits(url.rsplit("//").next().unwrap_or_default()));
-    let is_like_the_others = |own: &String| joins.addresses.iter().any(|it| without_digits(it) == *own);
+    let is_like_the_others = |host: &String| joins.addresses.iter().any(|peer| without_digits(peer) == *host);
     // A file with a template in the place of its address serves every node, so it lists them all.
     let is_shared = own.is_none() && node.storage_option("node_id").is_none();
     let is_listed = is_shared || joins.addresses.iter().any(|address| node.is_at(address));
@@ -51,7 +52,10 @@ fn count_by_default(node: &Node) -> (u8, &'static str) {
     let own = node.option("cluster_addr").and_then(|url| Address::parse(&url));
     if !elects_a_leader(node) {
         (1, "this storage elects no leader")
-    } else if own.is_some_and(|it| it.is_loopback()) && node.joins().is_none() && !node.is_uncertain() {
+    } else if own.is_some_and(|address| address.is_loopback())
+        && node.joins().is_none()
+        && !node.is_uncertain()
+    {
         (1, "no other machine can reach its `cluster_addr`")
     } else {
         (3, "no file shows it, and three are usual")
@@ -60,7 +64,7 @@ fn count_by_default(node: &Node) -> (u8, &'static str) {
 
 fn elects_a_leader(node: &Node) -> bool {
     let always_elects = matches!(&*node.storage.value, "raft" | "consul" | "zookeeper");
-    let is_enabled = node.storage_option("ha_enabled").is_some_and(|it| it.value == "true");
+    let is_enabled = node.storage_option("ha_enabled").is_some_and(|option| option.value == "true");
     always_elects || is_enabled || !node.stanzas("ha_storage").is_empty()
 }
 

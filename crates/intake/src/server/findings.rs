@@ -37,13 +37,13 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
     // A file may hold several texts, so each is named by its number.
     let name = |number: usize| PathBuf::from(number.to_string());
     let by_name: BTreeMap<_, _> = (0..).map(name).zip(&node.texts).collect();
-    let texts = (0..).map(name).zip(&node.texts).map(|(path, it)| ConfigText {
+    let texts = (0..).map(name).zip(&node.texts).map(|(path, text)| ConfigText {
         path,
-        text: it.source.text.clone(),
-        has_byte_order_mark: it.has_byte_order_mark,
+        text: text.source.text.clone(),
+        has_byte_order_mark: text.has_byte_order_mark,
     });
     let sources: BTreeMap<_, _> =
-        by_name.iter().map(|(name, it)| (name.clone(), it.source.clone())).collect();
+        by_name.iter().map(|(name, text)| (name.clone(), text.source.clone())).collect();
     let surroundings = || Surroundings {
         variables: variables.clone(),
         has_no_other_variables: false,

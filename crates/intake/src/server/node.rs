@@ -52,8 +52,9 @@ impl Node {
             Ok(ConfigFile { path: source.file.clone(), hcl })
         };
         let files = texts.iter().map(parse).collect::<Result<Vec<_>, InputError>>()?;
-        let storage =
-            stanzas(&texts, &files, "storage").pop().map(|it| Placed { value: it.kind, place: it.place });
+        let storage = stanzas(&texts, &files, "storage")
+            .pop()
+            .map(|stanza| Placed { value: stanza.kind, place: stanza.place });
         let storage =
             storage.unwrap_or_else(|| Placed { value: String::new(), place: texts[0].source.place(1) });
         let config = adapt_config(&files).map_err(|why| {
@@ -61,7 +62,7 @@ impl Node {
             let listener =
                 stanzas(&texts, &files, "listener").into_iter().find(|_| why.starts_with("the listener"));
             let seal = stanzas(&texts, &files, "seal").into_iter().find(|_| why.contains("a seal "));
-            let place = listener.or(seal).map_or_else(|| storage.place.clone(), |it| it.place);
+            let place = listener.or(seal).map_or_else(|| storage.place.clone(), |stanza| stanza.place);
             InputError::at(&place.file, place.line, why)
         })?;
         Ok(Self { texts, files, config, storage })
@@ -87,9 +88,10 @@ impl Node {
     }
 
     pub fn seal_place(&self) -> Option<Place> {
-        let is_in_force =
-            |it: &Stanza| Some(&it.kind) == self.config.seal.as_ref() && !it.body.is_on("disabled");
-        self.stanzas("seal").into_iter().find(is_in_force).map(|it| it.place)
+        let is_in_force = |stanza: &Stanza| {
+            Some(&stanza.kind) == self.config.seal.as_ref() && !stanza.body.is_on("disabled")
+        };
+        self.stanzas("seal").into_iter().find(is_in_force).map(|stanza| stanza.place)
     }
 
     /// An option at the top level, unless it is a template.
@@ -108,7 +110,7 @@ impl Node {
     pub fn place_of(&self, key: &str) -> Option<Place> {
         let tops = self.texts.iter().zip(&self.files).map(|(text, file)| (&text.source, &file.hcl));
         let inner = ["storage", "listener"].into_iter().flat_map(|name| self.stanzas(name));
-        tops.chain(inner.map(|it| (it.source, it.body))).find_map(|(source, body)| {
+        tops.chain(inner.map(|stanza| (stanza.source, stanza.body))).find_map(|(source, body)| {
             Some(source.place(body.entries().into_iter().find(|entry| entry.key == key)?.line))
         })
     }
@@ -116,21 +118,26 @@ impl Node {
     /// Whether `host:port` leads to this node, by its `api_addr`, its listener or its id.
     pub fn is_at(&self, address: &str) -> bool {
         let listeners = self.stanzas("listener");
-        let listening = listeners.iter().filter_map(|it| literal(it.body.get("address")?));
+        let listening = listeners.iter().filter_map(|listener| literal(listener.body.get("address")?));
         let (host, port) = address.rsplit_once(':').unwrap_or((address, ""));
         let is_name = |name: &str| !name.starts_with(|c: char| c.is_ascii_digit());
-        let is_same = |own: String| {
-            let (own_host, own_port) = own.rsplit_once(':').unwrap_or((&own, ""));
-            own == address || own_port == port && is_name(host) && first_label(own_host) == first_label(host)
+        let is_same = |known: String| {
+            let (own_host, own_port) = known.rsplit_once(':').unwrap_or((&known, ""));
+            known == address
+                || own_port == port && is_name(host) && first_label(own_host) == first_label(host)
         };
-        self.option("api_addr").into_iter().chain(listening).filter_map(|it| host_and_port(&it)).any(is_same)
+        self.option("api_addr")
+            .into_iter()
+            .chain(listening)
+            .filter_map(|url| host_and_port(&url))
+            .any(is_same)
             || self.storage_option("node_id").is_some_and(|id| id.value.to_lowercase() == first_label(host))
     }
 
     pub fn joins(&self) -> Option<Joins> {
         let storage = self.stanzas("storage").pop()?;
         let entries: Vec<_> =
-            storage.body.entries().into_iter().filter(|it| it.key == "retry_join").collect();
+            storage.body.entries().into_iter().filter(|entry| entry.key == "retry_join").collect();
         let place = storage.source.place(entries.first()?.line);
         let address = |body: &Hcl| host_and_port(&literal(body.get("leader_api_addr")?)?);
         let all: Vec<_> = entries.iter().flat_map(|entry| entry.value.bodies()).map(address).collect();
@@ -145,7 +152,9 @@ impl Node {
     pub fn audit_devices(&self) -> Vec<Placed<AuditDevice>> {
         let device = |stanza: Stanza| {
             let options = stanza.body.get("options");
-            let path = options.and_then(|it| it.get("file_path").or(it.get("path"))).and_then(Hcl::text);
+            let path = options
+                .and_then(|options| options.get("file_path").or(options.get("path")))
+                .and_then(Hcl::text);
             let value = match (stanza.kind.as_str(), path.as_deref()) {
                 ("file", Some("discard" | "/dev/null")) => return None,
                 ("file", Some("stdout" | "/dev/stdout")) => AuditDevice::Stdout,
@@ -162,7 +171,12 @@ impl Node {
 fn stanzas<'n>(texts: &'n [ServerText], files: &'n [ConfigFile], name: &str) -> Vec<Stanza<'n>> {
     let mut found = Vec::new();
     for (ServerText { source, .. }, file) in texts.iter().zip(files) {
-        for block in file.hcl.entries().into_iter().filter(|it| it.name() == name).flat_map(|it| it.blocks())
+        for block in file
+            .hcl
+            .entries()
+            .into_iter()
+            .filter(|entry| entry.name() == name)
+            .flat_map(|entry| entry.blocks())
         {
             let (kind, place) = (block.kind(name).unwrap_or_default(), source.place(block.line));
             found.push(Stanza { kind, body: block.body, place, source });

@@ -48,10 +48,10 @@ pub fn shape(text: &str) -> Option<Shape> {
     let Ok(hcl) = Hcl::parse(text) else { return shape_of_broken(text) };
     let entries = hcl.entries();
     let has = |name: &str| {
-        entries.iter().filter(|it| it.name() == name).any(|it| {
+        entries.iter().filter(|entry| entry.name() == name).any(|entry| {
             let is_typed =
-                |kind: String| it.form == Form::Labelled || all_types(name).contains(kind.as_str());
-            it.blocks().iter().any(|block| block.kind(name).is_some_and(is_typed))
+                |kind: String| entry.form == Form::Labelled || all_types(name).contains(kind.as_str());
+            entry.blocks().iter().any(|block| block.kind(name).is_some_and(is_typed))
         })
     };
     let shape = Shape {
@@ -60,11 +60,12 @@ pub fn shape(text: &str) -> Option<Shape> {
         has_seal: has("seal"),
         has_address: hcl.get("api_addr").or(hcl.get("cluster_addr")).is_some(),
     };
-    let is_foreign = entries.iter().any(|it| FOREIGN_KEYS.split_whitespace().any(|key| key == it.key));
+    let is_foreign = entries.iter().any(|entry| FOREIGN_KEYS.split_whitespace().any(|key| key == entry.key));
     let is_known = |name: String| table().any(|known| known.section == Section::Top && known.name == name);
     // In JSON, a key such as `storage` or `ui` may belong to any program.
-    let is_plain = |it: &&Attribute| !matches!(&*it.name(), "storage" | "listener");
-    let has_only_known = !entries.is_empty() && entries.iter().all(|it| is_known(it.name()) && is_plain(it));
+    let is_plain = |entry: &&Attribute| !matches!(&*entry.name(), "storage" | "listener");
+    let has_only_known =
+        !entries.is_empty() && entries.iter().all(|entry| is_known(entry.name()) && is_plain(entry));
     let has_stanza = shape.has_storage || shape.has_listener || shape.has_seal;
     (shape.has_storage && shape.has_listener || !is_foreign && (has_stanza || has_only_known))
         .then_some(shape)
@@ -103,9 +104,9 @@ mod tests {
             r#"{"backend":{"file":{"path":"/x"}},"listener":[{"tcp":{"tls_disable":1}}]}"#,
             "storage \"raft\" {\nlistener \"tcp\" {}",
         ] {
-            assert!(shape(text).is_some_and(|it| it.has_storage && it.has_listener), "{text}");
+            assert!(shape(text).is_some_and(|shape| shape.has_storage && shape.has_listener), "{text}");
         }
-        assert!(shape("seal \"awskms\" {}").is_some_and(|it| it.has_seal));
+        assert!(shape("seal \"awskms\" {}").is_some_and(|shape| shape.has_seal));
         assert_eq!(shape("telemetry { disable_hostname = true }"), Some(Shape::default()));
     }
 

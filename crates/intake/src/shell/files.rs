@@ -59,8 +59,8 @@ impl Files<'_> {
         let Some((folder, ending)) = word.rsplit_once("/*.") else { return vec![word.to_owned()] };
         let folder = file_name(folder);
         let fits = |path: &&PathBuf| {
-            path.parent().is_some_and(|own| own.ends_with(folder))
-                && path.extension().is_some_and(|own| own == ending)
+            path.parent().is_some_and(|parent| parent.ends_with(folder))
+                && path.extension().is_some_and(|end| end == ending)
         };
         let found = self.nearby.iter().map(|source| &source.file).filter(fits);
         let found = Vec::from_iter(found.map(|path| format!("{folder}/{}", stem(path))));
@@ -71,7 +71,7 @@ impl Files<'_> {
     pub fn find(&self, path: &str, from: &Path) -> Option<Text> {
         let name = file_name(path);
         let by_name =
-            || self.placed.iter().find(|(own, _)| (name == path || has_gap(path)) && own.ends_with(name));
+            || self.placed.iter().find(|(file, _)| (name == path || has_gap(path)) && file.ends_with(name));
         if let Some(text) = self.get(path).or_else(|| Some(by_name()?.1)) {
             return Some(text.clone());
         }
@@ -80,7 +80,7 @@ impl Files<'_> {
         };
         let named: Vec<&Source> = self.nearby.iter().copied().filter(is_named).collect();
         let nearness =
-            |source: &Source| source.file.iter().zip(from).take_while(|(own, other)| own == other).count();
+            |source: &Source| source.file.iter().zip(from).take_while(|(one, other)| one == other).count();
         let nearest = *named.iter().max_by_key(|source| nearness(source))?;
         let has_rival =
             named.iter().any(|other| nearness(other) == nearness(nearest) && other.text != nearest.text);
@@ -88,7 +88,7 @@ impl Files<'_> {
             folder.is_empty()
                 || has_gap(folder)
                 || COMMON_FOLDERS.split(' ').any(|common| common == folder)
-                || nearest.file.iter().any(|own| own == folder)
+                || nearest.file.iter().any(|part| part == folder)
         };
         let is_template = nearest.text.contains("{% if") || nearest.text.contains("%{ if");
         let is_it =

@@ -282,11 +282,12 @@ impl Shell<'_> {
             let first_command = self.commands.len();
             let status = self.call(&body, arguments);
             // What a function only passes on stands where it is called.
-            let is_passed_on = |own: &&mut Command| arguments.len() > 1 && own.words.ends_with(arguments);
+            let is_passed_on =
+                |command: &&mut Command| arguments.len() > 1 && command.words.ends_with(arguments);
             self.commands[first_command..]
                 .iter_mut()
                 .filter(is_passed_on)
-                .for_each(|own| own.place = place.clone());
+                .for_each(|command| command.place = place.clone());
             self.functions.insert(first.clone(), body);
             return status;
         }
@@ -330,7 +331,9 @@ impl Shell<'_> {
         match &self.returns.split_off(first_return)[..] {
             [] => status,
             [(Some(succeeds), Certainty::Sure)] => Status::Known(*succeeds),
-            all => Status::Open(all.iter().fold(Certainty::AtRunTime, |worst, (_, own)| worst.max(*own))),
+            all => {
+                Status::Open(all.iter().fold(Certainty::AtRunTime, |worst, (_, branch)| worst.max(*branch)))
+            }
         }
     }
 

@@ -62,7 +62,7 @@ fn safeguards(entry: Entry) -> Result<Safeguards> {
     if !entry.value.is_object() {
         return Err(entry.must_be("a mapping such as `{ backup_off_nodes: true }`"));
     }
-    entry.allow_only(&Safeguard::ALL.map(|own| own.describe().key))?;
+    entry.allow_only(&Safeguard::ALL.map(|guard| guard.describe().key))?;
     let mut all = Safeguards::default();
     for own in Safeguard::ALL {
         all.add(own, stated(entry, own.describe().key, Entry::flag)?);

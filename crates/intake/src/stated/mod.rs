@@ -134,7 +134,10 @@ fn has_promises(text: &str) -> bool {
         |text: &str| text.split('#').next().unwrap_or_default().trim().trim_matches(['"', '\'']).into();
     let by_line = || {
         let lines = text.lines().filter(|line| !line.starts_with([' ', '\t', '#', '-']));
-        lines.filter_map(|it| it.split_once(':')).map(|it| (word(it.0), Value::String(word(it.1)))).collect()
+        lines
+            .filter_map(|line| line.split_once(':'))
+            .map(|pair| (word(pair.0), Value::String(word(pair.1))))
+            .collect()
     };
     let in_braces = text.trim_start().starts_with('{').then(|| serde_saphyr::from_str(text).ok());
     let keys: Map<String, Value> = in_braces.flatten().unwrap_or_else(by_line);

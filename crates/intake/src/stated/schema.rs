@@ -32,7 +32,8 @@ pub fn promises_schema() -> Value {
     let route = json!({ "anyOf": [{ "enum": ["direct", "leader", "haproxy", "nginx"] }, check] });
     let monitoring =
         json!({ "anyOf": [{ "enum": ["none", "rules"] }, mapping(json!({ "pages_after": time }))] });
-    let safeguards = mapping(Value::from_iter(Safeguard::ALL.map(|own| (own.describe().key, flag.clone()))));
+    let safeguards =
+        mapping(Value::from_iter(Safeguard::ALL.map(|guard| (guard.describe().key, flag.clone()))));
     let mut schema = mapping(json!({
         "kind": key(&json!({ "const": "deployment" }), "Marks the file."),
         "slo": key(&json!({ "type": ["number", "string"] }), "The promised availability in percent."),

@@ -17,7 +17,7 @@ impl TwinSources {
             cluster_name: file.optional("cluster_name", name)?,
             unseal_takes: file.optional("unseal_takes", unseal_takes)?,
             upgrade_by: file.optional("upgrade_by", |entry| {
-                entry.one_of("way to upgrade", &UpgradeMethod::ALL.map(|it| (it.name(), it)))
+                entry.one_of("way to upgrade", &UpgradeMethod::ALL.map(|method| (method.name(), method)))
             })?,
             rewrite: file.optional("rewrite", Entry::flag)?,
             files: paths("files").chain(file.get("record").map(path)).collect::<Result<_, _>>()?,

@@ -114,7 +114,9 @@ fn other_environments<'f>(site: &Site, files: &mut Vec<&'f File>) -> Vec<&'f Fil
     let is_variant = marked.iter().any(|file| shared.contains(&discriminant(&file.kind)));
     let only = all.first().copied().filter(|_| all.len() == 1 && !is_variant);
     let chosen = site.environment().or(has_production.then_some(PRODUCTION)).or(only);
-    files.extract_if(.., |file| file.location.environment().is_some_and(|own| Some(own) != chosen)).collect()
+    files
+        .extract_if(.., |file| file.location.environment().is_some_and(|name| Some(name) != chosen))
+        .collect()
 }
 
 fn is_recognised(file: &File) -> bool {

@@ -118,7 +118,7 @@ fn belongs_to(cluster: &Peers, node: &Node, site: &Site) -> bool {
 
 fn are_peers((one, here): (&Node, &Location), (other, there): (&Node, &Location)) -> bool {
     let differ = |a: Option<String>, b: Option<String>| a.zip(b).is_some_and(|(a, b)| a != b);
-    let of_storage = |node: &Node, key| node.storage_option(key).map(|it| it.value);
+    let of_storage = |node: &Node, key| node.storage_option(key).map(|option| option.value);
     let has_own_address = differ(one.option("api_addr"), other.option("api_addr"))
         || differ(of_storage(one, "node_id"), of_storage(other, "node_id"));
     let differing: Vec<_> = here.parts().zip(there.parts()).filter(|(a, b)| a != b).collect();
@@ -160,8 +160,9 @@ fn differ_in_number(one: &str, other: &str) -> bool {
         let words = words(name).into_iter().map(|word| word.replace(|c: char| c.is_ascii_digit(), ""));
         words.filter(|word| word.len() > 1).collect::<Vec<_>>()
     };
-    let is_of_cluster =
-        |word: &String| "dc cluster site region example demo lab step part".split(' ').any(|it| it == word);
+    let is_of_cluster = |word: &String| {
+        "dc cluster site region example demo lab step part".split(' ').any(|known| known == word)
+    };
     let ours = stem(one);
     ours == stem(other)
         && !ours.iter().rfind(|word| !matches!(word.as_str(), "hcl" | "json")).is_some_and(is_of_cluster)

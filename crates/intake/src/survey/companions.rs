@@ -59,7 +59,7 @@ impl Companions<'_> {
     }
 
     fn add_monitoring(&self, deployment: &mut Deployment, mut rule_files: Vec<Source>) {
-        let is_other = deployment.facts.monitoring.known().is_some_and(|own| *own != Monitoring::Rules);
+        let is_other = deployment.facts.monitoring.known().is_some_and(|kind| *kind != Monitoring::Rules);
         if rule_files.is_empty() || is_other {
             let texts =
                 self.loose.iter().filter(|file| file.sighting.is_some()).filter_map(|file| file.source());
@@ -98,9 +98,9 @@ impl Companions<'_> {
 
     /// Through the balancer that was taken, or else through a Traefik.
     fn route(&self, deployment: &Deployment) -> Fact<Route> {
-        let of_program = deployment.balancer.as_ref().map(|own| {
-            let servers = balancer::behaviour(own).map(|behaviour| behaviour.servers).unwrap_or_default();
-            (servers, Placed { value: Route::Program(own.program), place: own.place.clone() })
+        let of_program = deployment.balancer.as_ref().map(|file| {
+            let servers = balancer::behaviour(file).map(|behaviour| behaviour.servers).unwrap_or_default();
+            (servers, Placed { value: Route::Program(file.program), place: file.place.clone() })
         });
         let of_traefik = || {
             let loose = self.loose.iter().filter_map(|file| file.source());
@@ -119,7 +119,7 @@ impl Companions<'_> {
         let nodes = ServerFiles::of(&deployment.server).node_addresses();
         let has_address = servers.iter().any(|server| nodes.iter().any(|node| node.is_same_as(server)));
         let has_names =
-            deployment.balancer.as_ref().is_some_and(|own| self.trusts_loose && names_all(own, &nodes));
+            deployment.balancer.as_ref().is_some_and(|file| self.trusts_loose && names_all(file, &nodes));
         let route = Fact::Read(value, place);
         if has_address || has_names {
             route

@@ -99,7 +99,7 @@ fn first_bytes(path: &Path, count: u64) -> std::io::Result<Vec<u8>> {
 }
 
 pub fn has_ending(path: &Path, endings: &str) -> bool {
-    path.extension().is_some_and(|own| endings.split(' ').any(|ending| own.eq_ignore_ascii_case(ending)))
+    path.extension().is_some_and(|end| endings.split(' ').any(|ending| end.eq_ignore_ascii_case(ending)))
 }
 
 /// A backup that failed is taken too, so that a restore drill reports it and does not pass with an older one.

@@ -25,7 +25,7 @@ pub fn hosts(
     let has_own = |host: &ServerHost| {
         host.configuration
             .first()
-            .is_some_and(|own| nodes.iter().any(|node| node.texts[0].source.file == own.file))
+            .is_some_and(|source| nodes.iter().any(|node| node.texts[0].source.file == source.file))
     };
     let is_found = !found.is_empty() && found.iter().all(has_own);
     let mut hosts = if is_found { found } else { with_units(deployment, beside) };
@@ -78,9 +78,9 @@ fn with_units(deployment: &Deployment, beside: &[&Source]) -> Vec<ServerHost> {
     let mut first = units.first().cloned().unwrap_or_default();
     let has_identity = ["CLUSTER_ADDR", "RAFT_NODE_ID"]
         .iter()
-        .any(|name| first.variable(name).is_some_and(|own| !own.contains(['$', '{'])));
+        .any(|name| first.variable(name).is_some_and(|value| !value.contains(['$', '{'])));
     let texts = |sources: &[Source]| Vec::from_iter(sources.iter().map(|source| source.text.clone()));
-    if has_identity && configurations.iter().all(|own| texts(own) == texts(&configurations[0])) {
+    if has_identity && configurations.iter().all(|files| texts(files) == texts(&configurations[0])) {
         let differ = units.iter().any(|unit| unit.environment != first.environment);
         configurations = vec![configurations[0].clone(); if differ { units.len() } else { 1 }];
     }
@@ -96,7 +96,7 @@ fn with_units(deployment: &Deployment, beside: &[&Source]) -> Vec<ServerHost> {
         }
         if has_identity && configurations.len() > 1 {
             first.environment.retain(|name, _| {
-                !["API_ADDR", "CLUSTER_ADDR", "NODE_ID"].iter().any(|own| name.ends_with(own))
+                !["API_ADDR", "CLUSTER_ADDR", "NODE_ID"].iter().any(|end| name.ends_with(end))
             });
             let done = "The variables with a node's addresses and id were left out, because no file \
                         shows whose they are.";

@@ -42,7 +42,7 @@ fn a_group_must_spare_standbys_without_a_leader() {
           http_health_check {; port = 8200; request_path = "PATH"; }; }"#;
     let found = |path: &str, boot: &str| {
         let deployment = read(&group.replace("PATH", path), &[("boot.sh", boot)]);
-        deployment.findings.into_iter().find(|own| own.code.name().starts_with("group-replaces"))
+        deployment.findings.into_iter().find(|finding| finding.code.name().starts_with("group-replaces"))
     };
     let path = "/v1/sys/health?standbyok=true&perfstandbyok=true&sealedcode=200&uninitcode=200";
     let risk = found(path, BOOT).unwrap();

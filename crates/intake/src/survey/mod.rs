@@ -205,11 +205,12 @@ fn all_clusters(
         return Err(IntakeError::TooMuch(format!("{SERVERS_MAX} server configurations")));
     }
     let (plain, mut failures) = clusters::of_drafts(drafts, files);
-    let mut all = clusters::joined(deployed.into_iter().map(|own| Cluster::new(own, root)).collect(), plain);
+    let mut all =
+        clusters::joined(deployed.into_iter().map(|found| Cluster::new(found, root)).collect(), plain);
     if all.is_empty() {
         let doubt = Some("nothing shows how that data becomes a configuration".to_owned());
         let found = files.iter().filter_map(|file| data::find(file.source()?));
-        all.extend(found.map(|own| Cluster { doubt: doubt.clone(), ..Cluster::new(own, root) }));
+        all.extend(found.map(|found| Cluster { doubt: doubt.clone(), ..Cluster::new(found, root) }));
     }
     if let Some(record) = record.filter(|_| all.is_empty()) {
         let running = Cluster::new(Deployed::new(RUNNING, api_place(&record.address)), root);

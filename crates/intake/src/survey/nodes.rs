@@ -68,13 +68,15 @@ pub fn drafts(files: &[File], scopes: &Scopes) -> Vec<Draft> {
         for environment in environments {
             let holds = |piece: &&Piece| piece.environment.is_none() || piece.environment == environment;
             let (servers, left) = combine(&pieces.iter().filter(holds).collect::<Vec<_>>());
-            drafts.extend(servers.into_iter().map(|it| Draft { environment: environment.clone(), ..it }));
+            drafts
+                .extend(servers.into_iter().map(|draft| Draft { environment: environment.clone(), ..draft }));
             loose.extend(left);
         }
     }
-    for draft in drafts.iter_mut().filter(|draft| !draft.pieces.iter().any(|it| it.shape.has_listener)) {
-        let is_shared = |it: &&Piece| {
-            it.location.environment().is_none_or(|own| Some(own) == draft.location.environment())
+    for draft in drafts.iter_mut().filter(|draft| !draft.pieces.iter().any(|piece| piece.shape.has_listener))
+    {
+        let is_shared = |piece: &&Piece| {
+            piece.location.environment().is_none_or(|name| Some(name) == draft.location.environment())
         };
         let shared = loose.iter().filter(|piece| piece.shape.has_listener).filter(is_shared);
         if let Some(nearest) = shared.max_by_key(|piece| piece.location.nearness(&draft.location)) {
@@ -87,44 +89,49 @@ pub fn drafts(files: &[File], scopes: &Scopes) -> Vec<Draft> {
 
 /// The servers of one container, and the pieces that are left.
 fn combine(pieces: &[&Piece]) -> (Vec<Draft>, Vec<Piece>) {
-    let draft = |own: &Piece, pieces: Vec<&Piece>| Draft {
+    let draft = |main: &Piece, pieces: Vec<&Piece>| Draft {
         pieces: pieces.into_iter().cloned().collect(),
-        location: own.location.clone(),
+        location: main.location.clone(),
         environment: None,
     };
-    let having =
-        |has: fn(&Shape) -> bool| pieces.iter().copied().filter(|it| has(&it.shape)).collect::<Vec<_>>();
+    let having = |has: fn(&Shape) -> bool| {
+        pieces.iter().copied().filter(|piece| has(&piece.shape)).collect::<Vec<_>>()
+    };
     // Beside a template that includes others, those that it does not include are alternatives.
     let including: Vec<_> = pieces.iter().filter(|piece| !piece.text.includes.is_empty()).collect();
     if !including.is_empty() {
         let with_included = |main: &&&Piece| {
             let is_included =
-                |it: &&Piece| main.text.includes.iter().any(|name| it.text.source.file.ends_with(name));
+                |piece: &&Piece| main.text.includes.iter().any(|name| piece.text.source.file.ends_with(name));
             draft(main, [**main].into_iter().chain(pieces.iter().copied().filter(is_included)).collect())
         };
         return (including.iter().map(with_included).collect(), Vec::new());
     }
-    let (with_storage, with_address) = (having(|it| it.has_storage), having(|it| it.has_address));
+    let (with_storage, with_address) = (having(|shape| shape.has_storage), having(|shape| shape.has_address));
     let is_read_whole = pieces.first().is_some_and(|piece| piece.is_in_configuration_folder());
     let owns = match with_storage[..] {
         [] => return (Vec::new(), pieces.iter().copied().cloned().collect()),
         [only] if with_address.len() > 1 && !only.shape.has_address => with_address,
         // A later file may replace the storage of an earlier one.
-        [.., last] if is_read_whole && with_address.len() < 2 && having(|it| it.has_listener).len() < 2 => {
+        [.., last]
+            if is_read_whole && with_address.len() < 2 && having(|shape| shape.has_listener).len() < 2 =>
+        {
             vec![last]
         }
         _ => with_storage,
     };
-    let is_own = |piece: &Piece| owns.iter().any(|own| std::ptr::eq(*own, piece));
+    let is_own = |piece: &Piece| owns.iter().any(|main| std::ptr::eq(*main, piece));
     let (mut drafts, mut used) = (Vec::new(), BTreeSet::new());
     for own in &owns {
-        let fits =
-            |it: &&Piece| it.location.environment().is_none_or(|its| Some(its) == own.location.environment());
-        let shared: Vec<_> = pieces.iter().copied().filter(|it| !is_own(it)).filter(fits).collect();
+        let fits = |piece: &&Piece| {
+            piece.location.environment().is_none_or(|name| Some(name) == own.location.environment())
+        };
+        let shared: Vec<_> = pieces.iter().copied().filter(|piece| !is_own(piece)).filter(fits).collect();
         let seals = shared.iter().chain([own]).filter(|piece| piece.shape.has_seal).count();
         // Elsewhere, files with several seals are alternatives, of which nothing shows the one in use.
-        let is_read = |it: &Piece| is_read_whole || seals < 2 || !it.shape.has_seal;
-        let is_shared = |it: &Piece| is_read(it) && shared.iter().any(|other| std::ptr::eq(*other, it));
+        let is_read = |piece: &Piece| is_read_whole || seals < 2 || !piece.shape.has_seal;
+        let is_shared =
+            |piece: &Piece| is_read(piece) && shared.iter().any(|other| std::ptr::eq(*other, piece));
         let read = (0..pieces.len()).filter(|at| std::ptr::eq(pieces[*at], *own) || is_shared(pieces[*at]));
         let read: Vec<_> = read.collect();
         drafts.push(draft(own, read.iter().map(|at| pieces[*at]).collect()));
@@ -189,7 +196,7 @@ fn renderings(
     let has_stanza = |line: &str| {
         ["storage", "backend", "listener", "seal"]
             .iter()
-            .any(|it| line.trim_start().trim_start_matches('"').starts_with(it))
+            .any(|stanza| line.trim_start().trim_start_matches('"').starts_with(stanza))
     };
     if bare.source.text == source.text
         || shape(&bare.source.text).is_none() && !source.text.lines().any(has_stanza)
@@ -203,9 +210,10 @@ fn renderings(
     };
     let shared = rendered(None);
     let all: Vec<_> =
-        scopes.environments(at).into_iter().map(|it| (Some(it.clone()), rendered(Some(&it)))).collect();
-    let is_same = |(_, it): &(_, ServerText)| {
-        (&it.source.text, &it.includes, &it.peers) == (&shared.source.text, &shared.includes, &shared.peers)
+        scopes.environments(at).into_iter().map(|name| (Some(name.clone()), rendered(Some(&name)))).collect();
+    let is_same = |(_, text): &(_, ServerText)| {
+        (&text.source.text, &text.includes, &text.peers)
+            == (&shared.source.text, &shared.includes, &shared.peers)
     };
     if all.iter().all(is_same) {
         return vec![(None, shared)];

@@ -60,7 +60,7 @@ fn is_fixture(location: &Location) -> bool {
 
 fn label(location: &Location) -> Option<String> {
     let is_telling = |word: &String| {
-        !"yml yaml tf tfvars auto env ini vars hosts inventory vault".split(' ').any(|it| it == word)
+        !"yml yaml tf tfvars auto env ini vars hosts inventory vault".split(' ').any(|common| common == word)
     };
     Some(words(location.environment_part()?).into_iter().filter(is_telling).collect::<Vec<_>>().join("-"))
 }

@@ -39,7 +39,7 @@ pub fn names(sites: &[&Site], root_name: &str, files: &[File]) -> Vec<String> {
             .enumerate()
             .find(is_unique)
             .map(|(_, name)| name)
-            .or(own.last().filter(|it| !it.is_empty()));
+            .or(own.last().filter(|name| !name.is_empty()));
         let name = name.map_or("default", String::as_str);
         let numbered =
             (1..).map(|number| if number == 1 { name.to_owned() } else { format!("{name}-{number}") });
@@ -52,7 +52,7 @@ pub fn choices(site: &Site) -> [String; 5] {
     let first = &site.locations[0];
     let depth = site.locations.iter().map(|other| other.nearness(first)).min().unwrap_or(0);
     let folders: Vec<_> =
-        first.folders[..depth].iter().map(|it| telling(it)).filter(|it| !it.is_empty()).collect();
+        first.folders[..depth].iter().map(|name| telling(name)).filter(|name| !name.is_empty()).collect();
     let file = match site.locations.len() {
         1 => telling(&first.name),
         _ => telling(&first.parts().nth(depth).unwrap_or_default().replace(|c: char| c.is_ascii_digit(), "")),
@@ -74,7 +74,7 @@ fn telling(name: &str) -> String {
 }
 
 pub fn nearness(location: &Location, site: &Site) -> usize {
-    site.locations.iter().map(|own| own.nearness(location)).max().unwrap_or(0)
+    site.locations.iter().map(|other| other.nearness(location)).max().unwrap_or(0)
 }
 
 /// Whether the file is the sheet of facts of only this deployment.
@@ -95,7 +95,7 @@ pub fn owners(location: &Location, sites: &[&Site], names: &[String]) -> Vec<usi
             return None;
         }
         let is_named =
-            names.get(index).is_some_and(|name| words(name).iter().all(|it| path_words.contains(it)));
+            names.get(index).is_some_and(|name| words(name).iter().all(|word| path_words.contains(word)));
         Some((environment.is_some() && environment == site.environment(), nearness(location, site), is_named))
     };
     let scores: Vec<_> = sites.iter().enumerate().map(score).collect();

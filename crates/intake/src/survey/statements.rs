@@ -51,19 +51,19 @@ pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Resul
 
 /// Each stated row that differs from what was found, with the latter.
 fn corrections(stated: &Facts, found: &Facts) -> impl Iterator<Item = (SheetRow, SheetRow)> + use<> {
-    stated.sheet().into_iter().zip(found.sheet()).filter(|(own, found)| {
-        let differs = own.value != found.value && own.statement != found.statement;
-        own.basis == Basis::Stated && found.value.is_some() && differs
+    stated.sheet().into_iter().zip(found.sheet()).filter(|(stated, found)| {
+        let differs = stated.value != found.value && stated.statement != found.statement;
+        stated.basis == Basis::Stated && found.value.is_some() && differs
     })
 }
 
 /// The files in which something else was read than the user states.
 pub fn contradicted(stated: &Facts, found: &Facts) -> Vec<UnreadFile> {
-    let file = |(own, found): (SheetRow, SheetRow)| {
+    let file = |(stated, found): (SheetRow, SheetRow)| {
         let place = found.place?;
         let why = format!(
             "line {} gives `{}`, and {} states `{}`",
-            place.line, found.statement?, own.place?, own.statement?
+            place.line, found.statement?, stated.place?, stated.statement?
         );
         Some(UnreadFile { path: place.file, why: why + UnreadFile::AFTER_A_CONTRADICTION })
     };

@@ -10,7 +10,7 @@ use vaultquake_model::Product;
 const LISTENER: &str = "listener \"tcp\" {\n  address = \"0.0.0.0:8200\"\n  tls_disable = true\n}\n";
 
 fn node(own: u8, joins: &[u8]) -> String {
-    let join = |it: &u8| format!("  retry_join {{ leader_api_addr = \"http://vault-{it}:8200\" }}\n");
+    let join = |peer: &u8| format!("  retry_join {{ leader_api_addr = \"http://vault-{peer}:8200\" }}\n");
     let joins: String = joins.iter().map(join).collect();
     format!(
         "storage \"raft\" {{\n  path = \"/data\"\n  node_id = \"n{own}\"\n{joins}}}\n{LISTENER}\
@@ -142,7 +142,7 @@ fn errors_say_what_was_found_and_where() {
 
 #[test]
 fn nodes_are_grouped_and_counted() {
-    let [a, b, c] = [1, 2, 3].map(|own| node(own, &[1, 2, 3]));
+    let [a, b, c] = [1, 2, 3].map(|number| node(number, &[1, 2, 3]));
     for paths in [["vault-1.hcl", "vault-2.hcl", "vault-3.hcl"], ["ann/v.hcl", "bob/v.hcl", "cid/v.hcl"]] {
         let deployment = one(&[(paths[0], &a), (paths[1], &b), (paths[2], &c)]);
         assert_eq!((deployment.server.configurations.len(), deployment.facts.node_count()), (3, 3));
@@ -183,8 +183,9 @@ fn environments_and_examples_are_never_mixed() {
         ("promises/staging.yaml", "kind: deployment\nnodes: 5"),
     ]);
     assert_eq!(names(&found), ["prod", "staging"]);
-    let summary =
-        |it: &Deployment| (it.promises.slo_percent, it.promises.rto.is_some(), it.facts.node_count());
+    let summary = |deployment: &Deployment| {
+        (deployment.promises.slo_percent, deployment.promises.rto.is_some(), deployment.facts.node_count())
+    };
     assert_eq!([summary(&found[0]), summary(&found[1])], [(Some(99.9), true, 3), (Some(99.0), true, 5)]);
     assert_eq!(
         names(&all(&[("tls/config/v.hcl", &sound()), ("plain/config/v.hcl", &sound())])),
@@ -219,7 +220,10 @@ fn a_template_is_a_deployment_for_each_environment() {
     ]);
     assert_eq!(names(&found), ["dev", "prod"]);
     assert_eq!([codes(&found[0]), codes(&found[1])], [vec![], vec!["slow-failover"]]);
-    assert_eq!(found.iter().flat_map(|it| it.facts.version.value()).collect::<Vec<_>>(), ["2.0.1", "1.21.4"]);
+    assert_eq!(
+        found.iter().flat_map(|deployment| deployment.facts.version.value()).collect::<Vec<_>>(),
+        ["2.0.1", "1.21.4"]
+    );
 }
 
 #[test]
@@ -312,7 +316,9 @@ fn helm_values_of_an_environment_override_the_shared_ones() {
     for (name, expected) in [("prod", &[("prod", 5)][..]), ("dev", &[("default", 3), ("dev", 5)])] {
         let found = all(&[("vault/values.yaml", shared), (&format!("vault/values-{name}.yaml"), &five)]);
         assert_eq!(
-            Vec::from_iter(found.iter().map(|it| (it.name.as_str(), it.facts.node_count()))),
+            Vec::from_iter(
+                found.iter().map(|deployment| (deployment.name.as_str(), deployment.facts.node_count()))
+            ),
             expected
         );
     }
@@ -353,7 +359,7 @@ fn a_sheet_can_name_the_configuration_and_can_be_of_one_deployment() {
 
     let sheet = ("vaultquake-eu-west.yaml", "kind: deployment\nnodes: 5");
     let found = all(&[("eu/vault.hcl", &sound()), ("eu-west/vault.hcl", &sound()), sheet]);
-    assert_eq!(Vec::from_iter(found.iter().map(|own| own.facts.node_count())), [3, 5]);
+    assert_eq!(Vec::from_iter(found.iter().map(|deployment| deployment.facts.node_count())), [3, 5]);
 }
 
 const BALANCER: &str =

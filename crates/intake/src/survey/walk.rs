@@ -15,8 +15,9 @@ pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
     let (mut files, mut seen, mut visited) = (Vec::new(), HashSet::new(), 0);
     let mut folders = Vec::from_iter(paths.iter().filter_map(|path| path.canonicalize().ok()));
     let mut leads_elsewhere = |link: &Path| {
-        let is_new =
-            |target: &PathBuf| !folders.iter().any(|own| target.starts_with(own) || own.starts_with(target));
+        let is_new = |target: &PathBuf| {
+            !folders.iter().any(|known| target.starts_with(known) || known.starts_with(target))
+        };
         link.canonicalize().ok().filter(is_new).map(|target| folders.push(target)).is_some()
     };
     for named in paths {
@@ -61,7 +62,7 @@ fn entries(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
 
 fn is_skipped(folder: &Path) -> bool {
     let has = |name: &str| folder.join(name).exists();
-    let is_named = |name: &str| folder.file_name().is_some_and(|own| own == name);
+    let is_named = |name: &str| folder.file_name().is_some_and(|last| last == name);
     let is_of_drills = (is_named("drills") || has("files"))
         && read_text(&folder.join("blueprint.yaml")).is_ok_and(|text| text.contains("kind: blueprint"));
     SKIPPED.split(' ').any(is_named)

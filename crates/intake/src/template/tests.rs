@@ -64,7 +64,7 @@ fn a_loop_over_the_peers_counts_them() {
     let peers = |body: &str| {
         rendered(&format!("{{% for h in groups['vault'] %}}{body}{{% endfor %}}"), &variables).peers
     };
-    assert_eq!(peers("retry_join { leader_api_addr = \"{{ h }}\" }").map(|it| it.value), Some(5));
+    assert_eq!(peers("retry_join { leader_api_addr = \"{{ h }}\" }").map(|peers| peers.value), Some(5));
     assert_eq!(peers("listener \"tcp\" {}"), None);
 }
 

@@ -125,7 +125,8 @@ fn inventories_and_groups_that_do_not_join_are_clusters_of_their_own() {
     let other = "safes:\n  children:\n    a: {hosts: {'a[1:5]': }, vars: {peers: a}}\n    \
                  b: {hosts: {'b[a:b]': }, vars: {peers: b}}";
     let found = all(&[("inventories/prod/hosts.yml", other)]);
-    let found = Vec::from_iter(found.iter().map(|own| (own.environment.as_deref(), own.facts.nodes.known())));
+    let found =
+        Vec::from_iter(found.iter().map(|play| (play.environment.as_deref(), play.facts.nodes.known())));
     assert_eq!(found, [(Some("default"), Some(&3)), (Some("prod-a"), Some(&5)), (Some("prod-b"), Some(&2))]);
 }
 
@@ -165,7 +166,7 @@ fn a_balancer_counts_only_if_it_leads_to_the_hosts() {
             ("templates/h.j2", &template),
         ]);
         let balancer = found.installed.iter().find_map(crate::balancer::recognise);
-        assert_eq!(balancer.and_then(|own| own.ok()?.servers), servers, "{template}");
+        assert_eq!(balancer.and_then(|read| read.ok()?.servers), servers, "{template}");
     }
 }
 

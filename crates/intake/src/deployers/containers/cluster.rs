@@ -14,7 +14,7 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
     let each = servers.iter().map(|server| vec![server]).collect();
     let linked = grouped(each, |one, other| one.iter().any(|server| server.is_linked_to(other[0])));
     let is_seal = |group: &Vec<&ContainerServer>| {
-        group.iter().any(|own| servers.iter().any(|server| server.is_unsealed_by(own)))
+        group.iter().any(|seal| servers.iter().any(|server| server.is_unsealed_by(seal)))
     };
     let (seals, linked): (Vec<_>, Vec<_>) = linked.into_iter().partition(is_seal);
     let clusters = grouped(linked.clone(), |one, other| {
@@ -47,7 +47,7 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
         }
         let is_server = |container| servers.iter().any(|server| std::ptr::eq(server.container, container));
         let others = Vec::from_iter(
-            stack.containers.iter().filter(|own| !is_server(*own) && own.replicas.value() != Some(&0)),
+            stack.containers.iter().filter(|other| !is_server(*other) && other.replicas.value() != Some(&0)),
         );
         others.iter().for_each(|other| companions::add(other, members, &mut deployed));
         route::add(members, &others, &mut deployed);
@@ -93,8 +93,9 @@ fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
     for server in members {
         server.started.add_to(&mut deployed);
         let mut host = server.host();
-        let is_alias =
-            |name: &mut String| members.iter().filter(|own| own.container.names.contains(name)).count() > 1;
+        let is_alias = |name: &mut String| {
+            members.iter().filter(|server| server.container.names.contains(name)).count() > 1
+        };
         host.shared_names.extend(host.names.extract_if(.., is_alias));
         deployed.hosts.push(host);
         companions::add_run(server.container, &server.run, Trigger::WithServer, None, &mut deployed);
@@ -120,10 +121,10 @@ fn common<'s, 'c, T: Clone + PartialEq + 's>(
 
 fn count(members: &[&ContainerServer]) -> Fact<u8> {
     let replicas = members.iter().map(|server| &server.container.replicas);
-    let Some(sum) = replicas.clone().try_fold(0, |sum: u8, own| sum.checked_add(*own.value()?)) else {
+    let Some(sum) = replicas.clone().try_fold(0, |sum: u8, count| sum.checked_add(*count.value()?)) else {
         return Fact::Unknown;
     };
-    let count = replicas.min_by_key(|own| own.is_known()).cloned().unwrap_or_default().map(|_| sum);
+    let count = replicas.min_by_key(|count| count.is_known()).cloned().unwrap_or_default().map(|_| sum);
     let first = members[0];
     let joins = first.joins();
     let outside =

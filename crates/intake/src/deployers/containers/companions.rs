@@ -18,7 +18,8 @@ pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut D
     let client = run.commands.iter().find(|command| mode(command) == Some(Mode::Client));
     if let Some(command) = client {
         let paths = Started::of(Some(command), &run).paths;
-        let files = run.files.placed.iter().filter(|(own, _)| paths.iter().any(|path| own.starts_with(path)));
+        let files =
+            run.files.placed.iter().filter(|(file, _)| paths.iter().any(|path| file.starts_with(path)));
         deployed.installed.extend(files.map(|(_, text)| text.source.clone()));
         if let Fact::Read(value, place) = container.restarts.clone()
             && !command.mentions("exit-after-auth")
@@ -30,7 +31,7 @@ pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut D
         {
             let known = deployed.operations.restarts_clients.take().into_iter();
             deployed.operations.restarts_clients =
-                known.chain([Placed { value, place }]).min_by_key(|own| own.value);
+                known.chain([Placed { value, place }]).min_by_key(|restarts| restarts.value);
         }
         return;
     }
@@ -90,7 +91,7 @@ pub fn add_run(container: &Container, run: &Shell, trigger: Trigger, doubt: Doub
         hosts::install(&machine, deployed);
         deployed.operations.notes.destinations[first..]
             .iter_mut()
-            .for_each(|own| own.doubt = own.doubt.or(doubt));
+            .for_each(|file| file.doubt = file.doubt.or(doubt));
     }
 }
 
@@ -108,14 +109,14 @@ fn monitoring_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
     let patterns = alerting.flat_map(|document| document.list("rule_files"));
     let patterns =
         Vec::from_iter(patterns.map(|pattern| path.with_file_name(pattern.words()).display().to_string()));
-    let is_named = |own: &str| {
+    let is_named = |file: &str| {
         patterns.iter().any(|pattern| {
             pattern
                 .split_once('*')
-                .map_or(own == pattern, |(start, end)| own.starts_with(start) && own.ends_with(end))
+                .map_or(file == pattern, |(start, end)| file.starts_with(start) && file.ends_with(end))
         })
     };
-    let named = machine.files.placed.iter().filter(|(own, _)| is_named(&own.to_string_lossy()));
+    let named = machine.files.placed.iter().filter(|(file, _)| is_named(&file.to_string_lossy()));
     let mut files =
         Vec::from_iter(named.map(|(_, text)| &text.source).filter(|source| rules::is_rule_file(source)));
     files.extend(machine.files.placed.get(&path).filter(|_| !files.is_empty()).map(|text| &text.source));

@@ -117,7 +117,7 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
     let active = project.variables.values.get("COMPOSE_PROFILES").map_or("", String::as_str);
     let profiles = service.list("profiles");
     if !profiles.is_empty()
-        && !profiles.iter().any(|profile| active.split(',').any(|own| own == profile.words()))
+        && !profiles.iter().any(|profile| active.split(',').any(|name| name == profile.words()))
     {
         container.replicas = container.replicas.doubted("the service runs only if its profile is chosen");
     }
@@ -136,7 +136,7 @@ fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Contain
         .filter(|other| name.is_some() && other.text("image") == name);
     let mut arguments = Variables::default();
     let dockerfile = if let Some(build) =
-        [service].into_iter().chain(same_image).find_map(|own| own.get("build"))
+        [service].into_iter().chain(same_image).find_map(|service| service.get("build"))
     {
         let context = path_at(build, build.as_text().or(build.text("context")).unwrap_or("."));
         let file = tree.get(&context.join(build.text("dockerfile").unwrap_or("Dockerfile")));

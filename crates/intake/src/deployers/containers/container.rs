@@ -94,7 +94,7 @@ impl Container {
     /// A path of the host hides what the image has there. A named volume, which has no path, begins with it.
     pub fn mount(&mut self, from: Option<&Path>, target: &str, tree: &Tree) {
         let path = self.image.machine.files.absolute(target);
-        self.image.machine.files.placed.retain(|own, _| from.is_none() || !own.starts_with(&path));
+        self.image.machine.files.placed.retain(|file, _| from.is_none() || !file.starts_with(&path));
         let is_seen = from.is_some_and(|from| self.image.copy(from, "", target, tree));
         self.mounts.push(Mount { target: path, is_seen, is_lasting: true });
     }

@@ -21,7 +21,7 @@ const FOLDERS: [(&str, &str); 3] =
 /// One for each job. It also has the periodic jobs of its folder, which may make its backups.
 pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let is_job = |source: &&Source| {
-        source.file.extension().is_some_and(|own| own == "nomad" || own == "hcl" || own == "job")
+        source.file.extension().is_some_and(|end| end == "nomad" || end == "hcl" || end == "job")
             && source.text.lines().any(|line| line.trim_start_matches('\u{feff}').starts_with("job "))
             && names_the_server(&source.text)
     };
@@ -60,7 +60,7 @@ fn job(source: &Source, tree: &Tree) -> Option<Node> {
     let locals = body.get_blocks("locals").flat_map(|block| block.body.attributes());
     context.declare_var(
         "local",
-        hcl::Value::from_iter(locals.map(|own| (own.key.as_str(), evaluated(&own.value, &context)))),
+        hcl::Value::from_iter(locals.map(|local| (local.key.as_str(), evaluated(&local.value, &context)))),
     );
     node(&body, source.place(1), source, &context, tree).get("job").cloned()
 }
@@ -211,7 +211,7 @@ fn mounts(task: &Node, tree: &Tree, container: &mut Container) {
     for (from, to) in short.chain(long.filter_map(|mount| mount.text("source").zip(mount.text("target")))) {
         let files = &mut container.image.machine.files;
         let from = files.absolute(from);
-        if FOLDERS.iter().any(|(_, own)| from.starts_with(own)) {
+        if FOLDERS.iter().any(|(_, folder)| from.starts_with(folder)) {
             for (path, text) in files.placed.clone() {
                 path.strip_prefix(&from)
                     .into_iter()

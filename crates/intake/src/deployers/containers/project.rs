@@ -29,7 +29,7 @@ pub fn projects(tree: &Tree) -> Vec<Project> {
         let has_key = |line: &str| {
             ["services:", "include:"].iter().any(|key| line.trim_start_matches('\u{feff}').starts_with(key))
         };
-        source.file.extension().is_some_and(|own| own == "yml" || own == "yaml")
+        source.file.extension().is_some_and(|end| end == "yml" || end == "yaml")
             && source.text.lines().any(has_key)
     };
     let sources = Vec::from_iter(tree.sources().filter(is_compose));
@@ -37,7 +37,7 @@ pub fn projects(tree: &Tree) -> Vec<Project> {
     for source in &sources {
         let beside = |names: [&str; 2]| {
             let is_named = |other: &Source| {
-                other.file.file_stem().is_some_and(|own| names.iter().any(|name| own == *name))
+                other.file.file_stem().is_some_and(|stem| names.iter().any(|name| stem == *name))
             };
             sources
                 .iter()
@@ -47,11 +47,13 @@ pub fn projects(tree: &Tree) -> Vec<Project> {
         let overriding = beside(["compose.override", "docker-compose.override"]);
         let project = match beside(["compose", "docker-compose"]) {
             Some(base) if base.file == source.file => Project::of(base, overriding, tree),
-            Some(_) if overriding.is_some_and(|own| own.file == source.file) => continue,
+            Some(_) if overriding.is_some_and(|other| other.file == source.file) => continue,
             Some(base) => {
                 let alone = Project::of(source, None, tree);
-                let is_whole =
-                    alone.services().iter().all(|(_, own)| own.get("image").or(own.get("build")).is_some());
+                let is_whole = alone
+                    .services()
+                    .iter()
+                    .all(|(_, service)| service.get("image").or(service.get("build")).is_some());
                 let environment = stem(&source.file).rsplit(['.', '-', '_']).nth(1).map(str::to_owned);
                 Project {
                     environment,
@@ -175,7 +177,7 @@ fn merge(key: &str, node: &mut Node, later: Node) {
     match (&mut node.value, later.value) {
         (Value::Map(entries), Value::Map(others)) => {
             for (key, other) in others {
-                match entries.iter_mut().find(|(own, _)| *own == key) {
+                match entries.iter_mut().find(|(name, _)| *name == key) {
                     Some((_, own)) => merge(&key, own, other),
                     None => entries.push((key, other)),
                 }

@@ -109,7 +109,7 @@ impl<'c> ContainerServer<'c> {
         self.container.is_named_in(host)
             || self.command.variable("API_ADDR").map_or_else(
                 || self.node.as_ref().is_some_and(|node| node.is_at(address)),
-                |own| own.contains(address),
+                |url| url.contains(address),
             )
     }
 

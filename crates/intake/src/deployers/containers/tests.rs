@@ -200,6 +200,10 @@ fn two_releases_of_the_image_need_a_setting() {
     ] {
         let compose = THREE.replace("1.20.0", tag).replace("restart: always", setting);
         let findings = one(&[("compose.yaml", &compose), ("conf/a.hcl", RAFT)]).findings;
-        assert_eq!(findings.iter().any(|it| it.code == Code::ImageNeedsCapability), fails, "{tag} {setting}");
+        assert_eq!(
+            findings.iter().any(|finding| finding.code == Code::ImageNeedsCapability),
+            fails,
+            "{tag} {setting}"
+        );
     }
 }

@@ -27,12 +27,12 @@ impl Started {
         let files = &machine.files.placed;
         let mut read: Vec<&PathBuf> = Vec::new();
         let mut is_uncertain =
-            machine.is_cut_short || command.is_some_and(|own| own.certainty == Certainty::Doubtful);
+            machine.is_cut_short || command.is_some_and(|command| command.certainty == Certainty::Doubtful);
         for path in &started.paths {
             let own = files
                 .keys()
-                .filter(|own| *own == path || own.parent() == Some(path) && is_configuration(own));
-            let new = Vec::from_iter(own.filter(|own| !read.contains(own)));
+                .filter(|file| *file == path || file.parent() == Some(path) && is_configuration(file));
+            let new = Vec::from_iter(own.filter(|file| !read.contains(file)));
             is_uncertain |=
                 !files.contains_key(path) && (is_configuration(path) || has_gap(&path.to_string_lossy()));
             read.extend(new);

@@ -30,7 +30,7 @@ pub fn application(application: &Object, files: &Files) -> Option<Bundle> {
         .names
         .splice(..0, [application.name()].into_iter().chain(spec.text("destination.name")).map(Into::into));
     origin.command = format!("argocd app manifests {}", application.name().replace(ELLIPSIS, "NAME"));
-    bundle.origins().for_each(|own| own.inherit(&origin, files));
+    bundle.origins().for_each(|inner| inner.inherit(&origin, files));
     Some(bundle)
 }
 
@@ -108,7 +108,7 @@ fn install(chart: Chart, source: &Node, application: &Object, files: &Files) -> 
             (Some((name, path)), _) => {
                 let sources = application.node.list("spec.sources").iter();
                 let found = in_repository(path);
-                for own in sources.filter(|own| own.text("ref") == Some(name)) {
+                for own in sources.filter(|source| source.text("ref") == Some(name)) {
                     check_source(own, path, found.as_deref().unwrap_or(Path::new("")), files, &mut origin);
                 }
                 found
@@ -141,7 +141,7 @@ pub fn application_set(set: &Object, files: &Files) -> Option<Bundle> {
     let mut bundle = Bundle::default();
     for generator in set.node.list("spec.generators") {
         let overriding =
-            generator.children().find_map(|own| own.get("template")).or(generator.get("selector"));
+            generator.children().find_map(|kind| kind.get("template")).or(generator.get("selector"));
         for parameters in generators.parameters(generator) {
             let mut application = Object { node: template.clone(), ..set.clone() };
             application.node.set("kind", Node::from_text("Application", &template.place));

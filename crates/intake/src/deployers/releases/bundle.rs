@@ -167,7 +167,7 @@ impl Object {
     }
 
     pub fn is(&self, kind: &str, name: &str, namespace: Option<&str>) -> bool {
-        self.kind() == kind && self.names().any(|own| own == name) && agree(self.namespace(), namespace)
+        self.kind() == kind && self.names().any(|known| known == name) && agree(self.namespace(), namespace)
     }
 
     /// An entry of a ConfigMap or a Secret, unless it is encrypted.

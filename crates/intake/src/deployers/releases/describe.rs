@@ -32,7 +32,7 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
     {
         let certain = read(server, base, &nodes(|neighbour| neighbour.doubt.is_none()));
         // Alert rules that are left here are read later, as files that nothing refers to.
-        let is_left = |own: &mut Source| certain.installed.iter().all(|sure| sure.file != own.file);
+        let is_left = |source: &mut Source| certain.installed.iter().all(|sure| sure.file != source.file);
         left.extend(deployed.installed.extract_if(.., is_left).map(|source| source.file));
         if origin.gaps.is_empty()
             && let Some(code) = disputed(&deployed, &certain)
@@ -100,8 +100,8 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
     }
     deployed.files.retain(|file| !left.contains(&file.path));
     let is_copy = start.file.name == "Chart.yaml" && !origin.gaps.is_empty() && release.is_some();
-    let is_for_tests =
-        start.kind == StartKind::Script && release.is_some_and(|own| own.values.is_on("server.dev.enabled"));
+    let is_for_tests = start.kind == StartKind::Script
+        && release.is_some_and(|release| release.values.is_on("server.dev.enabled"));
     deployed.is_example |=
         is_copy && origin.unit.is_none() || is_for_tests || files.is_example(&start.file.path);
     deployed.place = origin.place.clone();

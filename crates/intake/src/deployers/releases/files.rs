@@ -311,7 +311,7 @@ fn telling_names(object: &Node) -> Vec<String> {
 }
 
 fn referred_names(node: &Node) -> Vec<String> {
-    let references = node.entries().iter().filter(|(key, _)| REFERENCES.split(' ').any(|own| own == key));
+    let references = node.entries().iter().filter(|(key, _)| REFERENCES.split(' ').any(|known| known == key));
     let targets = references.flat_map(|(_, reference)| reference.items().iter().chain([reference]));
     let names = targets.filter_map(|target| target.as_text().or(target.text("name"))).map(str::to_owned);
     names.filter(|name| !name.is_empty()).chain(node.children().flat_map(referred_names)).collect()

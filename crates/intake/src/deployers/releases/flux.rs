@@ -93,7 +93,7 @@ impl Cluster<'_> {
         check_suspension(spec, &mut origin);
         origin.names.insert(0, unit.name().to_owned());
         origin.command = format!("flux build kustomization {} --path {path}", unit.name());
-        bundle.origins().for_each(|own| own.inherit(&origin, self.files));
+        bundle.origins().for_each(|inner| inner.inherit(&origin, self.files));
         Some(bundle)
     }
 
@@ -106,7 +106,7 @@ impl Cluster<'_> {
         if applied.objects.iter().any(may_serve) {
             return self.find("GitRepository", reference, unit);
         }
-        self.objects.iter().find(|own| own.is("GitRepository", name, None)).cloned()
+        self.objects.iter().find(|object| object.is("GitRepository", name, None)).cloned()
     }
 
     fn variables(&self, post_build: &Node, unit: &Object) -> Variables {
@@ -176,7 +176,8 @@ impl Cluster<'_> {
 
     fn chart(&self, spec: &Node, release: &Object) -> Chart {
         let artifact = spec.get("chartRef").and_then(|reference| self.follow(reference, release));
-        let Some(chart) = artifact.as_ref().map_or(spec.at("chart.spec"), |own| own.node.get("spec")) else {
+        let Some(chart) = artifact.as_ref().map_or(spec.at("chart.spec"), |object| object.node.get("spec"))
+        else {
             // The first version of Flux has the chart's address in the release.
             let name = spec.text("chart.name").or(spec.text("chartRef.name")).unwrap_or(release.name());
             return Chart::remote(name, spec.text("chart.repository"), placed_text(spec, "chart.version"));
@@ -199,7 +200,7 @@ impl Cluster<'_> {
             let source = files::names_server(name).then(source).flatten();
             Chart::remote(
                 name,
-                source.as_ref().and_then(|own| own.text("url")),
+                source.as_ref().and_then(|source| source.text("url")),
                 placed_text(chart, "version"),
             )
         })

@@ -88,7 +88,7 @@ fn merge(node: &mut Node, patch: &Node, field: &str, merges_lists: bool) {
             node.make_map().retain(|_| !replaces(patch));
             for (key, child) in entries.iter().filter(|(key, _)| !key.starts_with('$')) {
                 if matches!(child.value, Value::Null) || deletes(child) {
-                    node.make_map().retain(|(own, _)| own != key);
+                    node.make_map().retain(|(name, _)| name != key);
                 } else {
                     merge(node.entry(key, &child.place), child, key, merges_lists);
                 }
@@ -103,7 +103,7 @@ fn merge(node: &mut Node, patch: &Node, field: &str, merges_lists: bool) {
             };
             let mut untouched = std::mem::take(node.make_list());
             for item in items {
-                let index = untouched.iter().position(|own| own.text(key) == item.text(key));
+                let index = untouched.iter().position(|old| old.text(key) == item.text(key));
                 let mut own =
                     index.map_or_else(|| Node::empty_map(&item.place), |index| untouched.remove(index));
                 merge(&mut own, item, "", merges_lists);
@@ -152,7 +152,7 @@ fn remove(object: &mut Node, pointer: &str) -> Option<Node> {
     let (parent, key) = parent(object, pointer)?;
     match &mut parent.value {
         Value::List(items) => Some(items.remove(key.parse().ok().filter(|index| *index < items.len())?)),
-        Value::Map(entries) => Some(entries.remove(entries.iter().rposition(|(own, _)| *own == key)?).1),
+        Value::Map(entries) => Some(entries.remove(entries.iter().rposition(|(name, _)| *name == key)?).1),
         Value::Text(_) | Value::Null => None,
     }
 }
@@ -163,7 +163,7 @@ fn parent<'n>(object: &'n mut Node, pointer: &str) -> Option<(&'n mut Node, Stri
     let last = keys.next_back()?;
     let parent = keys.try_fold(object, |node, key| match &mut node.value {
         Value::List(items) => items.get_mut(key.parse::<usize>().ok()?),
-        Value::Map(entries) => entries.iter_mut().rfind(|(own, _)| *own == key).map(|(_, child)| child),
+        Value::Map(entries) => entries.iter_mut().rfind(|(name, _)| *name == key).map(|(_, child)| child),
         Value::Text(_) | Value::Null => None,
     })?;
     Some((parent, last))

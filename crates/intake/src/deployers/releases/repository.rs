@@ -38,8 +38,9 @@ fn remotes(root: &Path) -> Option<Vec<String>> {
 /// `flux bootstrap` commits the source `flux-system` to the repository that it names.
 fn of_flux(root: &Path, files: &Files) -> Option<Vec<String>> {
     let written = files.below(root).iter().filter(|file| file.name == "gotk-sync.yaml");
-    let sources = written.flat_map(|file| file.documents()).filter(|own| files::name(own) == "flux-system");
-    Some(Vec::from_iter(sources.filter_map(|own| name(own.text("spec.url")?))))
+    let sources =
+        written.flat_map(|file| file.documents()).filter(|source| files::name(source) == "flux-system");
+    Some(Vec::from_iter(sources.filter_map(|source| name(source.text("spec.url")?))))
         .filter(|names| !names.is_empty())
 }
 

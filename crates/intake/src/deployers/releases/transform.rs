@@ -121,8 +121,8 @@ fn patch_objects(patch: &Node, target: &Node, objects: &mut Vec<Object>) -> bool
 
 /// An overlay whose base was not given still shows that there is a server.
 fn keep_without_base(patch: &Node, bundle: &mut Bundle) {
-    let has_base =
-        !bundle.installs.is_empty() || bundle.objects.iter().any(|own| own.kind() == files::kind(patch));
+    let has_base = !bundle.installs.is_empty()
+        || bundle.objects.iter().any(|object| object.kind() == files::kind(patch));
     if !has_base && (kubernetes::is_server(patch) || patch.at("spec.values.server").is_some()) {
         let mut object = Object::new(patch.clone());
         object.origin.gap(&patch.place, "patches an object that is not among the files");
@@ -167,7 +167,10 @@ fn move_subjects(objects: &mut [Object], namespace: &str) {
     for binding in objects.iter_mut().filter(|object| object.kind().ends_with("RoleBinding")) {
         for subject in binding.node.entry("subjects", &binding.origin.place).make_list() {
             let name = subject.text("name").unwrap_or_default();
-            if accounts.iter().any(|own| own.is(files::kind(subject), name, subject.text("namespace"))) {
+            if accounts
+                .iter()
+                .any(|account| account.is(files::kind(subject), name, subject.text("namespace")))
+            {
                 subject.set("namespace", Node::from_text(namespace, &subject.place));
             }
         }
@@ -192,7 +195,7 @@ fn rename(spec: &Node, objects: &mut [Object]) {
             continue;
         }
         visit(&mut object.node, &mut |key, node| {
-            let kind = REFERENCES.iter().find(|(_, keys)| keys.split(' ').any(|own| own == key));
+            let kind = REFERENCES.iter().find(|(_, keys)| keys.split(' ').any(|known| known == key));
             if let Some(((kind, _), name)) = kind.zip(node.as_text().or(node.text("name")))
                 && known.contains(&format!("{kind}/{name}"))
             {

@@ -12,7 +12,7 @@ pub fn is(values: &Value, path: &str, wanted: &str) -> bool {
 
 pub fn is_ignored(resource: &Resource, argument: &str) -> bool {
     let ignored = resource.values.text_at("lifecycle.ignore_changes").unwrap_or_default();
-    let mut words = ignored.split(|own: char| !own.is_alphanumeric() && own != '_');
+    let mut words = ignored.split(|c: char| !c.is_alphanumeric() && c != '_');
     ignored.trim() == "all" || words.any(|word| word == argument)
 }
 
@@ -63,11 +63,17 @@ pub fn reimages(resource: &Resource, stack: &Stack) -> Option<bool> {
     }
     // The call of a module can hand it any configuration of the provider.
     let provider = values.text_at("provider").unwrap_or_else(|| "azurerm".to_owned());
-    let possible =
-        stack.providers.features.iter().filter(|own| !module.is_empty() || own.provider == provider);
-    let answers = possible.map(|own| {
+    let possible = stack
+        .providers
+        .features
+        .iter()
+        .filter(|features| !module.is_empty() || features.provider == provider);
+    let answers = possible.map(|features| {
         let switches = ["roll_instances_when_required", "reimage_on_manual_upgrade"].map(|name| {
-            own.values.get(&format!("virtual_machine_scale_set.{name}")).map_or(Some(true), |on| on.parsed())
+            features
+                .values
+                .get(&format!("virtual_machine_scale_set.{name}"))
+                .map_or(Some(true), |on| on.parsed())
         });
         if switches.contains(&Some(false)) { Some(false) } else { switches[0].and(switches[1]) }
     });

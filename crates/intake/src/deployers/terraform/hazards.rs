@@ -21,8 +21,10 @@ const VOLUMES: [&str; 3] = ["aws_ebs_volume", "google_compute_disk", "azurerm_ma
 pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: &mut Deployed) {
     let resource = cluster[0].resource;
     let machine = template(&resource.values, stack).unwrap_or_else(|| resource.values.clone());
-    let volumes =
-        stack.resources.iter().filter(|own| VOLUMES.contains(&&*own.kind) && own.module == resource.module);
+    let volumes = stack
+        .resources
+        .iter()
+        .filter(|other| VOLUMES.contains(&&*other.kind) && other.module == resource.module);
     let volumes = Vec::from_iter(volumes);
     let disk = match volumes.first() {
         Some(volume) if volumes.iter().any(|other| other.name != volume.name) => None,
@@ -175,15 +177,16 @@ fn reimaged(scale_set: &Resource, nodes: u8, stack: &Stack) -> Option<MassReplac
 }
 
 fn single_gateway(stack: &Stack) -> Option<Sighting> {
-    let is_gateway = |own: &&Resource| {
-        own.kind == "aws_nat_gateway" || own.values.text_at("single_nat_gateway").as_deref() == Some("true")
+    let is_gateway = |resource: &&Resource| {
+        resource.kind == "aws_nat_gateway"
+            || resource.values.text_at("single_nat_gateway").as_deref() == Some("true")
     };
     let gateways = Vec::from_iter(stack.resources.iter().filter(is_gateway));
     let [gateway] = gateways[..] else { return None };
-    let may_reach_kms = |own: &Resource| {
-        own.kind == "aws_vpc_endpoint"
-            && own.values.text_at("vpc_endpoint_type").as_deref() == Some("Interface")
-            || own.values.get("endpoints").is_some()
+    let may_reach_kms = |resource: &Resource| {
+        resource.kind == "aws_vpc_endpoint"
+            && resource.values.text_at("vpc_endpoint_type").as_deref() == Some("Interface")
+            || resource.values.get("endpoints").is_some()
     };
     (gateway.doubt().is_none() && !stack.resources.iter().any(may_reach_kms))
         .then(|| Sighting::new(Property::KmsBehindOneGateway, &gateway.place))

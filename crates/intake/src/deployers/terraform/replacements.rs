@@ -110,7 +110,8 @@ fn deciding_checks<'s>(group: &'s Resource, links: &Links<'s>) -> Vec<Backend> {
     let stops = |brake: &Value| {
         matches!(&*brake.written(), "HealthCheck" | "ReplaceUnhealthy" | "Terminate" | "DO_NOTHING")
     };
-    let if_on = |path, on| values.get(path).filter(|own| own.text().is_none_or(|text| text.contains(on)));
+    let if_on =
+        |path, on| values.get(path).filter(|switch| switch.text().is_none_or(|text| text.contains(on)));
     let (switch, mut found) = if brakes.iter().any(stops) {
         return Vec::new();
     } else if let Some(switch) = if_on("health_check_type", "ELB") {

@@ -191,7 +191,7 @@ impl Values {
     /// The keys whose values have a type that the charts' schemas refuse.
     pub fn mistyped(&self) -> impl Iterator<Item = &'static str> {
         let is_strict =
-            |key: &&str| !MAY_BE_TEXT.split(' ').any(|own| own == *key) && !key.contains(".gateway.");
+            |key: &&str| !MAY_BE_TEXT.split(' ').any(|known| known == *key) && !key.contains(".gateway.");
         ON.split(' ').chain(OTHER_SWITCHES.split(' ')).filter(is_strict).chain([REPLICAS]).filter(|key| {
             let Some(node) = self.root.at(key).filter(|node| !is_empty(node)) else { return false };
             let fits = |text: &str| {

@@ -71,7 +71,7 @@ impl Chart {
     }
 
     pub fn is_before(self, version: [u64; 3]) -> bool {
-        self.version.is_some_and(|own| own < version)
+        self.version.is_some_and(|pinned| pinned < version)
     }
 
     pub fn default_tag(self) -> Option<&'static str> {
@@ -82,7 +82,7 @@ impl Chart {
         let rows = table.split(' ').filter_map(|row| row.split_once('='));
         let rows =
             Vec::from_iter(rows.filter_map(|(chart, tag)| Some((Version::parse(chart)?.numbers, tag))));
-        let own = self.version.filter(|own| rows.last().is_some_and(|(newest, _)| own <= newest))?;
+        let own = self.version.filter(|pinned| rows.last().is_some_and(|(newest, _)| pinned <= newest))?;
         rows.iter().rfind(|(since, _)| *since <= own).map(|(_, tag)| *tag)
     }
 
