@@ -294,6 +294,10 @@ pub struct Spread {
 }
 
 impl Spread {
+    pub fn median(samples: impl IntoIterator<Item = f64>) -> f64 {
+        Self::from_samples(&Vec::from_iter(samples)).typical
+    }
+
     /// The least, the median and the most. All are 0 without values.
     pub fn from_samples(samples: &[f64]) -> Self {
         let mut sorted = samples.to_vec();

@@ -124,11 +124,8 @@ impl Bench {
                 };
                 for Running { job, thread, .. } in ended {
                     let result = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-                    match result
-                        .as_ref()
-                        .err()
-                        .and_then(|unusable| Some((self.again(job, unusable)?, unusable)))
-                    {
+                    let unusable = result.as_ref().err();
+                    match unusable.and_then(|unusable| self.again(job, unusable)).zip(unusable) {
                         Some((again, Unusable { why, remedy })) => {
                             self.console.line(&format!("{}: is repeated, because {why}", job.name()));
                             if *remedy == Remedy::FewerRuns {
@@ -139,13 +136,8 @@ impl Bench {
                         }
                         None => {
                             done += 1;
-                            let line = format!(
-                                "{}: {} ({})",
-                                job.name(),
-                                in_short(&result, job.variant.upper_bound(job.event)),
-                                status(done)
-                            );
-                            self.console.line(&line);
+                            let outcome = in_short(&result, job.variant.upper_bound(job.event));
+                            self.console.line(&format!("{}: {outcome} ({})", job.name(), status(done)));
                             job.variant.record(job.event, result.map_err(|unusable| unusable.why));
                         }
                     }
@@ -233,13 +225,8 @@ fn in_short(result: &Result<DrillResult, Unusable>, upper_bound: Option<DrillRes
     };
     let mut parts = vec![format!("{} without service", duration(reading.outage_s()))];
     parts.extend((reading.lasting_share() > 0.0).then(|| "it did not return by itself".to_owned()));
-    parts.extend(
-        reading
-            .clients
-            .iter()
-            .filter(|client| client.failure.is_some())
-            .map(|client| format!("{} did not come back", client.id)),
-    );
+    let failed = reading.clients.iter().filter(|client| client.failure.is_some());
+    parts.extend(failed.map(|client| format!("{} did not come back", client.id)));
     parts
         .extend((reading.lost_writes > 0).then(|| format!("{} lost", counted(reading.lost_writes, "write"))));
     parts.join(", ")

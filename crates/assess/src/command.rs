@@ -97,8 +97,8 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let needs_postgres = old.iter().chain([&deployment]).any(|side| storage(side) == Storage::Postgresql);
     let (laboratory, server) =
         open_laboratory(options, servers, needs_postgres, &folder.join("runs"), &console)?;
-    for own in old.iter_mut().chain([&mut deployment]).filter(|_| options.server.is_some()) {
-        state_server(&mut own.facts, &laboratory.server().product, Some(&laboratory.server().version));
+    for side in old.iter_mut().chain([&mut deployment]).filter(|_| options.server.is_some()) {
+        state_server(&mut side.facts, &laboratory.server().product, Some(&laboratory.server().version));
     }
     // The time limit does not count the wait for another command.
     drop(console.lock_machine()?);

@@ -17,17 +17,10 @@ const SHARE_MIN: f64 = 0.25;
 const SECONDS_MIN: f64 = 2.0;
 
 pub fn compare(event: Event, metric: Metric, before: &Variant, after: &Variant) -> Comparison {
-    let ((runs_before, before), (runs_after, after)) =
-        (before.values(event, &metric), after.values(event, &metric));
-    Comparison {
-        event,
-        outcome: outcome(&metric, &before, &after),
-        metric,
-        before,
-        after,
-        runs_before,
-        runs_after,
-    }
+    let (runs_before, before) = before.values(event, &metric);
+    let (runs_after, after) = after.values(event, &metric);
+    let outcome = outcome(&metric, &before, &after);
+    Comparison { event, metric, before, after, outcome, runs_before, runs_after }
 }
 
 impl Metric {

@@ -14,7 +14,7 @@ use vaultquake_report::file_with_lines;
 
 const FILES_NAMED_MAX: usize = 3;
 
-/// Those that can change a result come first.
+/// The differences that can change a result come first.
 pub fn list(variant: &Variant, accepted: &[AcceptedFinding]) -> Vec<Difference> {
     let of_copies = variant.plan.given.iter().flat_map(|file| file.edited.differences(&file.edited.text));
     let of_runs = variant.differences.lock().unwrap().clone();

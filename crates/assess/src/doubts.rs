@@ -33,15 +33,9 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
     undecided.extend(lost_audit(variant));
     undecided.extend(slow_switch(&variant.deployment));
     undecided.extend(variant.plan.gaps.iter().cloned());
-    undecided.extend(
-        variant
-            .deployment
-            .unread
-            .iter()
-            .map(|file| format!("{} was not used: {}", file.path.display(), file.why)),
-    );
-    let has_stand_in =
-        variant.events().any(|event| variant.readings(event).iter().any(|run| run.has_stand_in));
+    let unread = variant.deployment.unread.iter();
+    undecided.extend(unread.map(|file| format!("{} was not used: {}", file.path.display(), file.why)));
+    let has_stand_in = variant.all_readings().any(|run| run.has_stand_in);
     if let Some(storage) = variant.deployment.server.config.untested_storage.as_ref().filter(|_| has_stand_in)
     {
         undecided

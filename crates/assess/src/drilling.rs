@@ -5,7 +5,7 @@ use crate::bench::Bench;
 use crate::change::{Reach, Side, judge_change, lost_backup};
 use crate::comparison::PAIRS_MIN;
 use crate::equipment::other_server;
-use crate::experiments::{compare_all, doubtful, try_fixes};
+use crate::experiments::{compare_drills, doubtful, try_fixes};
 use crate::forecast::forecast;
 use crate::options::AssessOptions;
 use crate::plan::Setting;
@@ -18,6 +18,7 @@ use crate::variant::Variant;
 use crate::{
     collecting, conclusion, differences, doubts, inputs, page, rollout, running, scope, takeover, trend,
 };
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 use vaultquake_cluster::services::OpeningAttempt;
@@ -32,7 +33,7 @@ use vaultquake_model::record::RunFolder;
 const KEY_DRILL: Duration = Duration::from_secs(15);
 const PATCH: &str = "fixes.patch";
 
-/// Without those of the restore drill and the calendar.
+/// The risks, without those of the restore drill and the calendar.
 pub fn risks_so_far(
     variant: &Variant,
     options: &AssessOptions,
@@ -47,14 +48,14 @@ pub fn risks_so_far(
     all
 }
 
-/// Those that neither side has alone.
+/// The risks that neither side has alone.
 fn risks_of_change(old: &Variant, new: &Variant) -> Vec<Risk> {
     lost_backup(&old.deployment, &new.deployment).into_iter().chain(rollout::judge(old, new).risk()).collect()
 }
 
 pub struct Session<'s> {
     pub options: &'s AssessOptions,
-    /// Those of the user's files, without what was collected from a cluster.
+    /// The paths of the user's files, without what was collected from a cluster.
     pub paths: Vec<PathBuf>,
     pub sizes: Vec<Trial>,
     /// The saved assessments of this deployment, the oldest first.
@@ -74,8 +75,8 @@ impl Session<'_> {
             .running
             .iter()
             .try_for_each(|record| collecting::write(record, &self.folder.join(RECORD_FILE)))?;
-        let own = self.variant(None, deployment)?;
-        let (options, deployment) = (self.options, &own.deployment);
+        let current = self.variant(None, deployment)?;
+        let (options, deployment) = (self.options, &current.deployment);
         let rehearsals = Rehearsals {
             bench: &self.bench,
             options,
@@ -94,20 +95,20 @@ impl Session<'_> {
                 let mut old = self.variant(Some("old files"), old)?;
                 old.plan.add_rollout(&old.deployment, deployment, &self.setting);
                 old.plan.write(&old.folder)?;
-                change = Some(self.compare_with(&old, &own));
-                of_change = risks_of_change(&old, &own);
+                change = Some(self.compare_with(&old, &current));
+                of_change = risks_of_change(&old, &current);
             }
             None => {
                 without_key = std::thread::scope(|scope| {
                     let beside =
                         scope.spawn(|| has_seal_key(&deployment.facts).then(|| self.lose_seal_key()));
-                    self.run_drills(&own);
+                    self.run_drills(&current);
                     beside.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
                 });
-                self.measure_takeover(&own)?;
+                self.measure_takeover(&current)?;
                 if !options.no_fixes {
-                    (fixes, patch) = self.try_fixes(&own)?;
-                    fixes.extend(removal_of_voters(&own));
+                    (fixes, patch) = self.try_fixes(&current)?;
+                    fixes.extend(removal_of_voters(&current));
                 }
             }
         }
@@ -115,14 +116,14 @@ impl Session<'_> {
         let whole = restored.iter().flatten().find(|(report, _)| report.restore_ms.is_some());
         let calendar = whole.and_then(|(report, _)| rehearsals.calendar(&report.snapshot));
 
-        let forecast = forecast(&own, options.slo);
+        let forecast = forecast(&current, options.slo);
         let mut statements = Statements::new(deployment, &forecast, &restored, self.setting.traffic.as_ref());
         statements.add_calendar(&calendar);
         let earlier = Vec::from_iter(self.earlier.iter().filter_map(trend::Saved::record));
-        let cluster = running::judge(&own, &forecast, &earlier, &mut statements);
+        let cluster = running::judge(&current, &forecast, &earlier, &mut statements);
         statements.risks.extend(of_change);
-        let mut risks = risks(&own, &forecast, statements.risks);
-        let differences = differences::list(&own, &self.accepted);
+        let mut risks = risks(&current, &forecast, statements.risks);
+        let differences = differences::list(&current, &self.accepted);
         for entry in accept(&mut risks, &self.accepted) {
             let mut listed = differences.iter().chain(change.iter().flat_map(|change| &change.untested));
             if !listed
@@ -131,11 +132,11 @@ impl Session<'_> {
                 self.bench.console.line(&entry.stale_remark());
             }
         }
-        let not_run = own.not_run();
+        let not_run = current.not_run();
         let server = self.bench.laboratory.server();
-        let mut undecided = doubts::undecided(&own, &not_run);
+        let mut undecided = doubts::undecided(&current, &not_run);
         undecided.extend(differences::doubt(&differences));
-        undecided.extend(doubts::unmeasured(&own, &risks));
+        undecided.extend(doubts::unmeasured(&current, &risks));
         undecided.extend(other_server(&deployment.facts, server, options.server.is_some()));
         undecided.extend(statements.undecided);
         let facts = deployment.facts.sheet();
@@ -152,10 +153,10 @@ impl Session<'_> {
             took_s: 0.0,
             standing,
             headline,
-            total_loss: Evidence { variant: &own, restore, without_key }.judge(),
-            tested: scope::tested(&own, &forecast, server),
-            not_tested: scope::not_tested(&own, &not_run, server, whole.is_some()),
-            twin: own.events().flat_map(|event| own.readings(event)).find_map(|reading| reading.twin),
+            total_loss: Evidence { variant: &current, restore, without_key }.judge(),
+            tested: scope::tested(&current, &forecast, server),
+            not_tested: scope::not_tested(&current, &not_run, server, whole.is_some()),
+            twin: current.all_readings().find_map(|reading| reading.twin),
             facts,
             not_understood: deployment.not_understood.clone(),
             risks,
@@ -201,36 +202,36 @@ impl Session<'_> {
     }
 
     /// Runs each drill, and twice more if chance may have decided its result.
-    fn run_drills(&self, own: &Variant) {
+    fn run_drills(&self, current: &Variant) {
         let of_voters = [Event::DeadVoters]
             .into_iter()
             .chain((!self.options.no_fixes).then_some(Event::DeadVotersRemoved));
-        let unread = of_voters.chain(own.events()).filter(|event| own.readings(*event).is_empty());
-        self.bench.run("drills", unread.map(|event| (own, event)));
-        self.bench.run("confirming", doubtful(own).flat_map(|event| [(own, event); PAIRS_MIN - 1]));
+        let unread = of_voters.chain(current.events()).filter(|event| current.readings(*event).is_empty());
+        self.bench.run("drills", unread.map(|event| (current, event)));
+        self.bench.run("confirming", doubtful(current).flat_map(|event| [(current, event); PAIRS_MIN - 1]));
     }
 
     /// Each size runs alone, because loading a store takes the whole machine.
-    fn measure_takeover(&self, own: &Variant) -> Result<()> {
+    fn measure_takeover(&self, current: &Variant) -> Result<()> {
         let mut runs = Vec::new();
         for (trial, label) in self.sizes.iter().zip([None, Some("smaller store"), Some("smallest store")]) {
             let setting = Setting { takeover: Some(*trial), ..self.setting.clone() };
-            let sized = self.variant_in(&setting, label, own.deployment.clone())?;
+            let sized = self.variant_in(&setting, label, current.deployment.clone())?;
             self.bench.run(&format!("a takeover with {}", trial.fill.words()), [(&sized, Event::Takeover)]);
             let reading =
                 sized.readings(Event::Takeover).pop().ok_or_else(|| sized.why_not_run(Event::Takeover));
-            own.record(Event::Takeover, reading.clone());
+            current.record(Event::Takeover, reading.clone());
             let Ok(reading) = reading else { return Ok(()) };
             let Some(run) = takeover::measured(trial, &reading) else {
                 let why =
                     format!("a new leader did not finish loading in time; see {}", reading.run.display());
-                own.record(Event::Takeover, Err(why));
+                current.record(Event::Takeover, Err(why));
                 return Ok(());
             };
             runs.push(run);
         }
         if !runs.is_empty() {
-            own.takeover.get_or_init(|| takeover::estimate(runs, &own.readings(Event::LeaderLost)));
+            current.takeover.get_or_init(|| takeover::estimate(runs, &current.readings(Event::LeaderLost)));
         }
         Ok(())
     }
@@ -247,7 +248,9 @@ impl Session<'_> {
             pairs.chain([[(old, Event::LeaderLost), (new, Event::LeaderLost)]; PAIRS_MIN - 1].concat());
         self.bench.run("drills", [(old, Event::Rollout)].into_iter().chain(pairs).filter(|_| differs));
         rollout::confirm(&self.bench, old);
-        let comparisons = differs.then(|| compare_all(&self.bench, "comparing", [old, new], PAIRS_MIN));
+        let events = BTreeSet::from_iter(new.events().chain(Event::GUARDS));
+        let comparisons =
+            differs.then(|| compare_drills(&self.bench, "comparing", [old, new], events, PAIRS_MIN));
         self.run_drills(new);
         let mut new_risks = [risks_of_change(old, new), self.risks(new)].concat();
         accept(&mut new_risks, &self.accepted);
@@ -261,14 +264,14 @@ impl Session<'_> {
         )
     }
 
-    fn try_fixes(&self, own: &Variant) -> Result<(Vec<TriedFix>, Option<Patch>)> {
+    fn try_fixes(&self, current: &Variant) -> Result<(Vec<TriedFix>, Option<Patch>)> {
         let edited = |label, edits: &[Edit]| {
             let mut variant =
-                self.variant(Some(label), inputs::edited(&own.deployment, &self.paths, edits)?)?;
-            variant.takeover.clone_from(&own.takeover);
+                self.variant(Some(label), inputs::edited(&current.deployment, &self.paths, edits)?)?;
+            variant.takeover.clone_from(&current.takeover);
             Ok(variant)
         };
-        let trials = try_fixes(&self.bench, own, &self.risks(own), edited)?;
+        let trials = try_fixes(&self.bench, current, &self.risks(current), edited)?;
         let Some((patched, is_exact)) = trials.patched.filter(|_| !trials.edits.is_empty()) else {
             return Ok((trials.fixes, None));
         };
@@ -280,7 +283,7 @@ impl Session<'_> {
             false => folder.write_whole(PATCH, diff.text.as_ref())?,
         };
         let not_tried = Vec::from_iter(patched.events().filter(|event| {
-            own.events().any(|drilled| drilled == *event)
+            current.events().any(|drilled| drilled == *event)
                 && patched.values(*event, &Metric::Outage).1.is_empty()
         }));
         let forecast = (is_exact && not_tried.is_empty()).then(|| forecast(&patched, self.options.slo));

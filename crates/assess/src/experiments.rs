@@ -33,21 +33,22 @@ impl RunsDrills for Bench {
 
 /// The drills whose one run may show only chance. An election can fail several times in a row, unless other
 /// drills show the same. And a crash can come just after the last write was synced.
-pub fn doubtful(own: &Variant) -> impl Iterator<Item = Event> {
-    let only_run = |event: Event| <[DrillResult; 1]>::try_from(own.readings(event)).ok().map(|[only]| only);
+pub fn doubtful(current: &Variant) -> impl Iterator<Item = Event> {
+    let only_run =
+        |event: Event| <[DrillResult; 1]>::try_from(current.readings(event)).ok().map(|[only]| only);
     let is_stuck = |event: &Event| {
-        let can_recover = own.deployment.facts.node_count() > 2 && *event != Event::AuditBlocked;
+        let can_recover = current.deployment.facts.node_count() > 2 && *event != Event::AuditBlocked;
         can_recover
-            && !own.foresees(*event)
+            && !current.foresees(*event)
             && only_run(*event).is_some_and(|run| run.direct.lasting_share > 0.0 || run.breakdown.is_some())
     };
-    let stuck = <[Event; 1]>::try_from(Vec::from_iter(own.events().filter(is_stuck))).ok();
-    let has_loss = own.events().any(|event| own.readings(event).iter().any(|run| run.lost_writes > 0));
+    let stuck = <[Event; 1]>::try_from(Vec::from_iter(current.events().filter(is_stuck))).ok();
+    let has_loss = current.all_readings().any(|run| run.lost_writes > 0);
     let feared =
-        own.deployment.findings.iter().filter(|finding| finding.harm == Harm::LosesData && !has_loss);
+        current.deployment.findings.iter().filter(|finding| finding.harm == Harm::LosesData && !has_loss);
     let lucky = feared
         .filter_map(|finding| finding.shown_by)
-        .filter(|event| only_run(*event).is_some() && !own.foresees(*event));
+        .filter(|event| only_run(*event).is_some() && !current.foresees(*event));
     BTreeSet::from_iter(stuck.into_iter().flatten().chain(lucky)).into_iter()
 }
 
@@ -112,19 +113,9 @@ fn settle(
     }
 }
 
-/// Runs every drill and guard on both sides, and repeats those that look worse. With `pairs_of_failover`, a
-/// lost leader is repeated in any case, because its time varies most.
-pub fn compare_all(
-    bench: &impl RunsDrills,
-    purpose: &str,
-    sides @ [_, after]: [&Variant; 2],
-    pairs_of_failover: usize,
-) -> Vec<Comparison> {
-    let events = BTreeSet::from_iter(after.events().chain(Event::GUARDS));
-    compare_drills(bench, purpose, sides, events, pairs_of_failover)
-}
-
-fn compare_drills(
+/// Runs these drills on both sides, and repeats those that look worse. With `pairs_of_failover`, a lost leader is
+/// repeated in any case, because its time varies most.
+pub fn compare_drills(
     bench: &impl RunsDrills,
     purpose: &str,
     sides @ [_, after]: [&Variant; 2],
@@ -148,7 +139,7 @@ fn compare_drills(
 
 /// The risk that a fix is for, and what shows whether it helps. `None` if the drills have shown nothing that
 /// it could improve.
-fn question<'r>(fix: &Fix, risks: &'r [Risk], own: &Variant) -> Option<(&'r Risk, Question)> {
+fn question<'r>(fix: &Fix, risks: &'r [Risk], current: &Variant) -> Option<(&'r Risk, Question)> {
     let named = |id: &str| risks.iter().find(|risk| risk.id == id && !risk.events.is_empty());
     let (risk, metric) = match &fix.kind {
         FixKind::FasterElection => (named(Code::SlowFailover.name())?, Metric::Failover),
@@ -162,7 +153,7 @@ fn question<'r>(fix: &Fix, risks: &'r [Risk], own: &Variant) -> Option<(&'r Risk
         FixKind::SynchronousCommit => (named(Code::LostWrites.name())?, Metric::LostWrites),
     };
     let shows_it = |event: &&Event| {
-        let seen = Spread::from_samples(&own.values(**event, &metric).1);
+        let seen = Spread::from_samples(&current.values(**event, &metric).1);
         if metric.is_a_time() { seen.typical >= WORTH_TRYING_S } else { seen.high > 0.0 }
     };
     let event = *risk.events.iter().find(shows_it)?;
@@ -171,7 +162,7 @@ fn question<'r>(fix: &Fix, risks: &'r [Risk], own: &Variant) -> Option<(&'r Risk
 
 pub struct Trials {
     pub fixes: Vec<TriedFix>,
-    /// Of the fixes that helped and made nothing worse.
+    /// The edits of the fixes that helped and made nothing worse.
     pub edits: Vec<Edit>,
     pub side_effects: Vec<Comparison>,
     /// The variant on which the side effects were tried, and whether it has exactly these edits.
@@ -182,7 +173,7 @@ pub struct Trials {
 /// with those that helped. `edited` reads the user's files with edits.
 pub fn try_fixes(
     bench: &impl RunsDrills,
-    own: &Variant,
+    current: &Variant,
     risks: &[Risk],
     edited: impl Fn(&'static str, &[Edit]) -> Result<Variant>,
 ) -> Result<Trials> {
@@ -195,9 +186,9 @@ pub fn try_fixes(
         made.borrow_mut().push((edits.to_vec(), variant.clone()));
         Result::<_>::Ok(variant)
     };
-    let proposed = vaultquake_intake::fixes(&own.deployment).into_iter();
-    let asked =
-        proposed.filter_map(|fix| question(&fix, risks, own).map(|(risk, question)| ((fix, risk), question)));
+    let proposed = vaultquake_intake::fixes(&current.deployment).into_iter();
+    let asked = proposed
+        .filter_map(|fix| question(&fix, risks, current).map(|(risk, question)| ((fix, risk), question)));
     let (candidates, questions): (Vec<(Fix, &Risk)>, Vec<Question>) = asked.unzip();
     let mut trials = Trials { fixes: Vec::new(), edits: Vec::new(), side_effects: Vec::new(), patched: None };
     if candidates.is_empty() {
@@ -205,18 +196,16 @@ pub fn try_fixes(
     }
     let all =
         edited("with fixes", &Vec::from_iter(candidates.iter().flat_map(|(fix, _)| fix.edits.clone())))?;
-    let comparisons = settle(bench, "trying fixes", [own, &all], &questions, |_| true);
+    let comparisons = settle(bench, "trying fixes", [current, &all], &questions, |_| true);
     for ((fix, risk), trial) in candidates.iter().zip(comparisons) {
-        let (change, place, is_in_patch) =
-            (fix.change.clone(), fix.place.clone(), trial.outcome == Outcome::Better);
         trials.fixes.push(TriedFix {
             risk: risk.id.clone(),
-            change,
-            place,
+            change: fix.change.clone(),
+            place: fix.place.clone(),
+            is_in_patch: trial.outcome == Outcome::Better,
             trial,
-            is_in_patch,
             withheld: None,
-            warning: own.deployment.operations.notes.edit_warning(&fix.place).map(str::to_owned),
+            warning: current.deployment.operations.notes.edit_warning(&fix.place).map(str::to_owned),
         });
     }
     let edits_in_patch = |tried: &[TriedFix]| {
@@ -225,27 +214,27 @@ pub fn try_fixes(
     };
     let helped = candidates.iter().zip(&trials.fixes).filter(|(_, tried)| tried.is_in_patch);
     let helped = Vec::from_iter(helped.map(|((fix, _), _)| fix));
-    run_ahead(bench, own, &helped, &edited)?;
+    run_ahead(bench, current, &helped, &edited)?;
     let helped = candidates.iter().map(|(fix, _)| fix).zip(&mut trials.fixes);
-    let guarded = guard(bench, own, helped.filter(|(_, tried)| tried.is_in_patch).collect(), &edited)?;
+    let guarded = guard(bench, current, helped.filter(|(_, tried)| tried.is_in_patch).collect(), &edited)?;
     let helpful = edits_in_patch(&trials.fixes);
     if helpful.is_empty() {
         return Ok(trials);
     }
     let patched = edited("with the patch", &helpful)?;
     let mut left_out = candidates.iter().zip(&trials.fixes).filter(|(_, tried)| !tried.is_in_patch);
-    let is_new = patched.events().all(|event| patched.readings(event).is_empty());
+    let is_new = patched.all_readings().next().is_none();
     if is_new && left_out.all(|((fix, _), _)| fix.kind == FixKind::AlertOnOutage) {
         patched.inherit_readings(&all);
     }
     let (unaffected, mut affected): (Vec<_>, Vec<_>) =
         patched.events().partition(|event| describe(*event).is_upkeep);
     for event in unaffected {
-        own.readings(event).into_iter().for_each(|reading| patched.record(event, Ok(reading)));
+        current.readings(event).into_iter().for_each(|reading| patched.record(event, Ok(reading)));
     }
-    affected.retain(|event| own.events().any(|drilled| drilled == *event));
+    affected.retain(|event| current.events().any(|drilled| drilled == *event));
     trials.side_effects =
-        compare_drills(bench, "trying what the patch could make worse", [own, &patched], affected, 1);
+        compare_drills(bench, "trying what the patch could make worse", [current, &patched], affected, 1);
     trials.side_effects.extend(guarded);
     for ((fix, _), tried) in candidates.iter().zip(&mut trials.fixes).filter(|(_, tried)| tried.is_in_patch) {
         tried.withheld = objection(&fix.kind, &trials.side_effects, &patched);
@@ -264,7 +253,7 @@ const QUICKER: [(FixKind, &str); 2] =
 /// Guards usually pass, so they run beside each other. Other drills would make their slow leader slower.
 fn run_ahead(
     bench: &impl RunsDrills,
-    own: &Variant,
+    current: &Variant,
     helped: &[&Fix],
     edited: &impl Fn(&'static str, &[Edit]) -> Result<Rc<Variant>>,
 ) -> Result<()> {
@@ -275,7 +264,7 @@ fn run_ahead(
             quicker.push(edited(label, &edits)?);
         }
     }
-    let guarded = quicker.first().map(|_| own).into_iter().chain(quicker.iter().map(Rc::as_ref));
+    let guarded = quicker.first().map(|_| current).into_iter().chain(quicker.iter().map(Rc::as_ref));
     let guards = guarded.flat_map(|variant| Event::GUARDS.map(|event| (variant, event)));
     bench.run(
         "trying a slow leader",
@@ -288,7 +277,7 @@ fn run_ahead(
 /// that did.
 fn guard(
     bench: &impl RunsDrills,
-    own: &Variant,
+    current: &Variant,
     mut helped: Vec<(&Fix, &mut TriedFix)>,
     edited: &impl Fn(&'static str, &[Edit]) -> Result<Rc<Variant>>,
 ) -> Result<Vec<Comparison>> {
@@ -297,8 +286,8 @@ fn guard(
     for (kind, label) in QUICKER {
         let Some((fix, tried)) = helped.iter_mut().find(|(fix, _)| fix.kind == kind) else { continue };
         let edits = [&passed[..], &fix.edits[..]].concat();
-        let seen =
-            compare_drills(bench, "trying a slow leader", [own, &*edited(label, &edits)?], Event::GUARDS, 1);
+        let quicker = edited(label, &edits)?;
+        let seen = compare_drills(bench, "trying a slow leader", [current, &*quicker], Event::GUARDS, 1);
         tried.withheld = Event::GUARDS.into_iter().find_map(|event| doubt(event, &seen));
         tried.is_in_patch = tried.withheld.is_none();
         if tried.is_in_patch {
@@ -312,12 +301,12 @@ fn guard(
 /// Why the runs do not clear a fix of making this event worse.
 fn doubt(event: Event, comparisons: &[Comparison]) -> Option<String> {
     let subject = describe(event).subject;
-    let mut own =
+    let mut of_event =
         comparisons.iter().filter(|seen| seen.event == event && seen.metric != Metric::Unpaged).peekable();
-    if own.peek().is_none() {
+    if of_event.peek().is_none() {
         return Some(format!("it could make {subject} worse, and that drill did not run; raise --within"));
     }
-    let worse = own.find(|seen| seen.looks_worse())?;
+    let worse = of_event.find(|seen| seen.looks_worse())?;
     let makes = if worse.outcome == Outcome::Worse { "makes" } else { "may make" };
     Some(format!("it {makes} {subject} worse: {}", worse.in_words()))
 }

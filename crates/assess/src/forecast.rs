@@ -92,7 +92,7 @@ fn blockers_of_run(reading: &DrillResult, deployment: &Deployment) -> Vec<(Block
     for client in &reading.clients {
         let blocker = Blocker::Client(client.id.clone(), client.failure);
         match client.failure {
-            Some(ClientFailure::Exited) if is_restarted(deployment) => {}
+            Some(ClientFailure::Exited) if deployment.restarts_clients() => {}
             Some(_) => blockers.push((blocker, 1.0)),
             None if is_served && client.disruption.lasting_share > 0.0 => {
                 blockers.push((blocker, client.disruption.lasting_share))
@@ -101,11 +101,6 @@ fn blockers_of_run(reading: &DrillResult, deployment: &Deployment) -> Vec<(Block
         }
     }
     blockers
-}
-
-/// Whether a supervisor starts a client again that has exited.
-pub fn is_restarted(deployment: &Deployment) -> bool {
-    deployment.operations.restarts_clients.as_ref().is_some_and(|restarts| restarts.value)
 }
 
 /// Of several runs, a silence counts only if no run was paged.
@@ -210,64 +205,48 @@ fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<E
 
 fn assumptions(variant: &Variant, slo_percent: Option<f64>, events: &[EventCost]) -> Vec<Assumption> {
     let deployment = &variant.deployment;
-    let ours = |text: String| Assumption { text, is_yours: false };
-    let mut all = vec![
-        Assumption {
-            text: format!("The SLO is {} %.", slo_percent.unwrap_or(SLO_DEFAULT)),
-            is_yours: slo_percent.is_some(),
-        },
-        Assumption {
-            text: format!(
-                "A person needs {} from a page to the repair.",
-                duration(time_to_respond_s(deployment))
-            ),
-            is_yours: deployment.promises.time_to_respond.is_some(),
-        },
-    ];
+    let mut ours = Vec::new();
     if events.iter().any(|cost| !cost.rate_is_yours) {
-        all.push(ours(
+        ours.push(
             "Each rate that is not yours is a guess. The range takes half of it and twice as much."
                 .to_owned(),
-        ));
+        );
     }
     if events.iter().any(|cost| cost.rate_source == RateSource::Observed) {
         let text = "Events stay as frequent as Prometheus has seen them. A history of less than a week \
                     counts as a month.";
-        all.push(ours(text.to_owned()));
+        ours.push(text.to_owned());
     }
     if variant.loses_quorum() {
-        all.push(ours(
+        ours.push(
             "The drills of the table had only the living voters. With the dead ones, each lost node stops \
              the cluster."
                 .to_owned(),
-        ));
+        );
     }
     let monitoring = deployment.facts.monitoring.value();
     let is_unpaged =
         |cost: &EventCost| cost.paged == Some(Paged::Nobody) || monitoring == Some(&Monitoring::None);
     if events.iter().any(|cost| cost.needs_person.is_some() && is_unpaged(cost)) {
-        all.push(ours(format!(
-            "An outage that pages nobody is noticed after {}.",
-            duration(TIME_TO_NOTICE_S)
-        )));
+        ours.push(format!("An outage that pages nobody is noticed after {}.", duration(TIME_TO_NOTICE_S)));
     } else if monitoring.is_none() {
-        all.push(ours("The time until somebody is paged is not known, and is not in the sum.".to_owned()));
+        ours.push("The time until somebody is paged is not known, and is not in the sum.".to_owned());
     }
     for described in events.iter().map(|cost| describe(cost.event)) {
-        let lasts = |lasts_s| {
-            format!(
-                "{} keeps the nodes away for {}. The drill adds the recovery.",
-                capitalised(described.subject),
-                duration(lasts_s)
-            )
-        };
-        all.extend(described.lasts_s.map(lasts).map(ours));
+        let Some(time) = described.lasts_s.map(duration) else { continue };
+        let subject = capitalised(described.subject);
+        ours.push(format!("{subject} keeps the nodes away for {time}. The drill adds the recovery."));
     }
     if deployment.facts.unseal.value() == Some(&Unsealer::Program) {
-        all.push(ours("Your program unseals every node at once. The drills do not run it.".to_owned()));
+        ours.push("Your program unseals every node at once. The drills do not run it.".to_owned());
     }
-    all.extend(deployment.assumptions.iter().cloned().map(ours));
-    all
+    ours.extend_from_slice(&deployment.assumptions);
+    let slo = format!("The SLO is {} %.", slo_percent.unwrap_or(SLO_DEFAULT));
+    let person =
+        format!("A person needs {} from a page to the repair.", duration(time_to_respond_s(deployment)));
+    let statable = [(slo, slo_percent.is_some()), (person, deployment.promises.time_to_respond.is_some())];
+    let all = statable.into_iter().chain(ours.into_iter().map(|text| (text, false)));
+    all.map(|(text, is_yours)| Assumption { text, is_yours }).collect()
 }
 
 #[cfg(test)]

@@ -12,8 +12,9 @@ pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(De
 }
 
 /// The same deployment as it would be with these edits.
-pub fn edited(own: &Deployment, paths: &[PathBuf], edits: &[Edit]) -> Result<Deployment> {
-    Ok(choose(vaultquake_intake::survey_with(paths, edits, own.running.as_ref())?, paths, Some(&own.name))?.0)
+pub fn edited(original: &Deployment, paths: &[PathBuf], edits: &[Edit]) -> Result<Deployment> {
+    let survey = vaultquake_intake::survey_with(paths, edits, original.running.as_ref())?;
+    Ok(choose(survey, paths, Some(&original.name))?.0)
 }
 
 /// The snapshot, the keys and the audit logs that `vaultquake.yaml` names count before those that lie among the files.

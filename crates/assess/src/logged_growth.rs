@@ -12,7 +12,7 @@ const FEWER_ENTITIES: &str = "Let the auth method name its aliases after somethi
     role, and not after the instance or the job. Those clients then share an entity, so check your groups \
     and templated policies first.";
 
-/// In a year. A leader loads so many in about the time of the leases at which the server warns.
+/// New entities in a year. A leader loads so many in about the time of the leases at which the server warns.
 const ENTITIES_MAX: f64 = 50_000.0;
 /// Fewer give no rate.
 const CREATED_MIN: u64 = 20;

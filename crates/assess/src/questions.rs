@@ -148,7 +148,7 @@ fn unknown_safeguards(facts: &Facts) -> Option<Paragraph> {
     })
 }
 
-/// Those that the `text` of the sheet does not list yet.
+/// The files that the `text` of the sheet does not list yet.
 fn files_to_review(sheet: &Path, text: &str, deployment: &Deployment) -> Option<Paragraph> {
     let sheet = std::path::absolute(sheet).ok()?;
     let item = |path: &Path| {

@@ -20,7 +20,7 @@ pub struct DrillResult {
     pub direct: Disruption,
     /// Through the balancer. Without one, the same as `direct`.
     pub entrance: Disruption,
-    pub clients: Vec<ClientReading>,
+    pub clients: Vec<ClientResult>,
     pub lost_writes: u64,
     /// Whether acknowledged requests are in no audit file.
     pub has_lost_audit: bool,
@@ -41,9 +41,9 @@ pub struct DrillResult {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct ClientReading {
+pub struct ClientResult {
     pub id: String,
-    /// Through its listener.
+    /// The disruption of requests through its listener.
     pub disruption: Disruption,
     pub staleness_s: Option<f64>,
     pub failure: Option<ClientFailure>,
@@ -137,7 +137,7 @@ impl DrillResult {
             .clients
             .iter()
             .filter(|_| has_route)
-            .map(|id| client_reading(id, run, &meter).ok_or_else(|| unmeasured(id)));
+            .map(|id| client_result(id, run, &meter).ok_or_else(|| unmeasured(id)));
         let mut clients = clients.collect::<Result<Vec<_>, _>>()?;
         // A client without a listener shows only by its secret that it needs the node that is lost.
         let hold_s = drill.hold.0.as_secs_f64();
@@ -174,7 +174,7 @@ impl DrillResult {
         })
     }
 
-    pub fn client(&self, id: &str) -> Option<&ClientReading> {
+    pub fn client(&self, id: &str) -> Option<&ClientResult> {
         self.clients.iter().find(|client| client.id == id)
     }
 
@@ -225,14 +225,14 @@ fn breakdown(result: &RunResult) -> Option<String> {
         .map(|violation| violation.summary.clone())
 }
 
-fn client_reading(id: &str, run: &LaboratoryRun, meter: &Meter) -> Option<ClientReading> {
+fn client_result(id: &str, run: &LaboratoryRun, meter: &Meter) -> Option<ClientResult> {
     let staleness = run.result.objectives.iter().find(|row| row.id == ObjectiveId::ClientStaleness.name())?;
     // A row has no parts if there is only one client.
     let part = staleness.breakdown.iter().find(|part| part.part == id);
     let minutes = if staleness.breakdown.is_empty() { staleness.measured } else { part?.measured };
     let found = run.clients.iter().find(|client| client.id == id)?;
     let disruption = meter.route(&format!("service:{id}")).unwrap_or_default();
-    Some(ClientReading {
+    Some(ClientResult {
         id: id.to_owned(),
         disruption,
         staleness_s: minutes.map(|minutes| minutes * 60.0),

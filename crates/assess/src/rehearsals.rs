@@ -31,17 +31,11 @@ pub struct Rehearsals<'r> {
 
 impl Rehearsals<'_> {
     pub fn restore(&self) -> Rehearsed<RestoreReport> {
-        let modified = |path: &&PathBuf| path.metadata().and_then(|metadata| metadata.modified()).ok();
-        let newest = self.deployment.snapshots.iter().max_by_key(modified)?;
-        let has_neighbours = self
-            .deployment
-            .snapshots
-            .iter()
-            .any(|other| other != newest && other.parent() == newest.parent());
-        let snapshot = newest
-            .parent()
-            .filter(|_| has_neighbours)
-            .map_or(newest.clone(), |folder| Path::new(".").join(folder));
+        let all = &self.deployment.snapshots;
+        let newest = all.iter().max_by_key(|path| path.metadata().and_then(|file| file.modified()).ok())?;
+        let has_neighbours = all.iter().any(|other| other != newest && other.parent() == newest.parent());
+        let folder = newest.parent().filter(|_| has_neighbours);
+        let snapshot = folder.map_or(newest.clone(), |folder| Path::new(".").join(folder));
         self.bench.console.line("restoring the snapshot in a sandbox");
         Some(self.rehearse("restore", &["--restore"], &snapshot, [RESTORE_JSON, RESTORE_HTML]))
     }
@@ -83,13 +77,9 @@ impl Rehearsals<'_> {
             ("--from=", Path::new(self.server)),
             ("--out=", &out),
         ];
-        arguments.extend(
-            paths
-                .into_iter()
-                .chain(logs)
-                .chain(seal)
-                .map(|(flag, path)| OsString::from_iter([flag.as_ref(), path.as_os_str()])),
-        );
+        for (flag, path) in paths.into_iter().chain(logs).chain(seal) {
+            arguments.push(OsString::from_iter([flag.as_ref(), path.as_os_str()]));
+        }
         arguments.extend(self.options.unwrap.as_ref().map(|command| format!("--unwrap={command}").into()));
         arguments.extend(self.options.allow_unpinned.then(|| "--allow-unpinned".into()));
         let last_line = self.run(&arguments, &self.folder.join("runs").join(format!("{name}.log")))?;

@@ -8,7 +8,7 @@ use crate::words::capitalised;
 use vaultquake_intake::{Code, Event, Harm};
 
 pub enum Rollout {
-    /// Also if the servers' files are the same.
+    /// A rollout is also harmless if the servers' files are the same.
     Harmless,
     Harmful(Box<Risk>),
     Undecided(String),

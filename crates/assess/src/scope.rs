@@ -34,8 +34,7 @@ pub fn not_tested(variant: &Variant, not_run: &[NotRun], server: &Server, has_re
         parts.extend(missed.iter().map(|drill| describe(drill.event).subject.to_owned()));
     }
     let has_route = variant.plan.has_entrance || facts.route.known() == Some(&Route::Direct);
-    let has_alerts =
-        variant.events().any(|event| variant.readings(event).iter().any(|run| run.paged.is_some()));
+    let has_alerts = variant.all_readings().any(|run| run.paged.is_some());
     let of_zone = match deployment.facts.nodes_in_largest_zone() {
         Some(1) => Event::LeaderLost,
         _ => Event::ZoneLost,
@@ -46,11 +45,9 @@ pub fn not_tested(variant: &Variant, not_run: &[NotRun], server: &Server, has_re
         (has_alerts, "your alerts"),
         (has_restored, "a restore from your backup"),
         (has_zone || missed.iter().any(|drill| drill.event == Event::ZoneLost), "the loss of a zone"),
-        (
-            false,
-            if variant.takeover.get().is_some() { "production's load" } else { "production's load and data" },
-        ),
     ];
     parts.extend(others.into_iter().filter(|(was_tested, _)| !was_tested).map(|(_, part)| part.to_owned()));
+    let data = if variant.takeover.get().is_some() { "" } else { " and data" };
+    parts.push(format!("production's load{data}"));
     format!("The assessment does not cover {}.", listed(parts, "or"))
 }

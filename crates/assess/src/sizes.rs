@@ -22,7 +22,7 @@ const LEASES_PER_MIB: u64 = 25;
 #[derive(Clone, Copy, Debug)]
 pub struct Trial {
     pub fill: Fill,
-    /// Of the cluster's size.
+    /// The share of the cluster's size.
     pub share: f64,
     pub kills: u64,
     pub filling_s: u64,

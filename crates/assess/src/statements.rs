@@ -68,11 +68,8 @@ impl Statements {
         traffic: Option<&Rates>,
     ) {
         let before = self.counts();
-        let (restore, page) = restored
-            .as_ref()
-            .and_then(|result| result.as_ref().ok())
-            .map(|(report, page)| (report, page.clone()))
-            .unzip();
+        let (restore, page) =
+            restored.iter().flatten().map(|(report, page)| (report, page.clone())).next().unzip();
         let restores = self.judge_restore(deployment, restored);
         let loses = self.judge_loss(deployment, restore, traffic);
         let (at_best, text) = match &deployment.facts.backup {

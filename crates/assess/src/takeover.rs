@@ -32,11 +32,10 @@ pub fn estimate(runs: Vec<TakeoverRun>, empty: &[DrillResult]) -> Takeover {
     let when_empty =
         empty.iter().flat_map(|reading| &reading.takeovers).filter_map(|times| Some(times.served_ms? / 1e3));
     Takeover {
-        elected_s: Spread::from_samples(&Vec::from_iter(runs.iter().map(|run| run.elected_s.typical)))
-            .typical,
+        elected_s: Spread::median(runs.iter().map(|run| run.elected_s.typical)),
         serves_s,
         loaded_s: at_size(|run| run.loaded_s).max(serves_s),
-        added_s: (serves_s - Spread::from_samples(&Vec::from_iter(when_empty)).typical).max(0.0),
+        added_s: (serves_s - Spread::median(when_empty)).max(0.0),
         is_extrapolated: runs.len() > 1,
         runs,
     }
@@ -49,11 +48,8 @@ fn extrapolate(points: &[(f64, f64)]) -> f64 {
     };
     let (mean_share, mean_time) = (mean(&|share, _| share), mean(&|_, time| time));
     let variance = mean(&|share, _| (share - mean_share).powi(2));
-    let slope = if variance > 0.0 {
-        mean(&|share, time| (share - mean_share) * (time - mean_time)) / variance
-    } else {
-        0.0
-    };
+    let covariance = mean(&|share, time| (share - mean_share) * (time - mean_time));
+    let slope = if variance > 0.0 { covariance / variance } else { 0.0 };
     mean_time + slope.max(0.0) * (1.0 - mean_share)
 }
 

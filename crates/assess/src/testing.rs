@@ -96,7 +96,7 @@ pub fn outage(seconds: f64) -> DrillResult {
     DrillResult { run: "runs/a".into(), direct: disruption, entrance: disruption, ..DrillResult::default() }
 }
 
-/// That of a sound cluster, just collected, with one replacement in its text.
+/// The record of a sound cluster, just collected, with one replacement in its text.
 pub fn record(old: &str, new: &str) -> Record {
     let text = Record::EXAMPLE.replacen(old, new, 1);
     Record {

@@ -90,10 +90,11 @@ impl Evidence<'_> {
     fn known(&self) -> Vec<String> {
         let facts = self.facts();
         let data = facts.storage.known().map(|storage| {
-            format!(
-                "the data is {}",
-                if facts.keeps_data_on_nodes() { "on the nodes".to_owned() } else { format!("in {storage}") }
-            )
+            if facts.keeps_data_on_nodes() {
+                "the data is on the nodes".to_owned()
+            } else {
+                format!("the data is in {storage}")
+            }
         });
         let key = facts.seal.known().map(|seal| {
             if seal == SHAMIR {
@@ -121,15 +122,7 @@ impl Evidence<'_> {
     }
 
     fn finding(&self, code: Code) -> Option<&str> {
-        Some(
-            &self
-                .variant
-                .deployment
-                .findings
-                .iter()
-                .find(|finding| finding.code == code && finding.guesses.is_empty())?
-                .what,
-        )
+        Some(&self.variant.deployment.findings_of(code).find(|finding| finding.guesses.is_empty())?.what)
     }
 
     /// The sentence of the first safeguard that is known to be missing.
@@ -222,7 +215,7 @@ impl Evidence<'_> {
         if runs.is_empty() || runs.iter().any(|run| run.lasting_share() > 0.0 || run.lost_writes > 0) {
             return undecided(format!("{left}. No drill has shown that they take over."));
         }
-        let outage_s = Spread::from_samples(&Vec::from_iter(runs.iter().map(|run| run.outage_s()))).typical;
+        let outage_s = Spread::median(runs.iter().map(|run| run.outage_s()));
         let text = format!("{left}, with all data. They served after {}.", duration(outage_s));
         Loss { way_back_s: Some(outage_s), ..Loss::new(Lost::Zone, Standing::OnTrack, text) }
     }
@@ -278,7 +271,7 @@ mod tests {
 
     const FRESH: Option<Restore> = Some(Restore::Passed { took_s: 9.0, age_ms: 0.0 });
 
-    /// That of a deployment with all safeguards, after one replacement in its sheet.
+    /// The headline of a deployment with all safeguards, after one replacement in its sheet.
     fn headline(old: &str, new: &str, restore: Option<Restore>) -> String {
         let stated = Safeguard::ALL.map(|guard| format!("  {}: true\n", guard.describe().key)).concat();
         let sheet = format!("{}safeguards:\n{stated}", SOUND[2].1).replace(old, new);

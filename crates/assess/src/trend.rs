@@ -71,7 +71,8 @@ pub struct Point {
     pub since: Option<Since>,
 }
 
-/// Those below `out`, the oldest first. One of a proposed change says nothing about the deployment, and is left out.
+/// The assessments below `out`, the oldest first.
+/// One of a proposed change says nothing about the deployment, and is left out.
 pub fn find(out: &Path, skipped: &dyn Fn(&str)) -> Vec<Saved> {
     let read = |entry: std::fs::DirEntry| {
         let file = Some(entry.path().join(RESULT)).filter(|file| file.is_file())?;

@@ -20,7 +20,7 @@ pub struct Variant {
     /// Where its drills are written.
     pub folder: PathBuf,
     results: Mutex<BTreeMap<Event, Results>>,
-    /// As its runs have reported them.
+    /// The differences as its runs have reported them.
     pub differences: Mutex<BTreeSet<FileDifference>>,
     pub failures: Mutex<Vec<FailedSetup>>,
     /// Set once it was measured at the size of the running cluster.
@@ -32,11 +32,11 @@ pub struct Variant {
 pub struct FailedSetup {
     pub failure: FileFailure,
     pub first_host: u8,
-    /// Below the folder of the assessment.
+    /// The folder of the run, below that of the assessment.
     pub run: PathBuf,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Results {
     readings: Vec<DrillResult>,
     /// It stands in while there is no reading, but is never compared.
@@ -97,21 +97,21 @@ impl Variant {
 
     /// `None` once a run on a calm machine has given a reading.
     pub fn upper_bound(&self, event: Event) -> Option<DrillResult> {
-        self.results
-            .lock()
-            .unwrap()
-            .get(&event)
-            .filter(|results| results.readings.is_empty())?
-            .upper_bound
-            .clone()
+        let Results { readings, upper_bound, .. } = self.results(event);
+        upper_bound.filter(|_| readings.is_empty())
     }
 
     pub fn readings(&self, event: Event) -> Vec<DrillResult> {
-        self.upper_bound(event).map_or_else(|| self.exact_readings(event), |bound| vec![bound])
+        self.upper_bound(event).map_or_else(|| self.results(event).readings, |bound| vec![bound])
     }
 
-    fn exact_readings(&self, event: Event) -> Vec<DrillResult> {
-        self.results.lock().unwrap().get(&event).map(|results| results.readings.clone()).unwrap_or_default()
+    fn results(&self, event: Event) -> Results {
+        self.results.lock().unwrap().get(&event).cloned().unwrap_or_default()
+    }
+
+    /// The readings of all planned drills.
+    pub fn all_readings(&self) -> impl Iterator<Item = DrillResult> {
+        self.events().flat_map(|event| self.readings(event))
     }
 
     /// Whether the drill was due, and gave no reading.
@@ -126,7 +126,7 @@ impl Variant {
             self.deployment.rules.iter().flat_map(|rules| &rules.alerts).any(|alert| alert.value.0 == name)
         };
         for event in self.events() {
-            for mut reading in with_more_alerts.exact_readings(event) {
+            for mut reading in with_more_alerts.results(event).readings {
                 reading.paged.take_if(|paged| matches!(paged, Paged::Alert { name, .. } if !has_alert(name)));
                 self.record(event, Ok(reading));
             }
@@ -135,10 +135,8 @@ impl Variant {
 
     /// The runs that show a metric, and its value in each.
     pub fn values(&self, event: Event, metric: &Metric) -> (Vec<PathBuf>, Vec<f64>) {
-        self.exact_readings(event)
-            .into_iter()
-            .filter_map(|run| Some((run.run.clone(), run.value(metric)?)))
-            .unzip()
+        let runs = self.results(event).readings.into_iter();
+        runs.filter_map(|run| Some((run.run.clone(), run.value(metric)?))).unzip()
     }
 
     /// A setup can fail by chance, so a file counts once it has failed twice.
@@ -150,17 +148,13 @@ impl Variant {
 
     /// Whether the files are known not to work while the first node of this drill leads.
     pub fn cannot_set_up(&self, event: Event) -> bool {
-        let first_host = self
-            .plan
-            .drill(event)
-            .filter(|_| !describe(event).is_without_files)
-            .map(|drill| drill.first_host);
-        self.confirmed_failures().iter().any(|failed| Some(failed.first_host) == first_host)
+        let Some(drill) = self.plan.drill(event) else { return false };
+        !describe(event).is_without_files
+            && self.confirmed_failures().iter().any(|failed| failed.first_host == drill.first_host)
     }
 
     pub fn why_not_run(&self, event: Event) -> String {
-        let error = self.results.lock().unwrap().get(&event).and_then(|results| results.last_error.clone());
-        error.unwrap_or_else(|| "it was not started".to_owned())
+        self.results(event).last_error.unwrap_or_else(|| "it was not started".to_owned())
     }
 
     /// The drills that were not planned, and those that gave no reading.

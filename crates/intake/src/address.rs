@@ -2,7 +2,7 @@
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Address {
-    /// In lower case.
+    /// The host name in lower case.
     pub host: String,
     pub port: Option<u16>,
 }

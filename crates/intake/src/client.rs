@@ -4,6 +4,7 @@ use crate::address::Address;
 use crate::{Client, ClientFiles, Placed, Source};
 use std::path::Path;
 use std::time::Duration;
+use vaultquake_input::client_path::is_in;
 use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::error::Result;
 use vaultquake_model::{ClientKind, Span, bail};
@@ -71,7 +72,7 @@ fn read(source: &Source, options: &Options) -> Result<Client> {
 
 /// The telling words in the name of the file, or else the whole name of its folder.
 fn id_from(file: &Path) -> Option<String> {
-    let is_telling = |word: &String| !COMMON_WORDS.split_whitespace().any(|common| common == word);
+    let is_telling = |word: &String| !is_in(COMMON_WORDS, word);
     let mut names = file.iter().rev().map(|name| {
         let name = name.to_string_lossy().to_lowercase();
         let words = name.split(|letter: char| !letter.is_ascii_alphanumeric());

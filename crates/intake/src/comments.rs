@@ -27,7 +27,8 @@ fn without_comments(text: &str) -> String {
 }
 
 impl Source {
-    /// Without comments and descriptions. It is empty for a file of prose, and unless the text has one of `words` in any case.
+    /// The text without comments and descriptions. It is empty for a file of prose,
+    /// and unless the text has one of `words` in any case.
     pub(crate) fn code_if_it_has(&self, words: &[&str]) -> String {
         let name = self.file.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
         let is_prose = name.ends_with(".txt") && !name.contains("cron")

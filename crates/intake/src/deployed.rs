@@ -1,6 +1,7 @@
 //! What a reader has found by following the references of whatever deploys a cluster.
 
-use crate::server::ServerText;
+use crate::lists::push_new;
+use crate::server::{Node, ServerText};
 use crate::{Facts, FileRole, Finding, Operations, Place, ServerHost, Source, TakenFile, UnreadFile};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -67,16 +68,47 @@ impl Deployed {
 
     /// The files that it accounts for.
     pub fn paths(&self) -> impl Iterator<Item = &PathBuf> {
-        let texts = self.configurations.iter().flatten().map(|text| &text.source).chain(&self.installed);
         let listed =
             self.files.iter().map(|file| &file.path).chain(self.unread.iter().map(|file| &file.path));
-        texts.map(|source| &source.file).chain(listed).chain(&self.understood)
+        self.sources().map(|source| &source.file).chain(listed).chain(&self.understood)
     }
 
     pub fn take(&mut self, path: &Path, taken_for: FileRole) {
-        let file = TakenFile { path: path.to_owned(), taken_for };
-        if !self.files.contains(&file) {
-            self.files.push(file);
+        push_new(&mut self.files, TakenFile::new(path, taken_for));
+    }
+
+    /// Takes a file, unless it has been taken for anything.
+    pub fn take_if_new(&mut self, path: &Path, taken_for: FileRole) {
+        if self.files.iter().all(|file| file.path != path) {
+            self.take(path, taken_for);
+        }
+    }
+
+    pub fn leave(&mut self, path: &Path, why: impl Into<String>) {
+        self.unread.push(UnreadFile { path: path.to_owned(), why: why.into() });
+    }
+
+    /// The texts of all configurations.
+    pub fn texts(&self) -> impl Iterator<Item = &ServerText> {
+        self.configurations.iter().flatten()
+    }
+
+    /// The configurations, and then the other installed texts.
+    pub fn sources(&self) -> impl Iterator<Item = &Source> {
+        self.texts().map(|text| &text.source).chain(&self.installed)
+    }
+
+    pub fn first_node(&self) -> Option<Node> {
+        Node::usable(self.configurations.first()?)
+    }
+
+    /// Adds the texts of a node, unless another node has the same.
+    pub fn add_configuration(&mut self, texts: &[ServerText]) {
+        let is_same = |known: &Vec<ServerText>| {
+            known.iter().map(|text| &text.source.text).eq(texts.iter().map(|text| &text.source.text))
+        };
+        if !texts.is_empty() && !self.configurations.iter().any(is_same) {
+            self.configurations.push(texts.to_vec());
         }
     }
 }

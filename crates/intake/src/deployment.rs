@@ -1,7 +1,8 @@
 //! One deployment, as its files describe it.
 
+use crate::lists::push_new;
 use crate::{
-    AuditDevice, BalancerProgram, Event, Facts, FileRole, Finding, OperationNotes, Place, Placed, Role,
+    AuditDevice, BalancerProgram, Code, Event, Facts, FileRole, Finding, OperationNotes, Place, Placed, Role,
     Source,
 };
 use schemars::JsonSchema;
@@ -31,13 +32,13 @@ pub struct Deployment {
     pub assumptions: Vec<String>,
     pub facts: Facts,
     pub findings: Vec<Finding>,
-    pub server: Server,
+    pub server: ServerSetup,
     pub balancer: Option<Balancer>,
     pub clients: Vec<Client>,
     pub rules: Option<Rules>,
     pub operations: Operations,
     pub audit_logs: Vec<PathBuf>,
-    /// In no particular order.
+    /// The snapshots have no particular order.
     pub snapshots: Vec<PathBuf>,
     pub keys: Option<PathBuf>,
     pub promises: Promises,
@@ -54,20 +55,22 @@ impl Deployment {
         })
     }
 
+    /// Whether a supervisor starts a client again that has exited.
+    pub fn restarts_clients(&self) -> bool {
+        self.operations.restarts_clients.as_ref().is_some_and(|restarts| restarts.value)
+    }
+
+    pub fn findings_of(&self, code: Code) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |finding| finding.code == code)
+    }
+
     pub(crate) fn run_rules(&mut self) {
-        vaultquake_rules::check(
-            &mut self.facts,
-            &self.operations.details,
-            self.running.as_ref(),
-            &mut self.findings,
-        );
+        let Self { facts, operations, running, findings, .. } = self;
+        vaultquake_rules::check(facts, &operations.details, running.as_ref(), findings);
     }
 
     pub(crate) fn take(&mut self, path: &Path, taken_for: FileRole) {
-        let file = TakenFile { path: path.to_owned(), taken_for };
-        if !self.files.contains(&file) {
-            self.files.push(file);
-        }
+        push_new(&mut self.files, TakenFile::new(path, taken_for));
     }
 
     pub(crate) fn leave(&mut self, path: &Path, why: &str) {
@@ -94,6 +97,12 @@ pub struct TakenFile {
     /// Such as `server configuration` or `backup schedule`.
     #[schemars(with = "String")]
     pub taken_for: FileRole,
+}
+
+impl TakenFile {
+    pub(crate) fn new(path: &Path, taken_for: FileRole) -> Self {
+        Self { path: path.to_owned(), taken_for }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
@@ -132,7 +141,7 @@ pub struct TwinSources {
 }
 
 #[derive(Clone)]
-pub struct Server {
+pub struct ServerSetup {
     /// The files of each node that has its own, in the order in which it reads them.
     pub configurations: Vec<Vec<Source>>,
     /// What the drills give the nodes. Those without an entry get a copy of the first.
@@ -178,12 +187,19 @@ pub struct Client {
     pub exits_after: Option<Placed<Span>>,
 }
 
+impl Client {
+    /// The client as the subject of a sentence.
+    pub fn name(&self) -> String {
+        format!("The {} `{}`", if self.is_proxy { "Proxy" } else { "Agent" }, self.id)
+    }
+}
+
 /// What the other files show about a client.
 #[derive(Clone, Default)]
 pub struct ClientFiles {
-    /// By their `source`.
+    /// The templates by their `source`.
     pub templates: BTreeMap<String, Source>,
-    /// All those of its role, or none.
+    /// All policies of its role, or none.
     pub policies: Vec<Source>,
     pub mounts: BTreeMap<String, String>,
     pub pki_roles: BTreeMap<String, BTreeMap<String, String>>,
@@ -202,7 +218,7 @@ pub struct Rules {
     pub labels: BTreeMap<String, String>,
     /// Each alert of the drills with its `for`.
     pub alerts: Vec<Placed<(String, Span)>>,
-    /// The names of those that page nobody for an outage.
+    /// The names of the alerts that page nobody for an outage.
     pub left_out: Vec<String>,
     pub scrape: Option<Scrape>,
     /// How the rules and the jobs of the drills differ from the given ones.
@@ -212,7 +228,7 @@ pub struct Rules {
 /// The jobs with which Prometheus scrapes the cluster.
 #[derive(Clone)]
 pub struct Scrape {
-    /// That of the first.
+    /// The place of the first job.
     pub place: Place,
     /// A file for `alerts.scrape`, without secrets.
     pub for_drills: String,
@@ -241,7 +257,7 @@ pub struct Promises {
     pub slo_percent: Option<f64>,
     /// The file of Sloth or OpenSLO from which it comes, if any.
     pub slo_file: Option<PathBuf>,
-    /// By the name of a percentile.
+    /// The limits by the name of a percentile.
     pub read_latency: BTreeMap<String, Span>,
     /// The longest outage that one event may cause.
     pub failover: Option<Span>,

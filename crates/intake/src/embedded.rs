@@ -28,16 +28,8 @@ pub fn embedded(source: &Source) -> Vec<Source> {
         let indent = indent.unwrap_or(0);
         let text = body.iter().flat_map(|line| [line.get(indent..).unwrap_or_default(), "\n"]).collect();
         let (first_line, indent) = (source.first_line + next, source.indent + indent);
-        found.push(Source {
-            file: source.file.clone(),
-            first_line,
-            indent,
-            text,
-            is_editable: source.is_editable,
-            is_quoted: false,
-            origins: Vec::new(),
-            has_crlf: false,
-        });
+        let (file, is_editable) = (source.file.clone(), source.is_editable);
+        found.push(Source { file, first_line, indent, text, is_editable, ..Source::default() });
         next += length;
     }
     found

@@ -2,103 +2,72 @@
 
 use serde::{Serialize, Serializer};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FileRole {
-    ServerConfiguration,
-    ServerEnvironment,
-    ServerUnit,
-    BootScript,
-    AnsiblePlay,
-    AnsibleInventory,
-    Terraform,
-    ComposeFile,
-    Dockerfile,
-    Entrypoint,
-    ContainerVariables,
-    NomadJob,
-    KubernetesObjects,
-    Kustomization,
-    ConfigMapContent,
-    HelmChart,
-    HelmValues,
-    HelmScript,
-    LoadBalancer,
-    Agent,
-    Proxy,
-    AgentTemplate,
-    ClientPolicy,
-    ClientUnit,
-    BackupJob,
-    UnscheduledBackupJob,
-    BackupSchedule,
-    DisabledBackupSchedule,
-    TimedUnit,
-    UnsealScript,
-    UnsealJob,
-    AuditDevices,
-    LogRotation,
-    Roles,
-    Autopilot,
-    PostgresConfiguration,
-    ScrapeConfiguration,
-    AlertRules,
-    Snapshot,
-    AuditLog,
-    Keys,
-    Promises,
-    Reviewed,
+/// Declares each role together with its name.
+macro_rules! roles {
+    ($($role:ident = $name:literal,)+) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum FileRole {
+            $($role,)+
+        }
+
+        impl FileRole {
+            /// The name that pages and JSON results show.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$role => $name,)+
+                }
+            }
+        }
+    };
+}
+
+roles! {
+    ServerConfiguration = "server configuration",
+    ServerEnvironment = "server environment",
+    ServerUnit = "unit of the server",
+    BootScript = "boot script",
+    AnsiblePlay = "Ansible play",
+    AnsibleInventory = "Ansible inventory",
+    Terraform = "Terraform",
+    ComposeFile = "Compose file",
+    Dockerfile = "Dockerfile",
+    Entrypoint = "entrypoint",
+    ContainerVariables = "variables of a container",
+    NomadJob = "Nomad job",
+    KubernetesObjects = "Kubernetes objects",
+    Kustomization = "kustomization",
+    ConfigMapContent = "content of a ConfigMap",
+    HelmChart = "Helm chart",
+    HelmValues = "Helm values",
+    HelmScript = "script that installs the chart",
+    LoadBalancer = "load balancer",
+    Agent = "Agent",
+    Proxy = "Proxy",
+    AgentTemplate = "template of an Agent",
+    ClientPolicy = "policy of a client",
+    ClientUnit = "unit of a client",
+    BackupJob = "backup job",
+    UnscheduledBackupJob = "backup job without a schedule",
+    BackupSchedule = "backup schedule",
+    DisabledBackupSchedule = "backup schedule that is turned off",
+    TimedUnit = "unit that a timer starts",
+    UnsealScript = "script that unseals",
+    UnsealJob = "job that unseals",
+    AuditDevices = "audit devices",
+    LogRotation = "log rotation",
+    Roles = "roles",
+    Autopilot = "autopilot",
+    PostgresConfiguration = "PostgreSQL configuration",
+    ScrapeConfiguration = "scrape configuration",
+    AlertRules = "alert rules",
+    Snapshot = "snapshot",
+    AuditLog = "audit log",
+    Keys = "unseal or recovery keys",
+    Promises = "promises",
+    Reviewed = "reviewed by you",
 }
 
 impl FileRole {
-    /// As pages and JSON results show it.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::ServerConfiguration => "server configuration",
-            Self::ServerEnvironment => "server environment",
-            Self::ServerUnit => "unit of the server",
-            Self::BootScript => "boot script",
-            Self::AnsiblePlay => "Ansible play",
-            Self::AnsibleInventory => "Ansible inventory",
-            Self::Terraform => "Terraform",
-            Self::ComposeFile => "Compose file",
-            Self::Dockerfile => "Dockerfile",
-            Self::Entrypoint => "entrypoint",
-            Self::ContainerVariables => "variables of a container",
-            Self::NomadJob => "Nomad job",
-            Self::KubernetesObjects => "Kubernetes objects",
-            Self::Kustomization => "kustomization",
-            Self::ConfigMapContent => "content of a ConfigMap",
-            Self::HelmChart => "Helm chart",
-            Self::HelmValues => "Helm values",
-            Self::HelmScript => "script that installs the chart",
-            Self::LoadBalancer => "load balancer",
-            Self::Agent => "Agent",
-            Self::Proxy => "Proxy",
-            Self::AgentTemplate => "template of an Agent",
-            Self::ClientPolicy => "policy of a client",
-            Self::ClientUnit => "unit of a client",
-            Self::BackupJob => "backup job",
-            Self::UnscheduledBackupJob => "backup job without a schedule",
-            Self::BackupSchedule => "backup schedule",
-            Self::DisabledBackupSchedule => "backup schedule that is turned off",
-            Self::TimedUnit => "unit that a timer starts",
-            Self::UnsealScript => "script that unseals",
-            Self::UnsealJob => "job that unseals",
-            Self::AuditDevices => "audit devices",
-            Self::LogRotation => "log rotation",
-            Self::Roles => "roles",
-            Self::Autopilot => "autopilot",
-            Self::PostgresConfiguration => "PostgreSQL configuration",
-            Self::ScrapeConfiguration => "scrape configuration",
-            Self::AlertRules => "alert rules",
-            Self::Snapshot => "snapshot",
-            Self::AuditLog => "audit log",
-            Self::Keys => "unseal or recovery keys",
-            Self::Promises => "promises",
-            Self::Reviewed => "reviewed by you",
-        }
-    }
-
     pub fn is_of_backup(self) -> bool {
         matches!(
             self,

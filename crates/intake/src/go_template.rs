@@ -172,7 +172,7 @@ impl<'n> Scope<'n> {
         for key in path.split('.') {
             let Some(child) = node.get(key) else {
                 let has_default = self.chart.is_some_and(|chart| chart.sections.contains(&section));
-                return (node.as_text().is_none() && !has_default).then(|| self.null());
+                return (node.as_text().is_none() && !has_default).then(|| Node::null(&self.root.place));
             };
             node = child;
         }
@@ -199,7 +199,7 @@ impl<'n> Scope<'n> {
                     let key = key.as_text()?;
                     node.get(key).or_else(|| node.items().get(key.parse::<usize>().ok()?)).cloned()
                 };
-                keys.iter().try_fold(whole.clone(), step).unwrap_or_else(|| self.null())
+                keys.iter().try_fold(whole.clone(), step).unwrap_or_else(|| Node::null(&self.root.place))
             }
             _ => return None,
         })
@@ -207,10 +207,6 @@ impl<'n> Scope<'n> {
 
     fn text(&self, value: impl ToString) -> Node {
         Node::from_text(value.to_string(), &self.root.place)
-    }
-
-    fn null(&self) -> Node {
-        Node { place: self.root.place.clone(), value: Value::Null }
     }
 }
 

@@ -1,6 +1,6 @@
 //! What the path of a file says: how near it is to another, and which environment it is of.
 
-use crate::tree::normalised;
+use crate::tree::{normalised, shared_depth};
 use std::path::{Path, PathBuf};
 use vaultquake_input::client_path::is_in;
 
@@ -35,9 +35,7 @@ impl Root {
         let mut folders =
             files.iter().map(|file| normalised(file).parent().unwrap_or(Path::new("")).to_owned());
         let first = folders.next().unwrap_or_default();
-        Self(folders.fold(first, |root, folder| {
-            root.iter().zip(&folder).take_while(|(a, b)| a == b).map(|pair| pair.0).collect()
-        }))
+        Self(folders.fold(first, |root, folder| root.iter().take(shared_depth(&root, &folder)).collect()))
     }
 
     /// The innermost folder that is not named after a tool.
@@ -92,7 +90,7 @@ pub fn environment_in(name: &str) -> Option<&'static str> {
     let name = name.to_lowercase().replace("pre-prod", "preprod").replace("non-prod", "nonprod");
     words(&name).into_iter().find_map(|word| {
         let word = word.trim_end_matches(|c: char| c.is_ascii_digit());
-        ENVIRONMENTS.iter().find(|names| names.split(' ').any(|name| name == word))?.split(' ').next()
+        ENVIRONMENTS.iter().find(|names| is_in(names, word))?.split(' ').next()
     })
 }
 

@@ -21,7 +21,7 @@ pub struct OperationNotes {
     pub(crate) backups: Vec<BackupJob>,
     /// Whether a scheduled job creates a token or a secret id.
     pub(crate) replaces_credentials: bool,
-    /// Those of a node pool of Kubernetes that is named after the server.
+    /// The zones of a node pool of Kubernetes that is named after the server.
     pub(crate) pool_zones: Fact<u8>,
     /// The name of the file with which a unit starts a client that it does not restart after a clean exit.
     pub(crate) lasting_clients: Vec<Placed<String>>,
@@ -83,9 +83,9 @@ pub(crate) enum Parent {
 /// What scripts and Terraform create through the API.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Access {
-    /// The type of each by its path. That of an auth method begins with `auth/`.
+    /// The type of each mount by its path. That of an auth method begins with `auth/`.
     pub mounts: BTreeMap<String, String>,
-    /// The rules of each by its name, if a file has them.
+    /// The rules of each policy by its name, if a file has them.
     pub policies: BTreeMap<String, Option<Placed<String>>>,
     /// The keys of each role and secret by its path, with the values that are known and public.
     pub objects: BTreeMap<String, BTreeMap<String, Option<String>>>,
@@ -113,7 +113,7 @@ pub(crate) fn fingerprint(source: &Source) -> u64 {
 pub(crate) struct RecoveryNotes {
     pub buckets: Vec<Bucket>,
     pub keys: Vec<KmsKey>,
-    /// Those of a cloud, each with whether it fires when no backup is made.
+    /// The alarms of a cloud, each with whether it fires when no backup is made.
     pub alarms: Vec<Placed<bool>>,
     pub initialisations: Vec<Placed<Initialisation>>,
 }

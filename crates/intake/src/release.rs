@@ -23,11 +23,31 @@ const MARKERS: [(&str, Product, bool); 12] = [
 pub const VARIABLES: [&str; 5] =
     ["API_ADDR", "CLUSTER_ADDR", "RAFT_PATH", "PG_CONNECTION_URL", "DISABLE_MLOCK"];
 
-#[derive(Clone, Debug, Default, PartialEq)]
+/// The variables of Ansible and Terraform that usually hold the version, the most telling first.
+pub const VERSION_VARIABLES: [(&str, Product); 3] = [
+    ("openbao_version", Product::OpenBao),
+    ("bao_version", Product::OpenBao),
+    ("vault_version", Product::Vault),
+];
+
+#[derive(Clone, Debug, PartialEq)]
 pub struct Release {
-    pub product: Option<Product>,
+    pub product: Product,
     pub version: Option<String>,
     pub is_enterprise: bool,
+}
+
+impl Release {
+    /// The release of a package or an image. `tag` is the text that may have its version.
+    pub fn of_package(product: Product, name: &str, tag: &str) -> Self {
+        let release = of_text(product, tag).unwrap_or(Self { product, version: None, is_enterprise: false });
+        Self { is_enterprise: release.is_enterprise || name.contains("enterprise"), ..release }
+    }
+
+    /// The version with its edition, such as `1.21.4+ent`.
+    pub fn full_version(&self) -> Option<String> {
+        Some(self.version.clone()? + if self.is_enterprise { "+ent" } else { "" })
+    }
 }
 
 /// What a file says of the server's process.
@@ -48,8 +68,7 @@ pub fn of_image(image: &str) -> Option<Release> {
         "openbao" | "openbao-ubi" => Product::OpenBao,
         _ => return None,
     };
-    let release = of_text(product, tag).unwrap_or(Release { product: Some(product), ..Release::default() });
-    Some(Release { is_enterprise: release.is_enterprise || name.ends_with("enterprise"), ..release })
+    Some(Release::of_package(product, name, tag))
 }
 
 /// The first version in a text.
@@ -58,7 +77,7 @@ pub fn of_text(product: Product, text: &str) -> Option<Release> {
         text.split(|c: char| !c.is_ascii_digit() && c != '.').map(|number| number.trim_matches('.'));
     let version = numbers.find(|number| Version::parse(number).is_some())?;
     let is_enterprise = text.contains(&format!("{version}+ent")) || text.contains(&format!("{version}-ent"));
-    Some(Release { product: Some(product), version: Some(version.to_owned()), is_enterprise })
+    Some(Release { product, version: Some(version.to_owned()), is_enterprise })
 }
 
 pub fn mentions(text: &str) -> Mentions {

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::json;
 use serde_saphyr::Spanned;
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     FileDifference, RuleExtras, Selector, Span, bail, prometheus_duration, scaled_expression,
@@ -67,9 +68,7 @@ pub(crate) fn is_rule_file(source: &Source) -> bool {
         return false;
     }
     match parse(source) {
-        Ok(rules) => rules.iter().any(|rule| {
-            names_the_server(&rule.value.expr) || rule.value.alert.as_deref().is_some_and(names_the_server)
-        }),
+        Ok(rules) => rules.iter().any(|rule| is_named(&rule.value)),
         // Reading it then tells what is wrong.
         Err(_) => {
             has_key("alert")
@@ -77,6 +76,10 @@ pub(crate) fn is_rule_file(source: &Source) -> bool {
                 && !source.file.to_string_lossy().ends_with(".md")
         }
     }
+}
+
+fn is_named(rule: &RawRule) -> bool {
+    names_the_server(&rule.expr) || rule.alert.as_deref().is_some_and(names_the_server)
 }
 
 pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
@@ -111,7 +114,7 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
 }
 
 /// Gives a difference the file of the first place, and the lines of all places in that file.
-pub(crate) fn difference_at<'p>(
+pub fn difference_at<'p>(
     places: impl IntoIterator<Item = &'p Place>,
     difference: FileDifference,
 ) -> FileDifference {
@@ -124,8 +127,8 @@ pub(crate) fn difference_at<'p>(
 /// The rules that may page somebody for an outage, and the others. If none may, all are kept.
 fn those_that_page(rules: Vec<Placed<RawRule>>) -> (Vec<Placed<RawRule>>, Vec<Placed<RawRule>>) {
     let has_severity = |rule: &RawRule, among: &str| {
-        let own = rule.labels.as_ref().and_then(|labels| labels.get("severity")?.as_ref());
-        own.is_some_and(|label| among.split(' ').any(|severity| label.eq_ignore_ascii_case(severity)))
+        let label = rule.labels.as_ref().and_then(|labels| labels.get("severity")?.as_ref());
+        label.is_some_and(|label| among.split(' ').any(|severity| label.eq_ignore_ascii_case(severity)))
     };
     let has_urgent = rules.iter().any(|rule| has_severity(&rule.value, URGENT));
     let pages = |rule: &RawRule| {
@@ -180,8 +183,6 @@ fn about_the_cluster(sources: &[Source]) -> Result<Vec<Placed<RawRule>>> {
     for source in sources {
         rules.extend(parse(source)?);
     }
-    let is_named =
-        |rule: &RawRule| names_the_server(&rule.expr) || rule.alert.as_deref().is_some_and(names_the_server);
     let named = || rules.iter().map(|rule| &rule.value).filter(|rule| is_named(rule));
     let jobs: BTreeSet<_> =
         named().flat_map(selectors).filter(is_scraped).filter_map(|selector| job(&selector)).collect();
@@ -262,7 +263,7 @@ fn wanted_labels(selector: &Selector) -> Vec<(String, String)> {
         let (name, operator) = pair[0].split_once('=')?;
         let name = name.trim_matches(|c: char| c == ',' || c.is_whitespace());
         let value = if operator.trim() == "~" { example_of(pair[1])? } else { pair[1].to_owned() };
-        let is_wanted = TARGET_LABELS.split_whitespace().any(|label| label == name) && !value.is_empty();
+        let is_wanted = is_in(TARGET_LABELS, name) && !value.is_empty();
         is_wanted.then(|| (name.to_owned(), value))
     };
     parts.chunks_exact(2).filter_map(label).collect()

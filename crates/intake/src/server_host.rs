@@ -8,7 +8,7 @@ use vaultquake_model::{FileDifference, Supervisor};
 
 /// The variables of the server and of its libraries begin like this.
 const PREFIXES: &str = "VAULT_ BAO_ AWS_ GOOGLE_ GCPCKMS_ AZURE_ CONSUL_ SSL_ PG GOMAXPROCS GOMEMLIMIT GOGC";
-/// Those that end like this hold no secret.
+/// Variables that end like this hold no secret.
 const SETTINGS: &str = "_ADDR _ENDPOINT RAFT_PATH MOUNT_PATH NODE_ID _NAME NAMESPACE SEAL_TYPE SEAL_KEY_ID \
                         _REGION _PROJECT KEY_RING CRYPTO_KEY LOG_LEVEL LOG_FORMAT FREELIST_TYPE _SIZE \
                         _TIMEOUT _RETRIES KEY_LABEL CURRENT_KEY_ID PREVIOUS_KEY_ID PGHOST PGPORT \
@@ -20,16 +20,16 @@ pub struct ServerHost {
     pub names: Vec<String>,
     /// The names of the services that lead to it and to its peers.
     pub shared_names: Vec<String>,
-    /// As its start command leaves them.
+    /// The files as its start command leaves them.
     pub configuration: Vec<Source>,
     pub process: ServerProcess,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ServerProcess {
-    /// That of its unit or container.
+    /// The place of its unit or container.
     pub place: Option<Place>,
-    /// Without secrets. A value may have placeholders.
+    /// The variables without secrets. A value may have placeholders.
     pub environment: BTreeMap<String, String>,
     pub supervisor: Supervisor,
     /// What the drills do not follow.

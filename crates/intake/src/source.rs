@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 /// A whole file, or a part of one, such as the server's configuration in Helm values. It has no `Debug`, because it may
 /// contain secrets.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Source {
     pub file: PathBuf,
     /// The line of the file on which the text begins.
@@ -27,30 +27,12 @@ pub struct Source {
 
 impl Source {
     pub fn whole(file: PathBuf, text: &str) -> Self {
-        Self {
-            file,
-            first_line: 1,
-            indent: 0,
-            text: text.replace("\r\n", "\n"),
-            is_editable: true,
-            has_crlf: false,
-            is_quoted: false,
-            origins: Vec::new(),
-        }
+        Self { file, first_line: 1, text: text.replace("\r\n", "\n"), is_editable: true, ..Self::default() }
     }
 
     /// A text that no file has line for line, and that follows from what stands at this place.
     pub fn implied(place: &Place, text: String) -> Self {
-        Self {
-            file: place.file.clone(),
-            first_line: place.line,
-            indent: 0,
-            text,
-            is_editable: false,
-            has_crlf: false,
-            is_quoted: false,
-            origins: Vec::new(),
-        }
+        Self { file: place.file.clone(), first_line: place.line, text, ..Self::default() }
     }
 
     /// The place of a line of the text, counted from 1.

@@ -82,9 +82,7 @@ impl Options {
 
     fn add_yaml(&mut self, path: &str, node: &Node) {
         let key = path.trim_start_matches('.').to_lowercase();
-        self.0.extend(
-            node.as_text().map(|text| (key, Placed { value: text.to_owned(), place: node.place.clone() })),
-        );
+        self.0.extend(node.as_text().map(|text| (key, node.placed(text.to_owned()))));
         node.items().iter().for_each(|item| self.add_yaml(path, item));
         node.entries().iter().for_each(|(key, child)| self.add_yaml(&format!("{path}.{key}"), child));
     }

@@ -63,3 +63,21 @@ pub fn normalised(path: &Path) -> PathBuf {
     }
     result
 }
+
+/// The absolute path of a file's folder.
+pub fn folder_of(file: &Path) -> PathBuf {
+    normalised(&file.join(".."))
+}
+
+pub fn file_name(path: &Path) -> &str {
+    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
+}
+
+pub fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+    path.extension().is_some_and(|found| extensions.iter().any(|wanted| found == *wanted))
+}
+
+/// The number of leading parts that two paths have in common.
+pub fn shared_depth(one: &Path, other: &Path) -> usize {
+    one.iter().zip(other).take_while(|(one, other)| one == other).count()
+}

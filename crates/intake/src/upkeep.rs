@@ -27,9 +27,9 @@ pub struct Rotation {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct RotationStanza {
     pub patterns: Vec<String>,
-    /// The words of each, after the global ones.
+    /// The words of each option, after the global ones.
     pub options: Vec<Vec<String>>,
-    /// Those of its scripts before and after the rotation.
+    /// The orders of its scripts before and after the rotation.
     pub before: Vec<Order>,
     pub after: Vec<Order>,
     pub doubt: Option<&'static str>,

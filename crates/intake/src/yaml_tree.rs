@@ -1,6 +1,6 @@
 //! YAML of any shape, with the place of every key. Charts, manifests and jobs have no fixed type to read them into.
 
-use crate::{Place, Source};
+use crate::{Place, Placed, Source};
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle};
 use std::collections::HashMap;
 
@@ -13,7 +13,7 @@ const INDEX_MAX: usize = 255;
 
 #[derive(Clone)]
 pub(crate) struct Node {
-    /// That of its key, if it has one.
+    /// The place of its key, if it has one.
     pub place: Place,
     pub value: Value,
 }
@@ -166,6 +166,10 @@ impl Node {
         Self { place: place.clone(), value: Value::Map(Vec::new()) }
     }
 
+    pub fn null(place: &Place) -> Self {
+        Self { place: place.clone(), value: Value::Null }
+    }
+
     pub fn from_text(text: impl Into<String>, place: &Place) -> Self {
         Self { place: place.clone(), value: Value::Text(Source::implied(place, text.into())) }
     }
@@ -194,8 +198,7 @@ impl Node {
             Step::Key(key) => parent.entry(key, &node.place),
             Step::Index(index) => {
                 let items = parent.make_list();
-                let gap = Self { place: node.place.clone(), value: Value::Null };
-                items.resize(items.len().max(index + 1), gap);
+                items.resize(items.len().max(index + 1), Self::null(&node.place));
                 &mut items[*index]
             }
         });
@@ -206,7 +209,7 @@ impl Node {
     pub fn entry(&mut self, key: &str, place: &Place) -> &mut Self {
         let entries = self.make_map();
         let index = entries.iter().rposition(|(name, _)| name == key).unwrap_or_else(|| {
-            entries.push((key.to_owned(), Self { place: place.clone(), value: Value::Null }));
+            entries.push((key.to_owned(), Self::null(place)));
             entries.len() - 1
         });
         &mut entries[index].1
@@ -285,6 +288,20 @@ impl Node {
 
     pub fn list(&self, path: &str) -> &[Self] {
         self.at(path).map_or(&[], Self::items)
+    }
+
+    pub fn entries_at(&self, path: &str) -> &[(String, Self)] {
+        self.at(path).map_or(&[], Self::entries)
+    }
+
+    /// The items of a list. A single scalar counts as a list of one.
+    pub fn one_or_list(&self, path: &str) -> &[Self] {
+        self.at(path).filter(|node| node.as_text().is_some()).map_or(self.list(path), std::slice::from_ref)
+    }
+
+    /// A value that has the place of this node.
+    pub fn placed<T>(&self, value: T) -> Placed<T> {
+        Placed { value, place: self.place.clone() }
     }
 
     pub fn number<T: std::str::FromStr>(&self, path: &str) -> Option<T> {

@@ -23,7 +23,7 @@ const TRIALS_MAX: usize = 100;
 /// Each pair has the old side first.
 pub struct Reach<'r> {
     pub variants: [&'r Variant; 2],
-    /// From which they were read.
+    /// The paths from which the variants were read.
     pub paths: [&'r [PathBuf]; 2],
     pub setting: &'r Setting,
     pub accepted: &'r [AcceptedFinding],
@@ -54,7 +54,7 @@ impl Reach<'_> {
         untested
     }
 
-    /// Those that can change a result, and that only one side has or that concern a changed file as a whole.
+    /// The differences that can change a result, and that only one side has or that concern a changed file as a whole.
     fn uneven_differences(&self, touched: &BTreeSet<Place>) -> Vec<Difference> {
         let [old, new] = self.variants.map(|variant| differences::list(variant, self.accepted));
         let lacks = |list: &[Difference], difference: &Difference| {
@@ -254,7 +254,7 @@ fn paired_files(deployments: [&Deployment; 2]) -> Vec<[Option<&Path>; 2]> {
     pairs
 }
 
-/// Without the data, and without the statements about the deployment.
+/// The files without the data, and without the statements about the deployment.
 fn deployed_files(deployment: &Deployment) -> Vec<&TakenFile> {
     let data =
         Vec::from_iter(deployment.snapshots.iter().chain(&deployment.audit_logs).chain(&deployment.keys));

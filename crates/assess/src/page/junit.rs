@@ -10,47 +10,28 @@ pub fn junit(assessment: &Assessment) -> String {
         Some(change) => (change.standing, &change.headline, &change.undecided),
         None => (assessment.standing, &assessment.headline, &assessment.undecided),
     };
-    let check = |name: String, decides, verdict, text: &str, detail: String| Check {
-        name,
-        decides,
-        verdict,
-        text: text.to_owned(),
-        detail,
+    let mut checks = Vec::new();
+    let mut add = |name: String, decides, verdict, text: &str, details: &[String]| {
+        checks.push(Check { name, decides, verdict, text: text.to_owned(), detail: details.join("\n") });
     };
-    let mut checks = vec![check("verdict".to_owned(), true, standing.into(), headline, undecided.join("\n"))];
+    add("verdict".to_owned(), true, standing.into(), headline, undecided);
     for risk in &assessment.risks {
         let decides = change.map_or(risk.is_grave(), |change| change.new_risks.contains(&risk.id));
         let detail =
             Vec::from_iter(risk.places.iter().map(ToString::to_string).chain(risk.causes.iter().cloned()));
-        checks.push(check(
-            format!("risk {}", risk.id),
-            decides,
-            if risk.question.is_some() { Verdict::Inconclusive } else { Verdict::Fail },
-            &risk.in_words(),
-            detail.join("\n"),
-        ));
+        let verdict = if risk.question.is_some() { Verdict::Inconclusive } else { Verdict::Fail };
+        add(format!("risk {}", risk.id), decides, verdict, &risk.in_words(), &detail);
     }
     for cost in &assessment.forecast.events {
         let is_harmful =
             assessment.risks.iter().any(|risk| risk.is_grave() && risk.events.contains(&cost.event));
         let (verdict, outage) =
             (if is_harmful { Verdict::Fail } else { Verdict::Pass }, cost.measured_s.as_duration());
-        checks.push(check(
-            format!("drill {}", cost.event.name()),
-            false,
-            verdict,
-            &format!("outage: {outage}"),
-            String::new(),
-        ));
+        add(format!("drill {}", cost.event.name()), false, verdict, &format!("outage: {outage}"), &[]);
     }
     for drill in assessment.not_run.iter().filter(|drill| drill.is_needed) {
-        checks.push(check(
-            format!("drill {}", drill.event.name()),
-            change.is_none(),
-            Verdict::Inconclusive,
-            &drill.why,
-            String::new(),
-        ));
+        let name = format!("drill {}", drill.event.name());
+        add(name, change.is_none(), Verdict::Inconclusive, &drill.why, &[]);
     }
     junit_of_checks(&format!("assess {}", assessment.deployment), &checks)
 }

@@ -219,20 +219,20 @@ impl Outline<'_> {
     }
 
     fn promises(&self) -> Vec<String> {
-        let own = &self.variant.deployment.promises;
+        let promises = &self.variant.deployment.promises;
         let limits = [
-            ("failover", own.failover),
-            ("RTO", own.rto),
-            ("RPO", own.rpo),
-            ("time to respond", own.time_to_respond),
+            ("failover", promises.failover),
+            ("RTO", promises.rto),
+            ("RPO", promises.rpo),
+            ("time to respond", promises.time_to_respond),
         ];
-        let slo = match self.options.slo.or(own.slo_percent) {
+        let slo = match self.options.slo.or(promises.slo_percent) {
             Some(percent) => format!("SLO {percent} %"),
             None => format!("no SLO, so the forecast takes {} %", crate::forecast::SLO_DEFAULT),
         };
         let limits = limits.into_iter().filter_map(|(name, limit)| Some(format!("{name} {}", limit?)));
         let rates =
-            own.events_per_month.iter().map(|(event, rate)| format!("{}: {rate} a month", event.name()));
+            promises.events_per_month.iter().map(|(event, rate)| format!("{}: {rate} a month", event.name()));
         [slo].into_iter().chain(limits).chain(rates).collect()
     }
 }

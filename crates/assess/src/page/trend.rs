@@ -39,11 +39,12 @@ pub fn trend(points: &[Point], colour: bool) -> String {
         ]
     };
     let of_deployment = |name: &String| {
-        let own = Vec::from_iter(points.iter().filter(|point| point.deployment == *name));
+        let history = Vec::from_iter(points.iter().filter(|point| point.deployment == *name));
         let columns =
             ["Assessed", "Verdict", "Risks", "New", "Outage a month", "Leases"].map(|title| (title, Short));
-        let latest = own.last().and_then(|point| point.since.as_ref());
-        group![Main.titled(name, Table::new(&columns, own.iter().map(line))), since(latest, Format::Terminal)]
+        let latest = history.last().and_then(|point| point.since.as_ref());
+        let table = Table::new(&columns, history.iter().map(line));
+        group![Main.titled(name, table), since(latest, Format::Terminal)]
     };
     let names = std::collections::BTreeSet::from_iter(points.iter().map(|point| &point.deployment));
     terminal::render(&each(names, of_deployment), colour)

@@ -41,25 +41,18 @@ pub struct Timing {
 
 impl Timing {
     pub fn longest<'d>(deployments: impl IntoIterator<Item = &'d Deployment>) -> Self {
-        deployments.into_iter().fold(Self::default(), |longest, deployment| {
-            let exits_s = deployment
-                .clients
-                .iter()
-                .filter_map(|client| Some(client.exits_after.as_ref()?.value.0.as_secs()));
-            Self {
-                tight_probe_s: longest.tight_probe_s.max(tight_probe_s(deployment).unwrap_or(0)),
-                start_limit_s: longest.start_limit_s.max(start_limit_s(deployment).unwrap_or(0)),
-                election_s: longest.election_s.max(if deployment.facts.node_count() > 1 {
-                    election_s(deployment)
-                } else {
-                    0
-                }),
-                balancer_s: longest.balancer_s.max(switch_s(deployment)),
-                client_patience_s: exits_s
-                    .filter(|s| *s <= CLIENT_PATIENCE_MAX_S)
-                    .fold(longest.client_patience_s, u64::max),
-            }
-        })
+        let all = Vec::from_iter(deployments);
+        let longest =
+            |time_s: fn(&Deployment) -> Option<u64>| all.iter().copied().filter_map(time_s).fold(0, u64::max);
+        let exits = all.iter().flat_map(|side| &side.clients).flat_map(|client| &client.exits_after);
+        let exits_s = exits.map(|exit| exit.value.0.as_secs());
+        Self {
+            tight_probe_s: longest(tight_probe_s),
+            start_limit_s: longest(start_limit_s),
+            election_s: longest(|side| (side.facts.node_count() > 1).then(|| election_s(side))),
+            balancer_s: longest(|side| Some(switch_s(side))),
+            client_patience_s: exits_s.filter(|exit_s| *exit_s <= CLIENT_PATIENCE_MAX_S).fold(0, u64::max),
+        }
     }
 
     /// The load before a fault that costs a Raft cluster its leader. A node that has just started waits three times as long for an
@@ -85,7 +78,7 @@ fn start_limit_s(deployment: &Deployment) -> Option<u64> {
 
 /// The stall after which a liveness probe that is too tight has surely ended the server.
 fn tight_probe_s(deployment: &Deployment) -> Option<u64> {
-    deployment.findings.iter().find(|finding| finding.code == Code::LivenessTooTight)?;
+    deployment.findings_of(Code::LivenessTooTight).next()?;
     let probe = deployment.server.hosts.first()?.process.supervisor.liveness_probe.as_ref()?;
     Some(probe.period.max(probe.timeout).0.as_secs().saturating_mul(u64::from(probe.failures) + 2))
 }
@@ -113,7 +106,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
     }
 }
 
-/// Whatever its rate is.
+/// The choice for an event, whatever its rate is.
 pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Choice {
     use Choice::{Impossible, NotNeeded};
     use FaultKind::{FillAudit, FillData, Isolate, Kill, Pause, PowerLoss, Restart, Seal};

@@ -23,11 +23,11 @@ pub fn server_key(
         files.into_iter().flatten().map(|file| file.edited.given.clone()).collect()
     };
     for index in 0..present.len().max(next.len()).min(deployment.facts.node_count().into()) {
-        let own = present.get(index);
-        let host = own.unwrap_or(&present[0]).node_host();
+        let listed = present.get(index);
+        let host = listed.unwrap_or(&present[0]).node_host();
         let host = NodeHost {
-            names: own.map(|_| host.names).unwrap_or_default(),
-            config: named(own.map(|given| &given.files)),
+            names: listed.map(|_| host.names).unwrap_or_default(),
+            config: named(listed.map(|given| &given.files)),
             next_config: named(next.get(index).map(|next| &next.files)),
             next_environment: next.get(index).map(|next| next.node_host().environment),
             supervisor: super::upkeep::supervisor(event, deployment, host.supervisor),

@@ -61,7 +61,7 @@ pub struct Plan {
     /// A drill takes as much of the machine as this many servers.
     pub weight: u32,
     pub given: Vec<GivenFile>,
-    /// Those that are known before any run, with the user's own paths and lines.
+    /// The differences that are known before any run, with the user's own paths and lines.
     pub differences: Vec<FileDifference>,
     /// The scenarios and the other files that Vaultquake writes, by their paths in the folder of the drills.
     files: Vec<(String, String)>,

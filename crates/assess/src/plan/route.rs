@@ -21,7 +21,7 @@ pub struct ClientRoute<'d> {
     /// Whether the load goes through that balancer. A stand-in that only gives the clients an address carries
     /// none.
     pub has_entrance: bool,
-    /// Each with its entry of `clients`.
+    /// Each client with its entry of `clients`.
     pub clients: Vec<(&'d Client, Node)>,
     pub files: Vec<(String, String)>,
     pub given: Vec<GivenFile>,

@@ -17,12 +17,12 @@ use vaultquake_model::{
 };
 use vaultquake_scenario::{Node, Notes, map};
 
-/// That of a blueprint.
+/// The limit of a blueprint.
 const NODES_MAX: usize = 9;
 const BLUEPRINT_OF_VOTERS: &str = "all-voters.yaml";
 const MULTIPLIER_MAX: u64 = 10;
 
-/// With the keys that only this drill has.
+/// A drill, with the keys that only this drill has.
 type Planned = (Event, Fault, Node);
 
 /// Adds their files to `files`.
@@ -37,9 +37,9 @@ pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> 
             planned.push(dead_voters(writer, record, Event::DeadVotersRemoved));
         }
     }
-    let add = |(event, fault, extra): Planned| {
+    let add = |(event, fault, keys): Planned| {
         let blueprint = if event == Event::Takeover { BLUEPRINT } else { BLUEPRINT_OF_VOTERS };
-        files.push((file_name(event), scenario(writer, event, &fault, blueprint, extra)));
+        files.push((file_name(event), scenario(writer, event, &fault, blueprint, keys)));
         Drill { event, hold: fault.hold, first_host: 1 }
     };
     planned.into_iter().map(add).collect()
@@ -47,8 +47,8 @@ pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> 
 
 /// For a fault that needs Vaultquake's own ids or certificates.
 pub fn without_files(writer: &Writer, event: Event, fault: &Fault) -> String {
-    let own = if event == Event::NodesReplaced { takes_over_within(fault.hold) } else { expecting(None) };
-    scenario(writer, event, fault, BLUEPRINT, own)
+    let keys = if event == Event::NodesReplaced { takes_over_within(fault.hold) } else { expecting(None) };
+    scenario(writer, event, fault, BLUEPRINT, keys)
 }
 
 fn expecting(objective: Option<ObjectiveId>) -> Node {
@@ -62,12 +62,12 @@ fn takes_over_within(limit: Span) -> Node {
     expecting(Some(id)).with("objectives", Node::List(vec![objective]))
 }
 
-/// `own` has the keys in which these drills differ.
-fn scenario(writer: &Writer, event: Event, fault: &Fault, blueprint: &str, own: Node) -> String {
+/// `keys` are those in which these drills differ.
+fn scenario(writer: &Writer, event: Event, fault: &Fault, blueprint: &str, keys: Node) -> String {
     let subject = capitalised(describe(event).subject);
     let summary = format!("{subject} leaves a cluster that serves, and loses no acknowledged write.");
     let mut file = head(event, &summary, blueprint).with("timeline", timeline(&fault.steps));
-    file.merge(own);
+    file.merge(keys);
     let storage = storage(writer.deployment);
     if storage.is_raft() {
         let multiplier = multiplier(writer.deployment).min(MULTIPLIER_MAX);
@@ -94,10 +94,10 @@ fn takeover(writer: &Writer, trial: Trial) -> Planned {
     let down_s = election_s(writer.deployment).max(15) + trial.loading_s();
     let kills = (0..trial.kills).map(|earlier| leader_lost(earlier * (down_s + 5), down_s));
     let fault = Fault::new(kills.collect(), trial.filling_s + trial.kills * (down_s + 5));
-    let mut own = map! { "nodes" => 3 };
-    own.set("fill", map! { "leases" => leases, "entities" => entities, "mounts" => mounts });
-    own.merge(expecting(Some(ObjectiveId::FailoverTakeover)));
-    (Event::Takeover, fault, own)
+    let mut keys = map! { "nodes" => 3 };
+    keys.set("fill", map! { "leases" => leases, "entities" => entities, "mounts" => mounts });
+    keys.merge(expecting(Some(ObjectiveId::FailoverTakeover)));
+    (Event::Takeover, fault, keys)
 }
 
 fn dead_voters(writer: &Writer, record: &Record, event: Event) -> Planned {

@@ -4,6 +4,7 @@
 
 use super::given::GivenFile;
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_intake::difference_at;
 use vaultquake_model::FileDifference;
 
 /// Shorter words differ by one letter on purpose, as `a` and `b` or `eu` and `us` do.
@@ -31,8 +32,7 @@ pub fn differences(files: &[GivenFile]) -> Vec<FileDifference> {
             if let Some((_, (other, _))) = earlier.find(|(other, _)| is_typo(other, word)) {
                 let done =
                     format!("Both {name} and {other} were taken to exist, although one looks misspelt.");
-                let difference = FileDifference::decisive(done, "whether both do").in_file(&place.file);
-                found.insert(FileDifference { lines: vec![place.line], ..difference });
+                found.insert(difference_at([place], FileDifference::decisive(done, "whether both do")));
             }
         }
     }

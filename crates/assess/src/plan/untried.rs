@@ -1,6 +1,6 @@
 //! What the files ask for and no drill does.
 
-use vaultquake_intake::{Backup, Code, Deployment, Fact};
+use vaultquake_intake::{Backup, Code, Deployment, Fact, difference_at};
 use vaultquake_model::FileDifference;
 
 pub fn differences(deployment: &Deployment) -> Vec<FileDifference> {
@@ -16,10 +16,7 @@ fn backup_job(deployment: &Deployment) -> Option<FileDifference> {
         "The backup job was only read, because no command of yours is executed.",
         untested,
     );
-    deployment
-        .snapshots
-        .is_empty()
-        .then(|| FileDifference { lines: vec![place.line], ..difference.in_file(&place.file) })
+    deployment.snapshots.is_empty().then(|| difference_at([place], difference))
 }
 
 /// No drill restarts the host of a client, which matters if its credentials do not last.
@@ -29,15 +26,13 @@ pub(super) fn spent_logins(deployment: &Deployment) -> Vec<FileDifference> {
         client.role.as_ref().map_or(&deployment.operations.roles[..], std::slice::from_ref)
     });
     let used_up = roles.filter(|role| role.secret_id_num_uses > Some(0)).map(|role| role.place.clone());
-    let removed = deployment.findings.iter().filter(|finding| finding.code == Code::ClientRemovesSecretId);
+    let removed = deployment.findings_of(Code::ClientRemovesSecretId);
     let difference = FileDifference::decisive(
         "A client's secret id is used up or removed, and no drill restarts its host.",
         "whether something gives it a new one",
     );
     let places = used_up.chain(removed.flat_map(|finding| finding.places()));
-    places
-        .map(|place| FileDifference { lines: vec![place.line], ..difference.clone().in_file(place.file) })
-        .collect()
+    places.map(|place| difference_at([&place], difference.clone())).collect()
 }
 
 #[cfg(test)]

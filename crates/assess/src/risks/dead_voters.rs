@@ -24,24 +24,17 @@ pub fn add_evidence(risks: &mut [Risk], variant: &Variant, forecast: &Forecast) 
 
 /// A quorum is no matter of chance, so one run on each side decides.
 pub fn removal_of_voters(variant: &Variant) -> Option<TriedFix> {
-    let finding = variant.deployment.findings.iter().find(|finding| finding.code == Code::DeadVoters)?;
-    let [(runs_before, before), (runs_after, after)] = [Event::DeadVoters, Event::DeadVotersRemoved]
-        .map(|event| variant.values(event, &Metric::NeedsPerson));
+    let finding = variant.deployment.findings_of(Code::DeadVoters).next()?;
+    let (event, metric) = (Event::DeadVoters, Metric::NeedsPerson);
+    let (runs_before, before) = variant.values(event, &metric);
+    let (runs_after, after) = variant.values(Event::DeadVotersRemoved, &metric);
     let outcome = if after.first()? < before.first()? { Outcome::Better } else { Outcome::Same };
     Some(TriedFix {
         risk: finding.code.name().to_owned(),
         change: "operator raft remove-peer ID".to_owned(),
         warning: None,
         place: finding.places().pop()?,
-        trial: Comparison {
-            event: Event::DeadVoters,
-            metric: Metric::NeedsPerson,
-            before,
-            after,
-            outcome,
-            runs_before,
-            runs_after,
-        },
+        trial: Comparison { event, metric, before, after, outcome, runs_before, runs_after },
         is_in_patch: false,
         withheld: None,
     })

@@ -5,7 +5,7 @@ use crate::variant::{FailedSetup, Variant};
 use crate::words::capitalised;
 use vaultquake_intake::{Code, Harm};
 
-/// One for each cause. The same mistake often shows under the name of each node.
+/// One risk for each cause. The same mistake often shows under the name of each node.
 pub fn risks(variant: &Variant) -> Vec<Risk> {
     let mut failures = variant.confirmed_failures();
     failures.sort_by_key(|failed| (failed.failure.file.clone(), failed.first_host));

@@ -3,7 +3,7 @@
 use super::client_risk;
 use crate::assessment::{EventCost, Forecast, Metric, Paged, Risk, Spread};
 use crate::events::describe;
-use crate::forecast::{Blocker, blockers, is_restarted, person_s};
+use crate::forecast::{Blocker, blockers, person_s};
 use crate::reading::ClientFailure;
 use crate::variant::Variant;
 use crate::words::{about, capitalised, duration, listed};
@@ -89,17 +89,15 @@ fn stale_reads(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
 
 fn dropped_slow_leader(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let cost = forecast.events.iter().find(|cost| cost.event == Event::LeaderSlow)?;
-    let added_s = Spread::from_samples(&variant.values(cost.event, &Metric::BalancerDelay).1).typical;
+    let added_s = Spread::median(variant.values(cost.event, &Metric::BalancerDelay).1);
     let what = format!(
         "The health check drops a leader that is only slow. Requests {} failed for {} longer than \
          direct ones.",
         forecast.route,
         duration(added_s)
     );
-    let deployment = &variant.deployment;
-    let place =
-        deployment.balancer.as_ref().map(|balancer| &balancer.place).or(deployment.facts.route.place());
-    let risk = Risk::new(Code::BalancerDropsSlowLeader, Harm::Outage, what).at(place.cloned()).advising(
+    let place = route_place(&variant.deployment);
+    let risk = Risk::new(Code::BalancerDropsSlowLeader, Harm::Outage, what).at(place).advising(
         "Give each check 5 s. In HAProxy that takes `inter 5s fastinter 1s downinter 1s`, and no \
          shorter `timeout check`.",
     );
@@ -159,12 +157,8 @@ fn is_foreseen(blocker: &Blocker, event: Event, variant: &Variant) -> bool {
         Blocker::Unseal => code == Code::RotationStopsServer,
         Blocker::Balancer | Blocker::Client(..) => false,
     };
-    variant.foresees(event)
-        && variant
-            .deployment
-            .findings
-            .iter()
-            .any(|finding| finding.shown_by == Some(event) && explains(finding))
+    let mut findings = variant.deployment.findings.iter();
+    variant.foresees(event) && findings.any(|finding| finding.shown_by == Some(event) && explains(finding))
 }
 
 fn code(blocker: &Blocker, event: Event) -> Code {
@@ -231,14 +225,7 @@ fn explain(
                 "After {events}, {part} {} keep failing, although the cluster serves.",
                 variant.plan.route
             ),
-            Vec::from_iter(
-                deployment
-                    .balancer
-                    .as_ref()
-                    .map(|balancer| &balancer.place)
-                    .or(deployment.facts.route.place())
-                    .cloned(),
-            ),
+            Vec::from_iter(route_place(deployment)),
             Some(
                 if deployment.facts.leader_service.as_ref().is_some_and(|service| service.readiness.is_none())
                     && deployment.facts.route.value() == Some(&Route::Leader)
@@ -258,14 +245,14 @@ fn explain(
                 Some(ClientFailure::StoppedDelivering) => "delivers nothing any more",
                 None => "does not reach the cluster again",
             };
-            let name = client.map_or_else(|| id.clone(), client_name);
+            let name = client.map_or_else(|| id.clone(), Client::name);
             (format!("{name} {does} after {events}."), Vec::from_iter(client.map(client_place)), None)
         }
     }
 }
 
-fn client_name(client: &Client) -> String {
-    format!("The {} `{}`", if client.is_proxy { "Proxy" } else { "Agent" }, client.id)
+fn route_place(deployment: &Deployment) -> Option<Place> {
+    deployment.balancer.as_ref().map(|balancer| &balancer.place).or(deployment.facts.route.place()).cloned()
 }
 
 fn client_place(client: &Client) -> Place {
@@ -273,10 +260,9 @@ fn client_place(client: &Client) -> Place {
 }
 
 fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
-    let mut readings = variant.events().flat_map(|event| variant.readings(event));
     let (what, run) =
-        readings.find_map(|reading| Some((reading.client(&client.id)?.repeats.clone()?, reading.run)))?;
-    let risk = Risk::new(Code::ClientRepeats, Harm::NeedsPerson, format!("{} {what}.", client_name(client)));
+        variant.all_readings().find_map(|run| Some((run.client(&client.id)?.repeats.clone()?, run.run)))?;
+    let risk = Risk::new(Code::ClientRepeats, Harm::NeedsPerson, format!("{} {what}.", client.name()));
     let advice = "Fetch the certificate with `pkiCert`, which keeps one that is valid. Or add the files \
                   that write the role and its policies.";
     let (id, evidence) = (format!("{}:{}", risk.id, client.id), vec![run.join("report.html")]);
@@ -285,21 +271,20 @@ fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
 
 /// A client that is down for longer than the cluster, but needs no person.
 fn returning_client(client: &Client, variant: &Variant, forecast: &Forecast) -> Option<Risk> {
-    let typical =
-        |cost: &EventCost, metric| Spread::from_samples(&variant.values(cost.event, &metric).1).typical;
+    let typical = |cost: &EventCost, metric| Spread::median(variant.values(cost.event, &metric).1);
     let those = |holds: &dyn Fn(&EventCost) -> bool| {
         Vec::from_iter(forecast.events.iter().filter(|cost| holds(cost)))
     };
     let staleness_s = |cost: &EventCost| typical(cost, Metric::Staleness(client.id.clone()));
     let exits = those(&|cost| typical(cost, Metric::ClientDown(client.id.clone())) > 0.5);
     let lags = those(&|cost| staleness_s(cost) >= cost.measured_s.typical + CLIENT_DELAY_MIN_S);
-    let (what, costs) = if !exits.is_empty() && is_restarted(&variant.deployment) {
+    let (what, costs) = if !exits.is_empty() && variant.deployment.restarts_clients() {
         (format!("exits after {}, and depends on its supervisor to come back", subjects(&exits)), exits)
     } else {
         let longest_s = lags.iter().map(|cost| staleness_s(cost)).reduce(f64::max)?;
         (format!("delivers old secrets for {} after {}", duration(longest_s), subjects(&lags)), lags)
     };
-    let risk = Risk::new(Code::ClientFails, Harm::Outage, format!("{} {what}.", client_name(client)));
+    let risk = Risk::new(Code::ClientFails, Harm::Outage, format!("{} {what}.", client.name()));
     Some(Risk { id: client_risk(&client.id), ..risk.at([client_place(client)]).seen_in(&costs) })
 }
 

@@ -10,7 +10,7 @@ use vaultquake_intake::{Code, Harm};
 /// A busy machine or a single fault can look the same, so three of four runs must agree.
 pub fn risks(variant: &Variant) -> Vec<Risk> {
     let Some(rules) = &variant.deployment.rules else { return Vec::new() };
-    let readings = variant.events().flat_map(|event| variant.readings(event));
+    let readings = variant.all_readings();
     let watched = Vec::from_iter(readings.filter_map(|reading| Some((reading.run, reading.monitoring?))));
     let mut by_words = BTreeMap::<_, Vec<_>>::new();
     for (run, failures) in &watched {

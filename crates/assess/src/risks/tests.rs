@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::forecast::forecast;
-use crate::reading::{ClientFailure, ClientReading, DrillResult};
+use crate::reading::{ClientFailure, ClientResult, DrillResult};
 use crate::testing::{AGENT, HAPROXY, RAFT, SOUND, outage, variant};
 use vaultquake_intake::Event;
 
@@ -31,7 +31,7 @@ fn lost_data_ranks_before_what_needs_a_person_and_that_before_a_slow_failover() 
         Event::LeaderLost => {
             *reading = outage(150.0);
             let failure = Some(ClientFailure::Exited);
-            reading.clients.push(ClientReading { id: id.clone(), failure, ..ClientReading::default() });
+            reading.clients.push(ClientResult { id: id.clone(), failure, ..ClientResult::default() });
         }
         Event::NodeSealed => reading.entrance.lasting_share = 0.3,
         _ => {}

@@ -136,13 +136,8 @@ impl<'r> Growth<'r> {
         let disks = record.nodes.iter().flat_map(|node| node.disks.iter().map(move |disk| (node, disk)));
         let limits = disks.filter(|(node, disk)| record.may_need(node, disk)).filter_map(|(node, disk)| {
             let measured = self.baseline.and_then(|(old, age)| {
-                let before = old
-                    .nodes
-                    .iter()
-                    .find(|earlier| earlier.node == node.node)?
-                    .disks
-                    .iter()
-                    .find(|earlier| earlier.path == disk.path)?;
+                let of_node = old.nodes.iter().find(|earlier| earlier.node == node.node)?;
+                let before = of_node.disks.iter().find(|earlier| earlier.path == disk.path)?;
                 Some((per_day(disk.used_mib, before.used_mib, age), age))
             });
             let of_leases = self.leases.filter(|_| node.store_disk() == Some(disk));

@@ -19,7 +19,7 @@ pub(crate) struct Behaviour {
     pub returns_after: Span,
     pub switch_time: Span,
     pub check_timeout: Option<Span>,
-    /// That of its health check, or else of its first server.
+    /// The line of its health check, or else of its first server.
     pub line: usize,
     pub first_server_line: usize,
 }

@@ -11,7 +11,7 @@ use vaultquake_model::Span;
 /// Conditions on these may have secrets, or hold only in production.
 const OF_PRODUCTION: [&str; 10] =
     ["hdr", "cook", "param", "urlp", "auth", "src", "dst", "ssl_", "var(", "map"];
-/// Those of Raft, KMIP and Consul.
+/// The ports of Raft, KMIP and Consul.
 const OTHER_PORTS: [u16; 4] = [8201, 5696, 8500, 8501];
 /// It keeps the time linear: each section is compared with the others.
 const SECTIONS_MAX: usize = 1000;

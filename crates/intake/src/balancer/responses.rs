@@ -6,7 +6,7 @@ pub(crate) const PLAIN_TO_TLS: u16 = 400;
 #[derive(Clone, Copy)]
 pub(crate) struct HealthRequest<'u> {
     pub method: &'u str,
-    /// With its query.
+    /// The path with its query.
     pub uri: &'u str,
 }
 
@@ -29,7 +29,7 @@ impl<'u> HealthRequest<'u> {
         if is_ok { self.of_active() } else { self.statuses("standbycode", 429) }
     }
 
-    /// Those of a standby of Vault 1.19 or later that has no leader, whatever `standbyok` says.
+    /// The statuses of a standby of Vault 1.19 or later that has no leader, whatever `standbyok` says.
     pub fn of_leaderless(self) -> Option<Vec<u16>> {
         self.statuses("haunhealthycode", 474)
     }

@@ -70,7 +70,7 @@ fn probe(check: &HealthCheck) -> Option<Probe> {
     })
 }
 
-/// With whether every node passes the check by that mistake.
+/// Why the check fails, and whether every node passes the check by that mistake.
 fn failure(probe: &Probe, server: &ServerFiles) -> Option<(CheckFailure, bool)> {
     Some(match server.has_tls_on(probe.port) {
         Some(true) if !probe.has_tls => (CheckFailure::PlainToTls, probe.passes_plain_to_tls),

@@ -3,6 +3,7 @@
 use crate::client::Options;
 use crate::operation_notes::Access;
 use crate::shell::{file_name, has_gap, stem};
+use crate::tree::shared_depth;
 use crate::{Client, Deployment, Source, Tree};
 use std::path::Path;
 use vaultquake_configcheck::agent::{SecretRequest, Template, template_stanzas};
@@ -19,11 +20,8 @@ pub(crate) fn find_templates(deployment: &mut Deployment, installed: &[Source], 
                 installed.iter().filter(|source| has_name(source) || stem(&source.file) == file_name(&path));
             let likeness = |source: &&Source| {
                 let ends = source.file.iter().rev().zip(Path::new(&path).iter().rev()).skip(1);
-                let starts = source.file.iter().zip(&client.source.file);
-                (
-                    ends.take_while(|(one, other)| one == other).count(),
-                    starts.take_while(|(one, other)| one == other).count(),
-                )
+                let shared_ends = ends.take_while(|(one, other)| one == other).count();
+                (shared_ends, shared_depth(&source.file, &client.source.file))
             };
             if let Some(found) = tree.sources().filter(has_name).chain(rendered).max_by_key(likeness).cloned()
             {

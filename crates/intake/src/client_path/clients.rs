@@ -12,6 +12,7 @@ use vaultquake_rules::details::ClientOptions;
 pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
     let reserved = ClientPath::KUBERNETES_SERVICES.into_iter().chain(["lb"]);
     let mut ids: BTreeSet<_> = reserved.map(str::to_owned).collect();
+    let is_restarted = deployment.restarts_clients();
     for client in &mut deployment.clients {
         let numbered = (2..).map(|number| format!("{}-{number}", client.id));
         let free = std::iter::once(client.id.clone()).chain(numbered).find(|id| ids.insert(id.clone()));
@@ -34,8 +35,7 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
             })),
         }
         super::client_files::add_access(client, &options, &deployment.operations.notes.access);
-        client.files.is_restarted =
-            deployment.operations.restarts_clients.as_ref().is_some_and(|restarts| restarts.value);
+        client.files.is_restarted = is_restarted;
         deployment.operations.details.clients.push(describe(client, &options));
     }
     for Client { files, .. } in deployment.clients.clone() {
@@ -81,7 +81,7 @@ fn describe(client: &Client, options: &Options) -> ClientOptions {
     let place = |line| client.source.place(line);
     let backoff = |option| options.backoff(option).map(|(value, line)| Placed { value, place: place(line) });
     ClientOptions {
-        name: format!("The {} `{}`", if client.is_proxy { "Proxy" } else { "Agent" }, client.id),
+        name: client.name(),
         pinned_address: options.address().filter(|_| client.is_pinned_to_node).map(|(_, line)| place(line)),
         exits_after: client.exits_after.clone(),
         gives_up_after: options.gives_up_after().map(|(after, _)| after),

@@ -2,44 +2,35 @@
 
 use super::telemetry::Telemetry;
 use crate::address::Address;
-use crate::{Configuration, Facts, Place, Placed, Server, Source};
+use crate::server::NodeFiles;
+use crate::{Configuration, Facts, Place, Placed, ServerSetup};
 use std::collections::BTreeSet;
-use vaultquake_input::{Attribute, Hcl};
+use vaultquake_input::Hcl;
 
-pub(crate) struct ServerFiles<'s> {
+pub(crate) struct ServerFiles {
     /// The files of each node. A node of which one cannot be parsed is left out.
-    nodes: Vec<Vec<(&'s Source, Hcl)>>,
+    nodes: Vec<NodeFiles>,
 }
 
-impl<'s> ServerFiles<'s> {
-    pub fn of(server: &'s Server) -> Self {
-        let parsed = |source: &'s Source| Some((source, Hcl::parse(&source.text).ok()?));
-        Self {
-            nodes: server
-                .configurations
-                .iter()
-                .filter_map(|files| files.iter().map(parsed).collect())
-                .collect(),
-        }
+impl ServerFiles {
+    pub fn of(server: &ServerSetup) -> Self {
+        Self { nodes: server.configurations.iter().filter_map(|files| NodeFiles::parse(files)).collect() }
     }
 
     /// Has no files where the configuration is made up or in doubt, so that nothing follows from it.
-    pub fn known(server: &'s Server, facts: &Facts) -> Self {
+    pub fn known(server: &ServerSetup, facts: &Facts) -> Self {
         let is_known = facts.configuration.known() == Some(&Configuration::Files);
         if is_known { Self::of(server) } else { Self { nodes: Vec::new() } }
     }
 
     /// The beginning of the first node's files.
     pub fn place(&self) -> Option<Place> {
-        Some(self.nodes.first()?.first()?.0.place(1))
+        Some(self.nodes.first()?.top_levels().next()?.place)
     }
 
     /// The first node's option or stanza at the top level.
     pub fn get(&self, key: &str) -> Option<Placed<&Hcl>> {
-        self.nodes.first()?.iter().rev().find_map(|(source, file)| {
-            let entry = file.entries().into_iter().rfind(|entry| entry.name() == key)?;
-            Some(Placed { value: &entry.value, place: source.place(entry.line) })
-        })
+        self.nodes.first()?.get(key)
     }
 
     pub fn telemetry(&self) -> Option<Placed<Telemetry<'_>>> {
@@ -64,7 +55,7 @@ impl<'s> ServerFiles<'s> {
     }
 
     fn reachable_on(&self, port: Option<u16>) -> impl Iterator<Item = &Hcl> {
-        self.listeners().into_iter().filter(move |body| {
+        self.listeners().filter(move |body| {
             let address = body.get("address").and_then(Hcl::text).map(|text| Address::of(&text));
             address.is_some_and(|address| {
                 (address.host == "0.0.0.0" || !address.is_local()) && (port.is_none() || port == address.port)
@@ -73,7 +64,7 @@ impl<'s> ServerFiles<'s> {
     }
 
     pub fn has_open_metrics(&self) -> bool {
-        let telemetry = self.listeners().into_iter().filter_map(|body| body.get("telemetry"));
+        let telemetry = self.listeners().filter_map(|body| body.get("telemetry"));
         telemetry
             .filter_map(|block| block.get("unauthenticated_metrics_access"))
             .any(|flag| flag.flag() != Some(false))
@@ -81,10 +72,11 @@ impl<'s> ServerFiles<'s> {
 
     /// An address that is the only one of its kind may be that of a balancer, and is left out.
     pub fn node_addresses(&self) -> Vec<Address> {
-        let of = |key| {
-            let mut found = BTreeSet::new();
-            self.nodes.iter().flatten().for_each(|(_, file)| addresses(file, key, &mut found));
-            found
+        let of = |key: &str| {
+            let entries =
+                self.nodes.iter().flat_map(|files| &files.0).flat_map(|(_, file)| file.descendants());
+            let urls = entries.filter(|entry| entry.key == key).filter_map(|entry| entry.value.text());
+            BTreeSet::from_iter(urls.map(|url| Address::of(&url)))
         };
         let several =
             ["api_addr", "leader_api_addr"].map(of).into_iter().filter(|found| found.len() > 1).flatten();
@@ -94,20 +86,8 @@ impl<'s> ServerFiles<'s> {
         several.chain(of_raft).collect()
     }
 
-    fn listeners(&self) -> Vec<&Hcl> {
-        let entries = self.nodes.first().into_iter().flatten().flat_map(|(_, file)| file.entries());
-        let blocks = entries.filter(|entry| entry.name() == "listener").flat_map(Attribute::blocks);
-        blocks
-            .filter(|block| block.kind("listener").as_deref() == Some("tcp"))
-            .map(|block| block.body)
-            .collect()
-    }
-}
-
-/// At any depth.
-fn addresses(block: &Hcl, key: &str, found: &mut BTreeSet<Address>) {
-    for entry in block.entries() {
-        found.extend(entry.value.text().filter(|_| entry.key == key).map(|url| Address::of(&url)));
-        addresses(&entry.value, key, found);
+    fn listeners(&self) -> impl Iterator<Item = &Hcl> {
+        let stanzas = self.nodes.first().into_iter().flat_map(|files| files.stanzas("listener"));
+        stanzas.filter(|stanza| stanza.kind == "tcp").map(|stanza| stanza.body)
     }
 }

@@ -4,7 +4,7 @@ use super::complete;
 use crate::balancer::tests::{HAPROXY, NGINX};
 use crate::{
     CheckProtocol, Code, Configuration, Deployment, Event, Fact, Facts, Finding, FixKind, Harm, HealthCheck,
-    Placed, Role, Route, Server, Source, balancer, client, rules,
+    Placed, Role, Route, ServerSetup, Source, balancer, client, rules,
 };
 use vaultquake_model::{ServerConfig, Span};
 
@@ -53,7 +53,7 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
         },
         findings: Vec::new(),
         assumptions: Vec::new(),
-        server: Server {
+        server: ServerSetup {
             hosts: Vec::new(),
             storage_place: server.place(1),
             configurations: vec![vec![server]],

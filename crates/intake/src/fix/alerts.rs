@@ -132,9 +132,9 @@ fn rule_lists(lines: &Lines) -> Vec<RuleList> {
         let depth = indentation(lines.text[first]).len();
         let mut end = first;
         for index in first..lines.text.len() {
-            let own = indentation(lines.text[index]).len();
-            let is_deeper = own > depth && !lines.text[index].trim().is_empty();
-            if is_deeper || own == depth && content(index).starts_with('-') {
+            let indent = indentation(lines.text[index]).len();
+            let is_deeper = indent > depth && !lines.text[index].trim().is_empty();
+            if is_deeper || indent == depth && content(index).starts_with('-') {
                 end = index + 1;
             } else if !content(index).is_empty() {
                 break;

@@ -1,6 +1,7 @@
 //! Applies edits to the text of a file.
 
 use super::Edit;
+use crate::lists::push_new;
 use std::path::Path;
 
 const BOM: &str = "\u{feff}";
@@ -33,23 +34,16 @@ pub(crate) fn apply(file: &Path, text: &str, edits: &[Edit]) -> String {
 pub(super) fn changed_lines<'a>(file: &Path, text: &'a str, edits: &[Edit]) -> Vec<Line<'a>> {
     let old: Vec<&str> = text.split_inclusive('\n').collect();
     let line_end = if old.first().is_some_and(|line| line.ends_with("\r\n")) { "\r\n" } else { "\n" };
-    let mut own: Vec<&Edit> = Vec::new();
-    for edit in edits {
-        if edit.file == file && !own.contains(&edit) {
-            own.push(edit);
-        }
-    }
-    own.sort_by_key(|edit| (edit.line, edit.removed));
-    let mut own: Vec<Edit> = own.into_iter().cloned().collect();
-    own.dedup_by(|later, earlier| {
+    let mut of_file = Vec::new();
+    edits.iter().filter(|edit| edit.file == file).for_each(|edit| push_new(&mut of_file, edit.clone()));
+    of_file.sort_by_key(|edit| (edit.line, edit.removed));
+    of_file.dedup_by(|later, earlier| {
         let is_same_line = (later.line, later.removed, earlier.removed) == (earlier.line, 1, 1);
-        if let (true, Some(old), [first], [second]) = (
-            is_same_line,
-            old.get(later.line.saturating_sub(1)),
-            &mut earlier.inserted[..],
-            &later.inserted[..],
-        ) && let Some(both) =
-            merged(old.trim_start_matches(BOM).trim_end_matches(['\r', '\n']), first, second)
+        if is_same_line
+            && let Some(old) = old.get(later.line.saturating_sub(1))
+            && let ([first], [second]) = (&mut earlier.inserted[..], &later.inserted[..])
+            && let Some(both) =
+                merged(old.trim_start_matches(BOM).trim_end_matches(['\r', '\n']), first, second)
         {
             *first = both;
         }
@@ -58,7 +52,7 @@ pub(super) fn changed_lines<'a>(file: &Path, text: &'a str, edits: &[Edit]) -> V
 
     let mut lines = Vec::with_capacity(old.len());
     let mut next = 0;
-    for edit in own {
+    for edit in of_file {
         let start = edit.line.saturating_sub(1).min(old.len());
         if start < next {
             continue;

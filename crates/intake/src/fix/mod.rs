@@ -62,14 +62,13 @@ pub fn fixes(deployment: &Deployment) -> Vec<Fix> {
         fixes.extend(options::faster_election(&deployment.server.configurations));
     }
     fixes.extend(balancer::propose(deployment));
-    let is_restarted = deployment.operations.restarts_clients.as_ref().is_some_and(|restarts| restarts.value);
     for client in &deployment.clients {
-        let Some(own) = Options::of(client) else { continue };
-        if !(is_restarted && own.needs_secret_id_at_start()) {
+        let Some(of_client) = Options::of(client) else { continue };
+        if !(deployment.restarts_clients() && of_client.needs_secret_id_at_start()) {
             fixes.extend(options::client_keeps_running(&client.id, &client.source));
         }
         // Shorter pauses would use up its retries sooner.
-        if own.gives_up_after().is_none() {
+        if of_client.gives_up_after().is_none() {
             fixes.extend(options::client_retries_sooner(&client.id, &client.source));
         }
     }

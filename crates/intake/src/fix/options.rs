@@ -3,6 +3,7 @@
 use super::original::read_original;
 use super::set_option::{Body, Setting, set_options};
 use super::{Edit, Fix, FixKind};
+use crate::server::NodeFiles;
 use crate::{Place, Source};
 use vaultquake_input::Hcl;
 
@@ -18,11 +19,9 @@ const MAX_BACKOFF_SECONDS_MAX: f64 = 300.0;
 pub(super) fn faster_election(configurations: &[Vec<Source>]) -> Option<Fix> {
     let mut fix: Option<Fix> = None;
     for sources in configurations {
-        let parsed: Vec<Hcl> =
-            sources.iter().map(|source| Hcl::parse(&source.text).ok()).collect::<Option<_>>()?;
+        let NodeFiles(files) = NodeFiles::parse(sources)?;
         let last = |name: &str| {
-            let mut files = sources.iter().zip(&parsed).rev();
-            files.find_map(|(source, hcl)| Some((source, blocks(hcl, name).pop()?)))
+            files.iter().rev().find_map(|(source, hcl)| Some((source, blocks(hcl, name).pop()?)))
         };
         let (source, body) = last("ha_storage").or_else(|| last("storage"))?;
         let (key, value, limit) = match body.owner.key.to_ascii_lowercase().as_str() {

@@ -20,7 +20,7 @@ pub(super) fn read_original(file: &Path) -> Result<String> {
 pub(super) struct Lines<'s> {
     pub source: &'s Source,
     pub text: Vec<&'s str>,
-    /// To the end of the file.
+    /// The lines on disk, to the end of the file.
     real: Vec<String>,
 }
 

@@ -81,12 +81,12 @@ impl Patch {
         let (mut before, mut done) = ([0, 0], 0);
         for hunk in hunks {
             before = before.map(|count| count + hunk.start - done);
-            let own = &lines[hunk.clone()];
-            let counts = ['+', '-'].map(|other| own.iter().filter(|line| sign(line) != other).count());
+            let shown = &lines[hunk.clone()];
+            let counts = ['+', '-'].map(|other| shown.iter().filter(|line| sign(line) != other).count());
             let [old, new] = [0, 1]
                 .map(|side| format!("{},{}", before[side] + usize::from(counts[side] > 0), counts[side]));
             self.text += &format!("@@ -{old} +{new} @@\n");
-            for line in own {
+            for line in shown {
                 self.text.push(sign(line));
                 self.text += line.text();
                 if !line.text().ends_with('\n') {

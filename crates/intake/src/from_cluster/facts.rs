@@ -3,6 +3,7 @@
 use crate::deployed::Deployed;
 use crate::running::options::{Section, quantity};
 use crate::running::{AuditRecord, CONFIGURATION, NodeReport, Record, Routing, api_place};
+use crate::server::{NodeFiles, Stanza};
 use crate::{AuditDevice, Basis, Configuration, Deployment, Fact, FactName, Facts};
 use crate::{Place, Placed, Route, Source};
 use std::path::Path;
@@ -14,7 +15,7 @@ fn read<T>(value: Option<T>, path: &str) -> Fact<T> {
     value.map_or(Fact::Unknown, |value| Fact::Read(value, api_place(path)))
 }
 
-/// Those that override the files.
+/// The facts that override the files.
 pub fn facts(record: &Record) -> Facts {
     let is_type =
         |name: &String| name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter));
@@ -142,11 +143,11 @@ pub fn disagreements(record: &Record, of_files: &Deployment) -> Vec<Disagreement
 
 /// `sources` are the files of one node.
 fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Disagreement> {
-    let Some(options) = &node.options else { return Vec::new() };
+    let (Some(options), Some(files)) = (&node.options, NodeFiles::parse(sources)) else { return Vec::new() };
     let sections =
         Section::ALL.into_iter().filter(|section| *section != Section::Raft || node.store.is_some());
     let differing = |(section, name): (Section, &'static str)| {
-        let written = written_values(section, name, sources);
+        let written = written_values(section, name, &files);
         let running = options.get(name).and_then(quantity);
         let of_file = |value: &Option<Hcl>| quantity(value.as_ref()?.scalars().first()?);
         let may_be_same = |(value, _): &(Option<Hcl>, Place)| {
@@ -164,30 +165,17 @@ fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Disagreement> {
 }
 
 /// The value of an option in each stanza that could have it.
-fn written_values(section: Section, name: &str, sources: &[Source]) -> Vec<(Option<Hcl>, Place)> {
-    let mut found = Vec::new();
-    for (source, file) in sources.iter().filter_map(|source| Some((source, Hcl::parse(&source.text).ok()?))) {
-        let stanzas = |kind: &str| {
-            let blocks = file
-                .entries()
-                .into_iter()
-                .filter(|entry| entry.name() == kind)
-                .flat_map(|entry| entry.blocks());
-            Vec::from_iter(blocks.map(|block| (block.body, block.line)))
-        };
-        let bodies = match section {
-            Section::Top => vec![(&file, 1)],
-            Section::Raft => stanzas("storage"),
-            Section::Listener => stanzas("listener"),
-        };
-        for (body, line) in bodies {
-            let option = body.entries().into_iter().rfind(|option| option.key == name);
-            found.push((
-                option.map(|option| option.value.clone()),
-                source.place(option.map_or(line, |option| option.line)),
-            ));
-        }
-    }
+fn written_values(section: Section, name: &str, files: &NodeFiles) -> Vec<(Option<Hcl>, Place)> {
+    let stanzas = match section {
+        Section::Top => files.top_levels().collect(),
+        Section::Raft => files.stanzas("storage"),
+        Section::Listener => files.stanzas("listener"),
+    };
+    let value = |stanza: Stanza| match stanza.options(name).pop() {
+        Some(option) => (Some(option.value.clone()), option.place),
+        None => (None, stanza.place),
+    };
+    let mut found = Vec::from_iter(stanzas.into_iter().map(value));
     // The top levels of all files are merged.
     if section == Section::Top && found.iter().any(|(value, _)| value.is_some()) {
         found.retain(|(value, _)| value.is_some());

@@ -60,7 +60,7 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
 
 /// A Secret is also the operator's default.
 fn shares_in_secret(resource: &Node) -> Option<Placed<Initialisation>> {
-    let mut stores = resource.at("spec.unsealConfig").into_iter().flat_map(Node::entries);
+    let mut stores = resource.entries_at("spec.unsealConfig").iter();
     stores.all(|(key, _)| matches!(&**key, "kubernetes" | "options")).then(|| Placed {
         value: Initialisation { has_spare_share: None, kept: Some(Kept::InKubernetesSecret) },
         place: resource.place_of("spec.unsealConfig.kubernetes"),
@@ -136,7 +136,7 @@ fn stateful_set(resource: &Node) -> Value {
         "volumes": [{ "name": "config", "configMap": { "name": name(resource) } }, "=spec.volumes"],
     });
     let mut all_labels = labels(resource);
-    for (label, value) in resource.at("spec.vaultLabels").into_iter().flat_map(Node::entries) {
+    for (label, value) in resource.entries_at("spec.vaultLabels") {
         all_labels[label] = value.to_json();
     }
     json!({

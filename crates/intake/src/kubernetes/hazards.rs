@@ -49,7 +49,7 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
 }
 
 fn machines(pod: &Node) -> Vec<Sighting> {
-    let selected = pod.get("nodeSelector").into_iter().flat_map(Node::entries);
+    let selected = pod.entries_at("nodeSelector").iter();
     let terms =
         pod.list("affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
     let rules = terms.iter().filter(|_| terms.len() == 1).flat_map(|term| term.list("matchExpressions"));
@@ -63,7 +63,7 @@ fn machines(pod: &Node) -> Vec<Sighting> {
         .collect()
 }
 
-/// That of the store.
+/// The class of the store.
 fn storage_class<'o>(workload: &Node, objects: &[&'o Node]) -> Option<&'o Node> {
     let claim =
         workload.list("spec.volumeClaimTemplates").iter().find(|claim| !name(claim).contains("audit"))?;

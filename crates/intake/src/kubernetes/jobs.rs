@@ -22,8 +22,8 @@ pub fn add(
         matches!(kind(object), "CronJob" | "Job" | "Deployment") && server_container(object).is_none()
     };
     let jobs = objects.iter().copied().filter(is_job).map(|job| Job::new(job, objects));
-    let own = jobs.filter(|job| job.refers_to(server, entrances));
-    for job in [Job::new(workload, objects)].into_iter().chain(own) {
+    let related = jobs.filter(|job| job.refers_to(server, entrances));
+    for job in [Job::new(workload, objects)].into_iter().chain(related) {
         let earlier = deployed.operations.notes.unsealer.clone();
         if let Some(taken_for) = operations::read_document(&job.object, &mut deployed.operations) {
             if job.misses_sealed_pods(server) {
@@ -32,9 +32,7 @@ pub fn add(
                     earlier.or(unsealer.clone().doubted("its addresses do not lead to every sealed pod"));
             }
             for object in job.maps.into_iter().chain([&job.object]) {
-                if deployed.files.iter().all(|file| file.path != object.place.file) {
-                    deployed.take(&object.place.file, taken_for);
-                }
+                deployed.take_if_new(&object.place.file, taken_for);
             }
         }
     }

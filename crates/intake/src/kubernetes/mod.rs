@@ -27,7 +27,7 @@ use crate::yaml_tree::Node;
 use crate::{Deployment, Harm, Unsealer};
 use vaultquake_kubecheck::check::harm_with_unsealer;
 
-/// One for each workload with servers, and for each resource of Bank-Vaults.
+/// One deployment for each workload with servers, and for each resource of Bank-Vaults.
 pub(crate) fn of_objects(objects: &[Node]) -> Vec<Deployed> {
     let all = Vec::from_iter(objects);
     // The objects of a running cluster have both the resource and what its operator has made of it.

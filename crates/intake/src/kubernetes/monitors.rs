@@ -30,7 +30,7 @@ const OPTIONS: [(&str, &str); 11] = [
     ("tlsConfig.serverName", "tls_config.server_name"),
     ("tlsConfig.insecureSkipVerify", "tls_config.insecure_skip_verify"),
 ];
-/// The same for those that refer to a Secret or a file, with the name of that file.
+/// The options that refer to a Secret or a file, with the name of that file.
 const FILES: [(&str, &str, &str); 4] = [
     ("authorization.credentials bearerTokenSecret.name", "authorization.credentials_file", "token"),
     ("tlsConfig.ca tlsConfig.caFile", "tls_config.ca_file", "ca.pem"),
@@ -139,13 +139,8 @@ impl Selection<'_> {
         let mut wanted =
             ["port", "targetPort", "portNumber"].iter().find_map(|key| endpoint.text(key))?.to_owned();
         if let Some(service) = self.service.filter(|_| endpoint.text("port").is_some()) {
-            let port = service
-                .spec
-                .as_ref()?
-                .ports
-                .iter()
-                .flatten()
-                .find(|port| port.name.as_ref() == Some(&wanted))?;
+            let ports = service.spec.as_ref()?.ports.as_ref()?;
+            let port = ports.iter().find(|port| port.name.as_ref() == Some(&wanted))?;
             let target = port.target_port.as_ref().map_or(json!(port.port), |target| json!(target));
             wanted = target.as_str().map_or_else(|| target.to_string(), String::from);
         }

@@ -3,6 +3,7 @@
 use crate::yaml_tree::{Node, Value};
 use crate::{Place, release};
 pub use vaultquake_input::UNKNOWN;
+use vaultquake_input::client_path::is_in;
 
 pub const POD: &str = "spec.template.spec";
 
@@ -44,7 +45,7 @@ pub fn server_container(object: &Node) -> Option<&Node> {
     let pod = object.at(POD).filter(|_| matches!(kind(object), "StatefulSet" | "Deployment"))?;
     pod.list("containers").iter().find(|container| {
         let command = command(container);
-        let has = |word: &str| command.split_whitespace().any(|part| part == word);
+        let has = |word: &str| is_in(&command, word);
         let has_api = container.list("ports").iter().any(|port| port.text("containerPort") == Some("8200"));
         let has_image = container.text("image").and_then(release::of_image).is_some();
         let is_named = matches!(container.text("name"), Some("vault" | "openbao"));

@@ -182,12 +182,8 @@ fn in_values(release: &HelmRelease, values: &Values, risk: Risk) -> Option<Findi
     {
         return None;
     }
-    if let Some((key, advice)) = values
-        .chart
-        .ignored_keys()
-        .find(|key| keys.iter().any(|path| path.starts_with(key)))
-        .zip(finding.fix.advice.as_mut())
-    {
+    let ignored = values.chart.ignored_keys().find(|key| keys.iter().any(|path| path.starts_with(key)));
+    if let Some((key, advice)) = ignored.zip(finding.fix.advice.as_mut()) {
         *advice += &format!(" Only a newer chart reads `{key}`.");
     }
     Some(if written.is_empty() { finding } else { finding.at(written) })

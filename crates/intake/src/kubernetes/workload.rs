@@ -5,8 +5,7 @@ use super::{alerts, configuration, jobs, monitors, route};
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
 use crate::{
-    AuditDevice, Code, Fact, FileRole, Finding, Harm, Place, Placed, Route, UnreadFile, Unsealer, operations,
-    release,
+    AuditDevice, Code, Fact, FileRole, Finding, Harm, Place, Placed, Route, Unsealer, operations, release,
 };
 use k8s_openapi::api::core::v1::PodSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -74,7 +73,7 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
              `helm template` or `kustomize build`",
             field.trim_start_matches('/').replace('/', ".")
         );
-        deployed.unread.push(UnreadFile { path: object.place.file.clone(), why });
+        deployed.leave(&object.place.file, why);
         deployed.findings.retain(|finding| finding.harm == Harm::LessReserve);
         for sighting in &mut deployed.operations.details.sightings {
             sighting.place.doubt("the rest of the pod does not change that");
@@ -146,7 +145,7 @@ impl Workload<'_> {
             uses_leader_service: deployed.facts.route.value() == Some(&Route::Leader),
             is_excerpt: object.at("metadata.uid").is_some() || server.services().is_empty(),
         };
-        let is_uncertain = deployed.configurations.iter().flatten().any(|text| text.is_uncertain);
+        let is_uncertain = deployed.texts().any(|text| text.is_uncertain);
         for mut risk in risks(server, usage) {
             let rests_on_whole_text = matches!(
                 risk.finding.code,
@@ -171,7 +170,7 @@ impl Workload<'_> {
         let subject = risk.finding.object.as_ref().filter(|subject| subject.kind != "StatefulSet");
         let other =
             subject.and_then(|subject| referred(self.objects, self.object, subject.kind, &subject.name));
-        let text = deployed.configurations.iter().flatten().next();
+        let text = deployed.texts().next();
         let is_in_text = other.is_some_and(|other| kind(other) == "ConfigMap")
             || risk.finding.code == Code::NoRegistration;
         if let Some(text) = text.filter(|_| is_in_text) {
@@ -195,11 +194,8 @@ impl Workload<'_> {
         let image = server.image().split('@').next().unwrap_or_default();
         let last_part = image.rsplit('/').next().unwrap_or_default();
         let tag = last_part.split_once(':').map_or("", |(_, tag)| tag);
-        let version =
-            release::of_text(server.product, tag).filter(|_| !is_unevaluated(tag)).and_then(|release| {
-                let is_enterprise = release.is_enterprise || last_part.contains("enterprise");
-                Some(release.version? + if is_enterprise { "+ent" } else { "" })
-            });
+        let release = release::Release::of_package(server.product, last_part, tag);
+        let version = release.full_version().filter(|_| !is_unevaluated(tag));
         let is_series =
             version.as_deref().and_then(Version::parse).is_some_and(|version| version.is_series());
         let mut version = version.map_or(Fact::Unknown, |version| Fact::Read(version, place.clone()));

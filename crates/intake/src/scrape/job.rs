@@ -7,6 +7,7 @@ use crate::yaml_tree::{self, Node};
 use crate::{Place, Rules, Tree};
 use serde_json::{Value, json};
 use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::FileDifference;
 
 /// The discovery that a run understands.
@@ -75,7 +76,7 @@ pub fn for_drills(job: &Node, file: &Node, rules: &mut Rules) -> Option<Value> {
                 written["bearer_token"] = STAND_IN_SECRET.into();
                 ("The token was sent as a bearer token.", "the header")
             }
-            _ if RECENT.split_whitespace().any(|recent| recent == key) => {
+            _ if is_in(RECENT, key) => {
                 ("This option was left out, because older versions of Prometheus refuse it.", "its effect")
             }
             _ => {
@@ -88,7 +89,7 @@ pub fn for_drills(job: &Node, file: &Node, rules: &mut Rules) -> Option<Value> {
         };
         rules.differences.push(about(node, FileDifference::minor(done, untested)));
     }
-    for (key, node) in file.get("global").map_or(&[][..], Node::entries) {
+    for (key, node) in file.entries_at("global") {
         // Prometheus shortens a global timeout to a job's own interval.
         let is_time = matches!(&**key, "scrape_interval" | "scrape_timeout");
         if job.get(key).is_none()
@@ -101,7 +102,7 @@ pub fn for_drills(job: &Node, file: &Node, rules: &mut Rules) -> Option<Value> {
 }
 
 fn obstacle(job: &Node) -> Option<&'static str> {
-    let mut headers = job.get("http_headers").into_iter().flat_map(Node::entries);
+    let mut headers = job.entries_at("http_headers").iter();
     let shapes_request = |step: &Node| {
         step.mentions("__meta_")
             && matches!(step.text("target_label"), Some("__metrics_path__" | "__scheme__"))
@@ -132,12 +133,12 @@ fn nodes(job: &Node, key: &str, discovery: &Node, rules: &Rules) -> Value {
     let port = setting("__address__").and_then(|step| Address::of(step.text("replacement")?).port);
     let mut labels = rules.labels.clone();
     let wanted = labels.remove("job");
-    let own = first.text("labels.job");
+    let given = first.text("labels.job");
     // The names of the release and of the namespace may be in no file.
-    let ending = own.map(|label| &label[label.find(['-', '/']).unwrap_or(0)..]);
+    let ending = given.map(|label| &label[label.find(['-', '/']).unwrap_or(0)..]);
     let fits = |wanted: &String| ending.is_some_and(|ending| wanted.ends_with(ending));
     let wanted = wanted.filter(|wanted| setting("job").is_some() || fits(wanted));
-    labels.extend(wanted.or(own.map(String::from)).map(|job| ("job".to_owned(), job)));
+    labels.extend(wanted.or(given.map(String::from)).map(|job| ("job".to_owned(), job)));
     let is_active =
         |node: &Node| node.words().split(|c: char| !c.is_alphabetic()).any(|word| word == "active");
     let only_leader = first.is_on("only_leader")
@@ -163,7 +164,7 @@ pub fn label(job: &Value) -> String {
 
 fn without_secrets(key: &str, node: &Node) -> Value {
     let is_path = key.ends_with("_file") && node.as_text().is_some();
-    if is_path || key.ends_with("_limit") || PUBLIC.split_whitespace().any(|public| public == key) {
+    if is_path || key.ends_with("_limit") || is_in(PUBLIC, key) {
         return typed(node);
     }
     match &node.value {

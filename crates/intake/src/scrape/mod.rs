@@ -23,7 +23,7 @@ use vaultquake_rules::details::Property;
 /// With a longer interval, one failed scrape lets a series go stale.
 const INTERVAL_MAX_MS: f64 = 120_000.0;
 
-/// Those among the texts. One that is no YAML is named as unread.
+/// The configurations of Prometheus among the texts. One that is no YAML is named as unread.
 pub(crate) fn configurations<'s>(
     texts: impl Iterator<Item = &'s Source>,
     deployment: &mut Deployment,
@@ -62,10 +62,8 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
         let written = job::for_drills(job, file, &mut rules);
         deployment.take(&job.place.file, FileRole::ScrapeConfiguration);
         rules.differences.extend(slow_intervals(job, file, &rules).into_iter().chain(undelivered(file)));
-        deployment
-            .operations
-            .details
-            .saw(Property::NoAlertmanager, pages_nobody(file).filter(|_| configurations.len() == 1));
+        let silent = pages_nobody(file).filter(|_| configurations.len() == 1);
+        deployment.operations.details.saw(Property::NoAlertmanager, silent);
         can_run &= written.is_some();
         let Some(written) = written else { continue };
         match jobs.iter().find(|known| known["job_name"] == written["job_name"]) {
@@ -156,16 +154,13 @@ fn pages_nobody(file: &Node) -> Option<Place> {
 fn undelivered(file: &Node) -> Option<FileDifference> {
     let filters = |step: &Node| matches!(step.text("action"), Some("drop" | "keep"));
     let untested = "whether it reaches anybody";
+    let despite = |cause: &str| {
+        FileDifference::decisive(format!("A firing alert counted as a page, although {cause}."), untested)
+    };
     let difference = if file.list("alerting.alertmanagers").is_empty() {
-        FileDifference::decisive(
-            "A firing alert counted as a page, although no Alertmanager is named.",
-            untested,
-        )
+        despite("no Alertmanager is named")
     } else if file.list("alerting.alert_relabel_configs").iter().any(filters) {
-        FileDifference::decisive(
-            "A firing alert counted as a page, although some are dropped here.",
-            untested,
-        )
+        despite("some are dropped here")
     } else {
         FileDifference::minor("No Alertmanager ran, so a firing alert counted as a page.", untested)
     };

@@ -69,11 +69,11 @@ pub fn has_name(pattern: &str, file: &Path) -> bool {
 /// Only a relative pattern can be compared, and only for a file that lies with the configuration.
 fn may_be_in_folder(pattern: &Node, source: &Source) -> bool {
     let (text, folder) = (pattern.words(), normalised(&pattern.place.file.with_file_name("")));
-    let own = normalised(&source.file);
+    let path = normalised(&source.file);
     text.starts_with('/')
         || text.contains("*/")
-        || !own.starts_with(&folder)
-        || normalised(&folder.join(text)).parent() == own.parent()
+        || !path.starts_with(&folder)
+        || normalised(&folder.join(text)).parent() == path.parent()
 }
 
 /// Whether a mount, a task or a command names the file, and then a path that fits.

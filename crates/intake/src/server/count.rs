@@ -36,23 +36,24 @@ fn count_of_joins(node: &Node) -> Option<Placed<u8>> {
     let joins = node.joins().filter(|joins| joins.addresses.len() > 1)?;
     let listed = joins.addresses.len();
     let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
-    let own = node.option("api_addr").map(|url| without_digits(url.rsplit("//").next().unwrap_or_default()));
+    let advertised =
+        node.option("api_addr").map(|url| without_digits(url.rsplit("//").next().unwrap_or_default()));
     let is_like_the_others = |host: &String| joins.addresses.iter().any(|peer| without_digits(peer) == *host);
     // A file with a template in the place of its address serves every node, so it lists them all.
-    let is_shared = own.is_none() && node.storage_option("node_id").is_none();
+    let is_shared = advertised.is_none() && node.storage_option("node_id").is_none();
     let is_listed = is_shared || joins.addresses.iter().any(|address| node.is_at(address));
     // An address of another form may be a second name of a listed node. Then an odd number is more likely.
     let adds_itself =
-        !is_listed && (own.as_ref().is_some_and(is_like_the_others) || listed.is_multiple_of(2));
+        !is_listed && (advertised.as_ref().is_some_and(is_like_the_others) || listed.is_multiple_of(2));
     Some(Placed { value: saturated(listed + usize::from(adds_itself)), place: joins.place })
 }
 
 /// The likeliest number where the files show none, and the reason.
 fn count_by_default(node: &Node) -> (u8, &'static str) {
-    let own = node.option("cluster_addr").and_then(|url| Address::parse(&url));
+    let advertised = node.option("cluster_addr").and_then(|url| Address::parse(&url));
     if !elects_a_leader(node) {
         (1, "this storage elects no leader")
-    } else if own.is_some_and(|address| address.is_loopback())
+    } else if advertised.is_some_and(|address| address.is_loopback())
         && node.joins().is_none()
         && !node.is_uncertain()
     {

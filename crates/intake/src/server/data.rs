@@ -17,7 +17,7 @@ pub fn of_facts(facts: &Facts, place: &Place) -> ServerText {
     ServerText::plain(Source::implied(place, text(facts, "node", &["peers".to_owned()])))
 }
 
-/// The same for the first node of the drills, once the number of nodes is known.
+/// The least configuration for the first node of the drills, once the number of nodes is known.
 pub fn runnable_of_facts(facts: &Facts, place: &Place) -> Source {
     let peers = Vec::from_iter((1..=facts.node_count()).map(|number| format!("node-{number}")));
     Source::implied(place, text(facts, "node-1", &peers) + "disable_mlock = true\n")

@@ -95,12 +95,12 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
             Code::SingleAuditDevice => Some(Event::AuditBlocked),
             _ => None,
         };
-        let own =
+        let reworded =
             Finding::of_harm(finding.code, harm(&finding, node, facts), what).at([text.source.place(*line)]);
         (is_certain && counts && !text.guessed_lines.contains(line)).then(|| Finding {
             shown_by,
             guesses: Vec::from_iter(guess_of_version(&finding)),
-            ..own.advising(advice)
+            ..reworded.advising(advice)
         })
     };
     check(&assumed).into_iter().filter_map(in_own_words).collect()

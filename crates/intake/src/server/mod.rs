@@ -2,6 +2,7 @@
 
 mod count;
 mod data;
+mod files;
 mod findings;
 mod node;
 mod peers;
@@ -9,6 +10,7 @@ mod text;
 
 pub(crate) use count::count;
 pub(crate) use data::{of_data, of_facts, runnable_of_facts};
+pub(crate) use files::{NodeFiles, Stanza};
 pub(crate) use findings::findings;
 pub(crate) use node::Node;
 pub use peers::describe_nodes;

@@ -1,28 +1,24 @@
 //! The parsed files of one server, and what they say of its storage, its seal and its peers.
 
+use super::files::{NodeFiles, Stanza};
 use super::text::ServerText;
-use crate::{AuditDevice, Place, Placed, Source};
+use crate::{AuditDevice, Fact, Place, Placed, SHAMIR};
+use std::collections::BTreeSet;
 use std::path::Path;
 use vaultquake_configcheck::Address;
+use vaultquake_input::client_path::is_in;
 use vaultquake_input::{ConfigFile, Hcl, InputError};
 use vaultquake_model::ServerConfig;
 use vaultquake_scenario::adapt_config;
 
 #[derive(Clone)]
 pub struct Node {
-    /// In the order in which the server reads them.
+    /// The texts, in the order in which the server reads them.
     pub texts: Vec<ServerText>,
-    files: Vec<ConfigFile>,
+    files: NodeFiles,
     pub config: ServerConfig,
     /// The type of its storage.
     pub storage: Placed<String>,
-}
-
-pub struct Stanza<'n> {
-    pub kind: String,
-    pub body: &'n Hcl,
-    pub place: Place,
-    source: &'n Source,
 }
 
 /// The `retry_join` stanzas of a node.
@@ -43,33 +39,37 @@ impl Node {
                     true => "correct it, because no server starts with it",
                     false => "this is a template, so name the file that a server gets from it",
                 };
-                InputError::at(
-                    &source.file,
-                    source.place(error.line).line,
-                    format!("{}; {way_out}", error.why),
-                )
+                let why = format!("{}; {way_out}", error.why);
+                InputError::at(&source.file, source.place(error.line).line, why)
             })?;
             Ok(ConfigFile { path: source.file.clone(), hcl })
         };
-        let files = texts.iter().map(parse).collect::<Result<Vec<_>, InputError>>()?;
-        let storage = stanzas(&texts, &files, "storage")
-            .pop()
-            .map(|stanza| Placed { value: stanza.kind, place: stanza.place });
+        let parsed = texts.iter().map(parse).collect::<Result<Vec<_>, InputError>>()?;
+        let config = adapt_config(&parsed);
+        let sources = texts.iter().map(|text| text.source.clone());
+        let files = NodeFiles(sources.zip(parsed.into_iter().map(|file| file.hcl)).collect());
+        let storage =
+            files.stanzas("storage").pop().map(|stanza| Placed { value: stanza.kind, place: stanza.place });
         let storage =
             storage.unwrap_or_else(|| Placed { value: String::new(), place: texts[0].source.place(1) });
-        let config = adapt_config(&files).map_err(|why| {
+        let config = config.map_err(|why| {
             let why = why.to_string();
-            let listener =
-                stanzas(&texts, &files, "listener").into_iter().find(|_| why.starts_with("the listener"));
-            let seal = stanzas(&texts, &files, "seal").into_iter().find(|_| why.contains("a seal "));
+            let listener = files.stanzas("listener").into_iter().find(|_| why.starts_with("the listener"));
+            let seal = files.stanzas("seal").into_iter().find(|_| why.contains("a seal "));
             let place = listener.or(seal).map_or_else(|| storage.place.clone(), |stanza| stanza.place);
             InputError::at(&place.file, place.line, why)
         })?;
         Ok(Self { texts, files, config, storage })
     }
 
+    /// `None` without texts, or if no server starts with them.
+    pub fn usable(texts: &[ServerText]) -> Option<Self> {
+        texts.first()?;
+        Self::read(texts.to_vec()).ok()
+    }
+
     pub fn stanzas(&self, name: &str) -> Vec<Stanza<'_>> {
-        stanzas(&self.texts, &self.files, name)
+        self.files.stanzas(name)
     }
 
     pub fn is_uncertain(&self) -> bool {
@@ -84,7 +84,7 @@ impl Node {
     pub fn can_have_peers(&self) -> bool {
         let has_locks =
             "raft consul etcd zookeeper postgresql mysql dynamodb gcs spanner foundationdb cockroachdb oci";
-        has_locks.split(' ').any(|kind| kind == self.storage.value) || !self.stanzas("ha_storage").is_empty()
+        is_in(has_locks, &self.storage.value) || !self.stanzas("ha_storage").is_empty()
     }
 
     pub fn seal_place(&self) -> Option<Place> {
@@ -94,25 +94,27 @@ impl Node {
         self.stanzas("seal").into_iter().find(is_in_force).map(|stanza| stanza.place)
     }
 
+    /// The type of the seal. Without a stanza, it has the given place.
+    pub fn seal(&self, fallback: Place) -> Fact<String> {
+        let kind = self.config.seal.as_deref().unwrap_or(SHAMIR);
+        Fact::Read(kind.to_owned(), self.seal_place().unwrap_or(fallback))
+    }
+
     /// An option at the top level, unless it is a template.
     pub fn option(&self, key: &str) -> Option<String> {
-        literal(self.files.iter().rev().find_map(|file| file.hcl.get(key))?)
+        literal(self.files.get(key)?.value)
     }
 
     /// An option of the storage, unless it is a template.
     pub fn storage_option(&self, key: &str) -> Option<Placed<String>> {
-        let storage = self.stanzas("storage").pop()?;
-        let entry = storage.body.entries().into_iter().rfind(|entry| entry.key == key)?;
-        Some(Placed { value: literal(&entry.value)?, place: storage.source.place(entry.line) })
+        let Placed { value, place } = self.stanzas("storage").pop()?.options(key).pop()?;
+        Some(Placed { value: literal(value)?, place })
     }
 
     /// Where an option with this key stands, at the top level or in the storage or a listener.
     pub fn place_of(&self, key: &str) -> Option<Place> {
-        let tops = self.texts.iter().zip(&self.files).map(|(text, file)| (&text.source, &file.hcl));
         let inner = ["storage", "listener"].into_iter().flat_map(|name| self.stanzas(name));
-        tops.chain(inner.map(|stanza| (stanza.source, stanza.body))).find_map(|(source, body)| {
-            Some(source.place(body.entries().into_iter().find(|entry| entry.key == key)?.line))
-        })
+        Some(self.files.top_levels().chain(inner).flat_map(|stanza| stanza.options(key)).next()?.place)
     }
 
     /// Whether `host:port` leads to this node, by its `api_addr`, its listener or its id.
@@ -135,20 +137,16 @@ impl Node {
     }
 
     pub fn joins(&self) -> Option<Joins> {
-        let storage = self.stanzas("storage").pop()?;
-        let entries: Vec<_> =
-            storage.body.entries().into_iter().filter(|entry| entry.key == "retry_join").collect();
-        let place = storage.source.place(entries.first()?.line);
+        let entries = self.stanzas("storage").pop()?.options("retry_join");
+        let place = entries.first()?.place.clone();
         let address = |body: &Hcl| host_and_port(&literal(body.get("leader_api_addr")?)?);
         let all: Vec<_> = entries.iter().flat_map(|entry| entry.value.bodies()).map(address).collect();
         let is_complete = !self.is_uncertain() && !all.is_empty() && all.iter().all(Option::is_some);
-        let mut addresses: Vec<_> = all.into_iter().flatten().collect();
-        addresses.sort();
-        addresses.dedup();
+        let addresses = Vec::from_iter(BTreeSet::from_iter(all.into_iter().flatten()));
         Some(Joins { addresses, is_complete, place })
     }
 
-    /// Those of the `audit` stanzas, which only OpenBao has.
+    /// The devices of the `audit` stanzas, which only OpenBao has.
     pub fn audit_devices(&self) -> Vec<Placed<AuditDevice>> {
         let device = |stanza: Stanza| {
             let options = stanza.body.get("options");
@@ -166,23 +164,6 @@ impl Node {
         };
         self.stanzas("audit").into_iter().filter_map(device).collect()
     }
-}
-
-fn stanzas<'n>(texts: &'n [ServerText], files: &'n [ConfigFile], name: &str) -> Vec<Stanza<'n>> {
-    let mut found = Vec::new();
-    for (ServerText { source, .. }, file) in texts.iter().zip(files) {
-        for block in file
-            .hcl
-            .entries()
-            .into_iter()
-            .filter(|entry| entry.name() == name)
-            .flat_map(|entry| entry.blocks())
-        {
-            let (kind, place) = (block.kind(name).unwrap_or_default(), source.place(block.line));
-            found.push(Stanza { kind, body: block.body, place, source });
-        }
-    }
-    found
 }
 
 fn literal(value: &Hcl) -> Option<String> {

@@ -3,6 +3,7 @@
 use crate::{Placed, Source};
 use std::collections::BTreeSet;
 use vaultquake_configcheck::options::{Section, all_types, table};
+use vaultquake_input::client_path::is_in;
 use vaultquake_input::{Attribute, Form, Hcl};
 
 /// Keys of Agents, policies, Terraform, Consul, Nomad and Boundary.
@@ -10,7 +11,7 @@ const FOREIGN_KEYS: &str = "auto_auth api_proxy cache template vault path resour
                             module provider job datacenter data_dir controller worker";
 
 /// A text that a server reads, with what had to be guessed if it comes from a template.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct ServerText {
     pub source: Source,
     pub has_byte_order_mark: bool,
@@ -27,9 +28,7 @@ pub struct ServerText {
 
 impl ServerText {
     pub fn plain(source: Source) -> Self {
-        let (has_byte_order_mark, guessed_lines, is_uncertain, includes, peers, assumptions) =
-            Default::default();
-        Self { source, has_byte_order_mark, guessed_lines, is_uncertain, includes, peers, assumptions }
+        Self { source, ..Self::default() }
     }
 }
 
@@ -60,7 +59,7 @@ pub fn shape(text: &str) -> Option<Shape> {
         has_seal: has("seal"),
         has_address: hcl.get("api_addr").or(hcl.get("cluster_addr")).is_some(),
     };
-    let is_foreign = entries.iter().any(|entry| FOREIGN_KEYS.split_whitespace().any(|key| key == entry.key));
+    let is_foreign = entries.iter().any(|entry| is_in(FOREIGN_KEYS, &entry.key));
     let is_known = |name: String| table().any(|known| known.section == Section::Top && known.name == name);
     // In JSON, a key such as `storage` or `ui` may belong to any program.
     let is_plain = |entry: &&Attribute| !matches!(&*entry.name(), "storage" | "listener");

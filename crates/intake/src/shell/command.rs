@@ -50,7 +50,7 @@ impl Command {
         self.words.iter().any(|word| words.contains(&word.as_str()))
     }
 
-    /// Those that follow it among all the commands of its run.
+    /// The commands that follow it among all the commands of its run.
     pub fn later<'c>(&self, all: &'c [Self]) -> &'c [Self] {
         all.iter().position(|other| std::ptr::eq(other, self)).map_or(&[], |index| &all[index + 1..])
     }

@@ -9,7 +9,7 @@ const SWITCHES: [&str; 5] = ["enable", "disable", "skip", "pause", "maintenance"
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     Known(bool),
-    /// That of a program that does some work. It succeeds unless the script asks.
+    /// The status of a program that does some work. It succeeds unless the script asks.
     Presumed,
     Open(Certainty),
 }
@@ -22,7 +22,7 @@ impl Status {
         }
     }
 
-    /// That of a branch that depends on it.
+    /// The certainty of a branch that depends on it.
     pub fn certainty(self) -> Certainty {
         match self {
             Self::Known(_) => Certainty::Sure,
@@ -31,7 +31,7 @@ impl Status {
         }
     }
 
-    /// That of `a && b` if `needs` is true, and else that of `a || b`.
+    /// The status of `a && b` if `needs` is true, and else that of `a || b`.
     pub fn joined(self, needs: bool, next: Self) -> Self {
         if self == Self::Known(!needs) || next == Self::Known(!needs) {
             Self::Known(!needs)

@@ -2,9 +2,10 @@
 
 use crate::Source;
 use crate::address::names_the_server;
-use crate::tree::normalised;
+use crate::tree::{has_extension, normalised, shared_depth};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use vaultquake_input::client_path::is_in;
 use vaultquake_input::shell::{Certainty, TEXT_MAX, file_name, has_gap, is_shell};
 
 /// Folders whose name does not say to which application a script belongs.
@@ -34,7 +35,7 @@ impl Text {
 
 #[derive(Clone, Default)]
 pub(crate) struct Files<'t> {
-    /// By their absolute paths on the machine.
+    /// The files by their absolute paths on the machine.
     pub placed: BTreeMap<PathBuf, Text>,
     /// The user's files whose path on the machine is not known.
     pub nearby: &'t [&'t Source],
@@ -59,8 +60,7 @@ impl Files<'_> {
         let Some((folder, ending)) = word.rsplit_once("/*.") else { return vec![word.to_owned()] };
         let folder = file_name(folder);
         let fits = |path: &&PathBuf| {
-            path.parent().is_some_and(|parent| parent.ends_with(folder))
-                && path.extension().is_some_and(|end| end == ending)
+            path.parent().is_some_and(|parent| parent.ends_with(folder)) && has_extension(path, &[ending])
         };
         let found = self.nearby.iter().map(|source| &source.file).filter(fits);
         let found = Vec::from_iter(found.map(|path| format!("{folder}/{}", stem(path))));
@@ -79,15 +79,14 @@ impl Files<'_> {
             stem(&source.file) == name || stem(&source.file).strip_suffix(".sh") == Some(name) && name != path
         };
         let named: Vec<&Source> = self.nearby.iter().copied().filter(is_named).collect();
-        let nearness =
-            |source: &Source| source.file.iter().zip(from).take_while(|(one, other)| one == other).count();
+        let nearness = |source: &Source| shared_depth(&source.file, from);
         let nearest = *named.iter().max_by_key(|source| nearness(source))?;
         let has_rival =
             named.iter().any(|other| nearness(other) == nearness(nearest) && other.text != nearest.text);
         let fits = |folder: &str| {
             folder.is_empty()
                 || has_gap(folder)
-                || COMMON_FOLDERS.split(' ').any(|common| common == folder)
+                || is_in(COMMON_FOLDERS, folder)
                 || nearest.file.iter().any(|part| part == folder)
         };
         let is_template = nearest.text.contains("{% if") || nearest.text.contains("%{ if");
@@ -102,7 +101,7 @@ impl Files<'_> {
 
 /// The name of a file without the suffix of a template.
 pub(crate) fn stem(path: &Path) -> &str {
-    let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    let name = crate::tree::file_name(path);
     [".j2", ".jinja", ".tpl", ".tftpl", ".tmpl", ".erb"]
         .iter()
         .find_map(|suffix| name.strip_suffix(suffix))

@@ -35,7 +35,7 @@ pub(crate) struct Shell<'t> {
     pub(super) hidden: Vec<(String, Option<String>)>,
     pub(super) input: Option<Text>,
     pub(super) printed: Option<Text>,
-    /// That of the branch that is being followed.
+    /// The certainty of the branch that is being followed.
     pub(super) branch: Certainty,
     pub(super) leaves: Option<Scope>,
     /// What an unknown setting may have ended already, and without an error.

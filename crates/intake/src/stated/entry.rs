@@ -8,10 +8,12 @@ use vaultquake_configcheck::nearest;
 use vaultquake_input::InputError;
 use vaultquake_model::Span;
 
+pub type Result<T> = std::result::Result<T, InputError>;
+
 #[derive(Clone, Copy)]
 pub struct Entry<'f> {
     pub path: &'f Path,
-    /// Of the whole file.
+    /// The text of the whole file.
     pub text: &'f str,
     pub key: &'f str,
     pub value: &'f Value,
@@ -39,6 +41,11 @@ impl<'f> Entry<'f> {
         self.value.as_object().into_iter().flatten().map(move |(key, value)| Self { key, value, ..self })
     }
 
+    /// `form` describes the mapping in the error for any other value.
+    pub fn mapping(self, form: &str) -> Result<Self> {
+        if self.value.is_object() { Ok(self) } else { Err(self.must_be(form)) }
+    }
+
     /// A single value counts as a list of one.
     pub fn items(self) -> impl Iterator<Item = Self> {
         let items = self.value.as_array().map_or(std::slice::from_ref(self.value), Vec::as_slice);
@@ -50,21 +57,17 @@ impl<'f> Entry<'f> {
         self.entries().find(|entry| entry.key == key && !entry.value.is_null())
     }
 
-    pub fn optional<T>(
-        self,
-        key: &str,
-        read: impl FnOnce(Self) -> Result<T, InputError>,
-    ) -> Result<Option<T>, InputError> {
+    pub fn optional<T>(self, key: &str, read: impl FnOnce(Self) -> Result<T>) -> Result<Option<T>> {
         self.get(key).map(read).transpose()
     }
 
-    pub fn required(self, key: &str, example: &str) -> Result<Self, InputError> {
+    pub fn required(self, key: &str, example: &str) -> Result<Self> {
         let missing =
             || self.error(format!("`{}` lacks `{key}`; add for example `{key}: {example}`", self.key));
         self.get(key).ok_or_else(missing)
     }
 
-    pub fn allow_only(self, keys: &[&'static str]) -> Result<(), InputError> {
+    pub fn allow_only(self, keys: &[&'static str]) -> Result<()> {
         match self.entries().find(|entry| !keys.contains(&entry.key)) {
             Some(unknown) => Err(unknown.error(unknown_word("key", unknown.key, keys))),
             None => Ok(()),
@@ -75,22 +78,22 @@ impl<'f> Entry<'f> {
         self.value.as_str().map_or_else(|| self.value.to_string(), |text| text.trim().to_owned())
     }
 
-    pub fn span(self) -> Result<Span, InputError> {
+    pub fn span(self) -> Result<Span> {
         let text = if self.value == 0 { "0s".to_owned() } else { self.written() };
         text.parse().map_err(|why| self.error(format!("`{}`: {why}", self.key)))
     }
 
-    pub fn count(self, range: RangeInclusive<u8>) -> Result<u8, InputError> {
+    pub fn count(self, range: RangeInclusive<u8>) -> Result<u8> {
         let count = self.written().parse().ok().filter(|count| range.contains(count));
         count.ok_or_else(|| self.must_be(&format!("a number from {} to {}", range.start(), range.end())))
     }
 
-    pub fn flag(self) -> Result<bool, InputError> {
+    pub fn flag(self) -> Result<bool> {
         self.written().to_lowercase().parse().map_err(|_| self.must_be("`true` or `false`"))
     }
 
     /// `what` names the kind of word in an error.
-    pub fn one_of<T: Clone>(self, what: &str, words: &[(&'static str, T)]) -> Result<T, InputError> {
+    pub fn one_of<T: Clone>(self, what: &str, words: &[(&'static str, T)]) -> Result<T> {
         let word = self.written().to_lowercase();
         let found = words.iter().find(|(name, _)| *name == word).map(|(_, value)| value.clone());
         let names = Vec::from_iter(words.iter().map(|(name, _)| *name));

@@ -1,6 +1,6 @@
 //! Reads the keys that state facts.
 
-use super::entry::Entry;
+use super::entry::{Entry, Result};
 use crate::{
     AuditDevice, Backup, BalancerProgram, CheckProtocol, Configuration, Fact, Facts, HealthCheck, Monitoring,
     Placed, Route, SHAMIR, Safeguard, Safeguards, Unsealer,
@@ -8,7 +8,6 @@ use crate::{
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::options::all_types;
-use vaultquake_input::InputError;
 use vaultquake_model::{Product, Span, Version};
 
 pub const COUNTS: RangeInclusive<u8> = 1..=99;
@@ -23,8 +22,6 @@ pub const ROUTE_KEYS: [&str; 9] = [
     "fails_open",
     "closes_connections",
 ];
-
-type Result<T> = std::result::Result<T, InputError>;
 
 pub fn facts(file: Entry) -> Result<Facts> {
     let server = stated(file, "server", server)?;
@@ -59,13 +56,11 @@ pub fn facts(file: Entry) -> Result<Facts> {
 }
 
 fn safeguards(entry: Entry) -> Result<Safeguards> {
-    if !entry.value.is_object() {
-        return Err(entry.must_be("a mapping such as `{ backup_off_nodes: true }`"));
-    }
+    let entry = entry.mapping("a mapping such as `{ backup_off_nodes: true }`")?;
     entry.allow_only(&Safeguard::ALL.map(|guard| guard.describe().key))?;
     let mut all = Safeguards::default();
-    for own in Safeguard::ALL {
-        all.add(own, stated(entry, own.describe().key, Entry::flag)?);
+    for guard in Safeguard::ALL {
+        all.add(guard, stated(entry, guard.describe().key, Entry::flag)?);
     }
     Ok(all)
 }

@@ -193,21 +193,13 @@ fn slo(entry: Entry) -> Result<f64, InputError> {
 }
 
 fn read_latency(limits: Entry) -> Result<BTreeMap<String, Span>, InputError> {
-    if !limits.value.is_object() {
-        return Err(
-            limits.must_be("a time for each percentile; write for example `read_latency: { p99: 5ms }`")
-        );
-    }
-    limits.allow_only(&Promises::PERCENTILES)?;
+    let form = "a time for each percentile; write for example `read_latency: { p99: 5ms }`";
+    limits.mapping(form)?.allow_only(&Promises::PERCENTILES)?;
     limits.entries().map(|limit| Ok((limit.key.to_owned(), limit.span()?))).collect()
 }
 
 fn rates(rates: Entry) -> Result<BTreeMap<Event, f64>, InputError> {
-    if !rates.value.is_object() {
-        return Err(
-            rates.must_be("an event and a number on each line; write for example `leader-lost: 2` below it")
-        );
-    }
+    let form = "an event and a number on each line; write for example `leader-lost: 2` below it";
     let read = |entry: Entry| {
         let name = entry.key;
         let event = Event::ALL.into_iter().find(|event| event.name() == name);
@@ -216,7 +208,7 @@ fn rates(rates: Entry) -> Result<BTreeMap<Event, f64>, InputError> {
         let rate = entry.written().parse::<f64>().ok().filter(|rate| rate.is_finite() && *rate >= 0.0);
         Ok((event.ok_or_else(unknown)?, rate.ok_or_else(bad)?))
     };
-    rates.entries().map(read).collect()
+    rates.mapping(form)?.entries().map(read).collect()
 }
 
 fn reviewed(entry: Entry) -> Result<Vec<PathBuf>, InputError> {

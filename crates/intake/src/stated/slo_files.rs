@@ -17,11 +17,11 @@ pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iter
     let mut all = Vec::new();
     for source in sources.filter(|source| ["slos", "openslo/"].iter().any(|word| source.text.contains(word)))
     {
-        let own = Vec::from_iter(documents(source).iter().flatten().flat_map(objectives));
-        if !own.is_empty() && own.iter().all(Option::is_some) {
+        let of_file = Vec::from_iter(documents(source).iter().flatten().flat_map(objectives));
+        if !of_file.is_empty() && of_file.iter().all(Option::is_some) {
             deployment.take(&source.file, FileRole::Promises);
         }
-        all.extend(own.into_iter().flatten());
+        all.extend(of_file.into_iter().flatten());
     }
     let (promises, strictest) =
         (&mut deployment.promises, all.into_iter().max_by(|a, b| a.value.total_cmp(&b.value)));

@@ -8,10 +8,11 @@ use super::scopes::Scopes;
 use super::share::{choices, is_sheet_of, nearness};
 use super::{hints, hosts, servers, statements};
 use crate::deployed::Deployed;
-use crate::location::PRODUCTION;
+use crate::lists::retain_distinct;
+use crate::location::{PRODUCTION, Root};
 use crate::running::Record;
 use crate::server::{self, Node};
-use crate::{Deployment, Fact, Facts, Monitoring, PromisesFile, SHAMIR, Server, Tree, may_share_a_disk};
+use crate::{Deployment, Fact, Facts, Monitoring, PromisesFile, SHAMIR, ServerSetup, Tree, may_share_a_disk};
 use crate::{FileRole, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
 use std::collections::{BTreeSet, HashSet};
 use std::mem::{discriminant, take};
@@ -20,30 +21,36 @@ use vaultquake_rules::details::Property;
 
 const REDUNDANCY_ZONE: &str = "autopilot_redundancy_zone";
 
+/// What all deployments of a survey share.
+#[derive(Clone, Copy)]
+pub struct Context<'c> {
+    pub root: &'c Root,
+    pub scopes: &'c Scopes,
+    pub tree: &'c Tree,
+    pub record: Option<&'c Record>,
+}
+
 /// `files` are those that no reference has led to, and that are nearer to this cluster than to any other.
 pub fn assemble(
     name: String,
     mut cluster: Cluster,
     files: Vec<&File>,
-    scopes: &Scopes,
-    tree: &Tree,
-    record: Option<&Record>,
+    context: Context,
 ) -> Result<Deployment, InputError> {
-    if let Some(record) = record {
-        let of_files = with_facts(name.clone(), cluster.clone(), files.clone(), scopes, tree, None)?;
+    if let Some(record) = context.record {
+        let of_files =
+            with_facts(name.clone(), cluster.clone(), files.clone(), Context { record: None, ..context })?;
         cluster.deployed.operations.details.disagreements = from_cluster::disagreements(record, &of_files);
         from_cluster::complete(record, &mut cluster.deployed);
     }
-    with_facts(name, cluster, files, scopes, tree, record)
+    with_facts(name, cluster, files, context)
 }
 
 fn with_facts(
     name: String,
     mut cluster: Cluster,
     mut files: Vec<&File>,
-    scopes: &Scopes,
-    tree: &Tree,
-    record: Option<&Record>,
+    Context { scopes, tree, record, .. }: Context,
 ) -> Result<Deployment, InputError> {
     files.sort_by_key(|file| {
         std::cmp::Reverse((file.location.environment().is_some(), nearness(&file.location, &cluster.site)))
@@ -151,7 +158,7 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
         unread: deployed.unread,
         not_understood: Vec::new(),
         assumptions: of_templates.chain(deployed.assumptions).collect(),
-        server: Server {
+        server: ServerSetup {
             hosts: Vec::new(),
             configurations: nodes.iter().map(sources).collect(),
             config: node.config.clone(),
@@ -225,12 +232,8 @@ fn add_findings(deployment: &mut Deployment, nodes: &[Node], variables: &BTreeSe
     deployment.run_rules();
     // What the running cluster has told comes first.
     deployment.findings.sort_by_key(|finding| finding.place.as_ref().is_none_or(|(_, line)| *line > 0));
-    let mut seen = BTreeSet::new();
-    deployment
-        .findings
-        .retain(|finding| seen.insert((finding.code, finding.place.clone(), finding.what.clone())));
-    let mut seen = BTreeSet::new();
-    deployment.assumptions.retain(|assumption| seen.insert(assumption.clone()));
+    retain_distinct(&mut deployment.findings, |found| (found.code, found.place.clone(), found.what.clone()));
+    retain_distinct(&mut deployment.assumptions, String::clone);
 }
 
 /// Names every file that is about the server and was not taken, unless the user has reviewed it.
@@ -239,8 +242,7 @@ fn account_for(deployment: &mut Deployment, files: &[&File], others: &[&File], s
         let why = "its path names another environment; to use it, name only the files of that environment";
         deployment.leave(&file.path, why);
     }
-    let mut seen = BTreeSet::new();
-    deployment.unread.retain(|file| seen.insert((file.path.clone(), file.why.clone())));
+    retain_distinct(&mut deployment.unread, |file| (file.path.clone(), file.why.clone()));
     let listed = BTreeSet::from_iter(deployment.listed_paths());
     let mut left = Vec::from_iter(files.iter().chain(others).filter(|file| !listed.contains(&file.path)));
     left.sort_by_key(|file| !file.is_foreign());

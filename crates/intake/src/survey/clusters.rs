@@ -7,12 +7,13 @@ use crate::deployed::Deployed;
 use crate::location::{Location, Root, environment_in, words};
 use crate::server::Node;
 use std::path::PathBuf;
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::error::Error;
 
 /// Where a deployment is defined.
 #[derive(Clone, Default)]
 pub struct Site {
-    /// Of the files that only it has. There is at least one.
+    /// The locations of the files that only it has. There is at least one.
     pub locations: Vec<Location>,
     /// The environment whose variables its templates got, such as `prod-eu`.
     pub variables_of: Option<String>,
@@ -160,9 +161,7 @@ fn differ_in_number(one: &str, other: &str) -> bool {
         let words = words(name).into_iter().map(|word| word.replace(|c: char| c.is_ascii_digit(), ""));
         words.filter(|word| word.len() > 1).collect::<Vec<_>>()
     };
-    let is_of_cluster = |word: &String| {
-        "dc cluster site region example demo lab step part".split(' ').any(|known| known == word)
-    };
+    let is_of_cluster = |word: &String| is_in("dc cluster site region example demo lab step part", word);
     let ours = stem(one);
     ours == stem(other)
         && !ours.iter().rfind(|word| !matches!(word.as_str(), "hcl" | "json")).is_some_and(is_of_cluster)

@@ -28,7 +28,7 @@ pub enum Content {
         source: Source,
         has_byte_order_mark: bool,
     },
-    /// With the cause and a way out.
+    /// The text gives the cause and a way out.
     Unreadable(String),
     /// The source of a program, which no reader gets.
     Program(String),

@@ -4,7 +4,7 @@ use super::fixtures::Files;
 use crate::Safeguard;
 use std::collections::BTreeSet;
 
-/// That of a question ends with a question mark.
+/// The code of a question ends with a question mark.
 fn codes(files: &Files) -> BTreeSet<String> {
     let findings = files.read().findings.into_iter();
     findings

@@ -4,7 +4,7 @@ use super::clusters::Site;
 use super::recognise::File;
 use super::scopes::Scopes;
 use crate::location::words;
-use crate::release::{self, Release};
+use crate::release;
 use crate::server::Node;
 use crate::{Fact, Facts};
 use vaultquake_configcheck::options::types;
@@ -12,27 +12,20 @@ use vaultquake_model::Product;
 
 /// The product and its version. The nearest of `files` come first.
 pub fn release(site: &Site, files: &[&File], scopes: &Scopes) -> Facts {
-    let names = ["openbao_version", "bao_version", "vault_version"];
-    let variable = scopes.find(&site.locations[0], site.variables_of.as_deref(), &names);
+    let variable = scopes.version(&site.locations[0], site.variables_of.as_deref());
     let variable = variable.filter(|(.., path)| files.iter().any(|file| file.path == *path));
-    let of_variable = variable.and_then(|(name, value, path)| {
-        let product = if name.contains("bao") { Product::OpenBao } else { Product::Vault };
-        Some((release::of_text(product, &value.to_string())?, path))
-    });
+    let of_variable = variable
+        .and_then(|(product, value, path)| Some((release::of_text(product, &value.to_string())?, path)));
     // In a manifest of another application, an image is that of an Agent.
     let sources = files.iter().filter(|file| file.sighting.is_some()).filter_map(|file| file.source());
     let mut sources = sources.filter(|source| !source.text.contains("apiVersion:"));
     let mentioned =
         || sources.find_map(|source| Some((release::mentions(&source.text).release?, &*source.file)));
-    let Some((Release { product: Some(product), version: Some(version), is_enterprise }, path)) =
-        of_variable.or_else(mentioned)
-    else {
-        return Facts::default();
-    };
+    let Some((release, path)) = of_variable.or_else(mentioned) else { return Facts::default() };
     let reason = format!("{} names it", path.display());
     Facts {
-        product: Fact::guessed(product, &reason),
-        version: Fact::guessed(version + if is_enterprise { "+ent" } else { "" }, reason),
+        product: Fact::guessed(release.product, &reason),
+        version: release.full_version().map_or(Fact::Unknown, |version| Fact::guessed(version, reason)),
         ..Facts::default()
     }
 }

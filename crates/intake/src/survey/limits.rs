@@ -1,7 +1,6 @@
 //! Names the limits at which evaluation stopped.
 
 use super::clusters::Cluster;
-use crate::UnreadFile;
 use crate::budget::{Budget, Limit};
 use vaultquake_input::InputError;
 
@@ -14,7 +13,7 @@ pub fn add_to(clusters: &mut [Cluster]) {
             if matches!(limit, Limit::Size(..)) {
                 deployed.assumptions.push(format!("{}: {limit}, so it is unknown.", path.display()));
             } else {
-                deployed.unread.push(UnreadFile { path: path.clone(), why: format!("{limit}; {WAY_OUT}") });
+                deployed.leave(&path, format!("{limit}; {WAY_OUT}"));
             }
         }
     }

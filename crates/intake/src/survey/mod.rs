@@ -36,7 +36,8 @@ use crate::deployed::Deployed;
 use crate::location::{Location, Root};
 use crate::running::{Record, api_place};
 use crate::tree::normalised;
-use crate::{Deployment, Edit, FileRole, Place, Source, Tree, UnreadFile, deployers, operations};
+use crate::{Deployment, Edit, FileRole, Place, Source, Tree, deployers, operations};
+use assemble::Context;
 use clusters::{Cluster, Failure, Site};
 use recognise::{File, Kind};
 use scopes::Scopes;
@@ -133,7 +134,7 @@ pub fn survey(paths: &[PathBuf], edits: &[Edit]) -> Result<Survey, IntakeError> 
     survey_with(paths, edits, None)
 }
 
-/// The same for the files of a cluster that runs. There need not be any.
+/// Surveys the files of a cluster that runs. There need not be any.
 pub fn survey_with(
     paths: &[PathBuf],
     edits: &[Edit],
@@ -151,8 +152,9 @@ pub fn survey_with(
         deployed.iter().flat_map(Deployed::paths).chain(stated).map(|path| normalised(path)).collect();
     files.retain(|file| !claimed.contains(&normalised(&file.path)));
 
-    let (clusters, failures) = all_clusters(deployed, &files, &scopes, &root, record)?;
-    let mut deployments = assemble_all(clusters, &failures, &files, &scopes, &root, &tree, record)?;
+    let context = Context { root: &root, scopes: &scopes, tree: &tree, record };
+    let (clusters, failures) = all_clusters(deployed, &files, context)?;
+    let mut deployments = assemble_all(clusters, &failures, &files, context)?;
     deployments
         .iter_mut()
         .filter(|deployment| !deployment.is_example)
@@ -192,13 +194,11 @@ fn read(
     Ok((files, Tree::from_iter(texts)))
 }
 
-/// Those of the deployers, and those that the other files describe. There is at least one.
+/// The clusters of the deployers, and those that the other files describe. There is at least one.
 fn all_clusters(
     deployed: Vec<Deployed>,
     files: &[File],
-    scopes: &Scopes,
-    root: &Root,
-    record: Option<&Record>,
+    Context { root, scopes, record, .. }: Context,
 ) -> Result<(Vec<Cluster>, Vec<Failure>), IntakeError> {
     let drafts = nodes::drafts(files, scopes);
     if drafts.len() + deployed.len() > SERVERS_MAX {
@@ -240,20 +240,14 @@ fn assemble_all(
     mut clusters: Vec<Cluster>,
     failures: &[Failure],
     files: &[File],
-    scopes: &Scopes,
-    root: &Root,
-    tree: &Tree,
-    record: Option<&Record>,
+    context @ Context { root, record, .. }: Context,
 ) -> Result<Vec<Deployment>, InputError> {
     for Failure { site, why } in failures {
         let nearness = |cluster: &Cluster| share::nearness(&site.locations[0], &cluster.site);
         let nearest = clusters.iter().map(nearness).max();
         for cluster in clusters.iter_mut().filter(|cluster| Some(nearness(cluster)) == nearest) {
-            let own = site.paths.iter().filter(|path| !cluster.site.paths.contains(path));
-            cluster
-                .deployed
-                .unread
-                .extend(own.map(|path| UnreadFile { path: path.clone(), why: why.to_string() }));
+            let others = site.paths.iter().filter(|path| !cluster.site.paths.contains(path));
+            others.for_each(|path| cluster.deployed.leave(path, why.to_string()));
         }
     }
     let mut sites: Vec<&Site> = clusters.iter().map(|cluster| &cluster.site).collect();
@@ -279,7 +273,5 @@ fn assemble_all(
         owners.into_iter().for_each(|index| shares[index].push(file));
     }
     let named = names.into_iter().zip(clusters).zip(shares);
-    named
-        .map(|((name, cluster), files)| assemble::assemble(name, cluster, files, scopes, tree, record))
-        .collect()
+    named.map(|((name, cluster), files)| assemble::assemble(name, cluster, files, context)).collect()
 }

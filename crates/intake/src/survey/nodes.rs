@@ -31,7 +31,7 @@ pub struct Piece {
 /// The pieces of one server, in the order in which it reads them.
 pub struct Draft {
     pub pieces: Vec<Piece>,
-    /// Of the piece that only this server has.
+    /// The location of the piece that only this server has.
     pub location: Location,
     pub environment: Option<String>,
 }

@@ -27,7 +27,7 @@ pub enum Kind {
         source: Source,
         has_byte_order_mark: bool,
     },
-    /// With the cause and a way out.
+    /// The text gives the cause and a way out.
     Unusable(String),
     Other,
 }

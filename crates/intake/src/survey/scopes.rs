@@ -2,9 +2,13 @@
 
 use super::recognise::File;
 use crate::location::{Location, environment_in, words};
+use crate::release::VERSION_VARIABLES;
 use crate::template::{VariableFile, Variables};
+use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
+use vaultquake_input::client_path::is_in;
+use vaultquake_model::Product;
 
 pub struct Scopes(Vec<(Location, VariableFile)>);
 
@@ -38,15 +42,11 @@ impl Scopes {
         self.files(location, environment).into_iter().flat_map(|file| file.variables.clone()).collect()
     }
 
-    /// The strongest value of any of these variables, with its name and its file.
-    pub fn find(
-        &self,
-        location: &Location,
-        environment: Option<&str>,
-        names: &[&'static str],
-    ) -> Option<(&'static str, &serde_json::Value, &Path)> {
-        self.files(location, environment).into_iter().rev().find_map(|file| {
-            names.iter().find_map(|name| Some((*name, file.variables.get(*name)?, file.path.as_path())))
+    /// The strongest variable that holds a version: its product, its value and its file.
+    pub fn version(&self, at: &Location, environment: Option<&str>) -> Option<(Product, &Value, &Path)> {
+        self.files(at, environment).into_iter().rev().find_map(|file| {
+            let mut names = VERSION_VARIABLES.into_iter();
+            names.find_map(|(name, product)| Some((product, file.variables.get(name)?, file.path.as_path())))
         })
     }
 }
@@ -59,8 +59,7 @@ fn is_fixture(location: &Location) -> bool {
 }
 
 fn label(location: &Location) -> Option<String> {
-    let is_telling = |word: &String| {
-        !"yml yaml tf tfvars auto env ini vars hosts inventory vault".split(' ').any(|common| common == word)
-    };
+    let is_telling =
+        |word: &String| !is_in("yml yaml tf tfvars auto env ini vars hosts inventory vault", word);
     Some(words(location.environment_part()?).into_iter().filter(is_telling).collect::<Vec<_>>().join("-"))
 }

@@ -61,14 +61,9 @@ fn fill(facts: &mut Facts, node: &Node, doubt: Option<&str>) {
         doubt.or(node.texts.iter().any(has_stand_in).then_some("that line has a placeholder"))
     };
     let Placed { value: storage, place } = node.storage.clone();
-    let seal = node.config.seal.clone().unwrap_or_else(|| SHAMIR.to_owned());
     let beginning = node.texts[0].source.place(1);
     set(&mut facts.storage, Fact::Read(storage, place), doubt_of("storage").or(doubt_of("backend")));
-    set(
-        &mut facts.seal,
-        Fact::Read(seal, node.seal_place().unwrap_or(beginning.clone())),
-        doubt_of("seal").or(doubt_of("disabled")),
-    );
+    set(&mut facts.seal, node.seal(beginning.clone()), doubt_of("seal").or(doubt_of("disabled")));
     set(&mut facts.configuration, Fact::Read(Configuration::Files, beginning), doubt);
 }
 

@@ -3,6 +3,7 @@
 use super::clusters::Site;
 use super::recognise::File;
 use crate::location::{Location, names_tool, words};
+use vaultquake_input::client_path::is_in;
 
 /// Such words do not tell one deployment from another.
 const COMMON_WORDS: &str = "vault openbao bao server config configs conf etc d templates template files \
@@ -12,21 +13,21 @@ const COMMON_WORDS: &str = "vault openbao bao server config configs conf etc d t
 /// A unique name for each site: the shortest of its environment, its folders and its file that no other site has.
 pub fn names(sites: &[&Site], root_name: &str, files: &[File]) -> Vec<String> {
     if let [only] = sites {
-        let own = only.variables_of.as_deref().or(only.environment()).unwrap_or(root_name);
-        return vec![Some(words(own).join("-")).filter(|name| !name.is_empty()).unwrap_or("default".into())];
+        let name = only.variables_of.as_deref().or(only.environment()).unwrap_or(root_name);
+        return vec![Some(words(name).join("-")).filter(|name| !name.is_empty()).unwrap_or("default".into())];
     }
     let with_default = |site: &&Site| {
-        let mut own = choices(site);
+        let mut candidates = choices(site);
         let has_variants =
             sites.iter().any(|other| other.paths == site.paths && other.variables_of.is_some());
-        if own[0].is_empty() && has_variants {
-            own[0] = "default".to_owned();
+        if candidates[0].is_empty() && has_variants {
+            candidates[0] = "default".to_owned();
         }
-        own
+        candidates
     };
     let choices: Vec<_> = sites.iter().map(with_default).collect();
     let mut names: Vec<String> = Vec::new();
-    for own in &choices {
+    for candidates in &choices {
         let is_unique = |(rank, name): &(usize, &String)| {
             // The name of a tool is the last resort, unless a sheet of facts already uses it.
             let is_wanted = !names_tool(name) || files.iter().any(|file| is_sheet_of(&file.location, name));
@@ -34,12 +35,8 @@ pub fn names(sites: &[&Site], root_name: &str, files: &[File]) -> Vec<String> {
                 && !name.is_empty()
                 && choices.iter().filter(|other| other[*rank] == **name).count() == 1
         };
-        let name = own
-            .iter()
-            .enumerate()
-            .find(is_unique)
-            .map(|(_, name)| name)
-            .or(own.last().filter(|name| !name.is_empty()));
+        let unique = candidates.iter().enumerate().find(is_unique).map(|(_, name)| name);
+        let name = unique.or(candidates.last().filter(|name| !name.is_empty()));
         let name = name.map_or("default", String::as_str);
         let numbered =
             (1..).map(|number| if number == 1 { name.to_owned() } else { format!("{name}-{number}") });
@@ -69,7 +66,7 @@ pub fn choices(site: &Site) -> [String; 5] {
 }
 
 fn telling(name: &str) -> String {
-    let is_telling = |word: &String| !COMMON_WORDS.split_whitespace().any(|common| common == word);
+    let is_telling = |word: &String| !is_in(COMMON_WORDS, word);
     words(name).into_iter().filter(is_telling).collect::<Vec<_>>().join("-")
 }
 

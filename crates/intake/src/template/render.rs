@@ -7,6 +7,8 @@ use super::terraform;
 use super::variables::Variables;
 use crate::Source;
 use crate::server::ServerText;
+use crate::tree::has_extension;
+use minijinja::value::Serde;
 
 /// A longer text is data, such as a dashboard, and would take seconds.
 const TEMPLATE_BYTES_MAX: usize = 128 << 10;
@@ -17,8 +19,7 @@ pub fn render(source: &Source, variables: &Variables) -> ServerText {
         return ServerText::plain(source.clone());
     }
     let has_any = |marks: &[&str]| marks.iter().any(|mark| source.text.contains(mark));
-    if has_any(&["%{ ", "%{~", "%{if", "%{for"]) || source.file.extension().is_some_and(|end| end == "tftpl")
-    {
+    if has_any(&["%{ ", "%{~", "%{if", "%{for"]) || has_extension(&source.file, &["tftpl"]) {
         return terraform::render(source, variables);
     }
     let is_go = has_any(&["{{ .", "{{.", "{{- .", "{{ end ", "{{- end ", "{{end}", "{{/*"]);
@@ -39,7 +40,8 @@ pub fn render(source: &Source, variables: &Variables) -> ServerText {
 /// A script that is a template has the variables of its shell too.
 fn as_jinja(source: &Source, variables: &Variables) -> Option<ServerText> {
     let substituted = substitute(source, variables, Braces::Kept);
-    let scope = Scope::default().with(Layer::of_json(variables));
+    let values = variables.iter().map(|(name, value)| (name.as_str(), Serde(value).into()));
+    let scope = Scope::default().with(Layer::of(values));
     let mut result = jinja::render(&substituted.source, &scope, &[])?.server_text();
     result.is_uncertain |= substituted.is_uncertain;
     result.assumptions.extend(substituted.assumptions);

@@ -1,5 +1,6 @@
 //! Fills the gaps that a template leaves where no file has a value.
 
+use crate::lists::push_new;
 use crate::server::ServerText;
 use vaultquake_configcheck::options::table;
 pub use vaultquake_input::UNKNOWN;
@@ -45,8 +46,7 @@ pub fn fill(text: &str, result: &mut ServerText) {
                         .assumptions
                         .push(format!("{place}: no file decides `{key}`, so it is taken as `{value}`."));
                 }
-                None if unknown.contains(&place.line) => {}
-                None => unknown.push(place.line),
+                None => push_new(&mut unknown, place.line),
             }
         }
         lines.push(filled);

@@ -3,6 +3,7 @@
 use crate::{Source, Tree, terraform};
 use serde_json::{Map, Value};
 use std::path::PathBuf;
+use vaultquake_input::shell::is_name;
 
 pub type Variables = Map<String, Value>;
 
@@ -36,7 +37,7 @@ impl VariableFile {
             (3, yaml()?)
         } else if is_yaml && text.contains("hosts:") && text.contains(" vars:") {
             let plays = serde_saphyr::from_str::<Vec<Value>>(text).ok()?;
-            (3, plays.iter().filter_map(|play| play["vars"].as_object()).flatten().map(owned).collect())
+            (3, plays.iter().filter_map(|play| play["vars"].as_object()).flat_map(Variables::clone).collect())
         } else if name.starts_with("hosts") || name.starts_with("inventory") || name.ends_with(".ini") {
             (1, inventory(text))
         } else {
@@ -44,10 +45,6 @@ impl VariableFile {
         };
         (!variables.is_empty()).then(|| Self { path: path.clone(), rank, variables })
     }
-}
-
-fn owned((name, value): (&String, &Value)) -> (String, Value) {
-    (name.clone(), value.clone())
 }
 
 /// The variables to which a script assigns one literal value. Any other that it assigns hides those of other files.
@@ -61,10 +58,6 @@ pub fn script_variables(text: &str) -> Variables {
         variables.insert(name.to_owned(), value.unwrap_or_else(|| "{{}}".into()));
     }
     variables
-}
-
-fn is_name(name: &str) -> bool {
-    !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
 }
 
 fn assignments<'t>(lines: impl Iterator<Item = &'t str>) -> Variables {

@@ -4,10 +4,11 @@
 use super::expression::{Evaluator, Scope, key_and_value};
 use super::providers::Features;
 use super::stack::{ModuleInputs, REMOTE_MODULE, Resource, Stack};
-use super::syntax::{Declaration, File, Lines, Module, Modules, file_name, folder_of};
+use super::syntax::{Declaration, File, Lines, Module, Modules};
 use super::types::convert;
 use super::value::{Data, Doubt, Entries, Value};
 use crate::budget::{Budget, ITEM_STEPS};
+use crate::tree::{file_name, folder_of};
 use crate::{Place, Source, Tree};
 use hcl::edit::expr::Expression;
 use std::cell::RefCell;
@@ -260,18 +261,11 @@ impl<'m> Frame<'_, 'm> {
                 format!("the effect of {} is not modelled", declaration.lines.place(argument)).into()
             });
         let make = |key: &str, evaluator: &Evaluator, count: &Value| {
+            let of_call = self.instance.call.as_ref().and_then(|call| call.doubt.clone());
             let resource = Resource {
-                address: format!("{}{kind}.{name}{key}", self.instance.prefix).into(),
-                module: self.instance.prefix.clone(),
-                kind: kind.to_owned(),
-                name: name.to_owned(),
-                place: declaration.place(),
                 entry: self.entry(declaration.place()),
-                values: Value::default(),
-                count: count
-                    .clone()
-                    .doubted(&unmodelled)
-                    .doubted(&self.instance.call.as_ref().and_then(|call| call.doubt.clone())),
+                count: count.clone().doubted(&unmodelled).doubted(&of_call),
+                ..Resource::new(&self.instance.prefix, kind, name, key, declaration.place())
             };
             self.instantiate(resource, declaration, evaluator)
         };

@@ -4,6 +4,7 @@ use super::stack::Resource;
 use super::value::Value;
 use crate::Place;
 use crate::yaml_tree::{self, Node};
+use vaultquake_input::client_path::is_in;
 
 /// The blocks that are a list in an object, under their plural.
 const PLURALS: &str = "container init_container port volume volume_mount volume_claim_template toleration \
@@ -58,7 +59,7 @@ fn of_block(block: &Value, outer: &Place) -> Node {
     let Some(entries) = block.entries() else { return node(block, place) };
     let mut object = Node::empty_map(place);
     for (key, value) in entries.iter().filter(|(_, value)| is_set(value)) {
-        let is_among = |names: &str| names.split_whitespace().any(|name| name == key);
+        let is_among = |names: &str| is_in(names, key);
         let is_of_nodes = value.get("node_selector_term").is_some();
         let plural = if value.items().is_some() && is_among(PLURALS) { "s" } else { "" };
         let converted = match value.items() {

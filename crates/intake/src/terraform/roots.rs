@@ -3,9 +3,10 @@
 use super::module::{Inputs, evaluate, plain_body};
 use super::shown::Shown;
 use super::stack::{REMOTE_MODULE, Resource, Stack};
-use super::syntax::{Declaration, Module, Modules, file_name, folder_of, modules};
+use super::syntax::{Declaration, Module, Modules, modules};
+use super::text::UNKNOWN;
 use super::value::{Entries, Value};
-use crate::tree::normalised;
+use crate::tree::{file_name, folder_of, normalised, shared_depth};
 use crate::{Place, Source, Tree};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -95,10 +96,6 @@ fn passed_variables(tree: &Tree) -> BTreeMap<String, PathBuf> {
         }
     }
     passed
-}
-
-fn shared_depth(one: &Path, other: &Path) -> usize {
-    one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
 /// The root from which a plan or a state was made, if only one fits best.
@@ -275,21 +272,13 @@ fn of_terragrunt<'m>(
     let inputs = body.get("inputs").unwrap_or_else(|| Entries::new().into());
     let mut values = entries_of(&inputs).unwrap_or_default();
     // Functions such as `get_repo_root` give one of the folders above.
-    let path = source.written().replace("${unknown}/", "./");
+    let path = source.written().replace(&format!("{UNKNOWN}/"), "./");
     let folder = folder_of(&unit.file);
     let mut bases = folder.ancestors().take(if source.text().is_some() { 1 } else { usize::MAX });
     let Some(module) = bases.find_map(|base| modules.get(&normalised(&base.join(&path)))) else {
         values.insert("source".to_owned(), source);
-        let resource = Resource {
-            address: REMOTE_MODULE.into(),
-            module: String::new(),
-            kind: REMOTE_MODULE.to_owned(),
-            name: String::new(),
-            entry: place.clone(),
-            place,
-            values: values.into(),
-            count: 1.into(),
-        };
+        let call = Resource::new("", REMOTE_MODULE, "", "", place);
+        let resource = Resource { address: REMOTE_MODULE.into(), values: values.into(), ..call };
         remote.push(Stack {
             resources: vec![resource],
             files: [unit.file.clone()].into(),

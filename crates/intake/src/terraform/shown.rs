@@ -3,9 +3,9 @@
 //! What Terraform marks as sensitive is cut out here, wherever else it stands too.
 
 use super::stack::{Resource, Stack};
-use super::syntax::file_name;
 use super::text::{UNKNOWN, decoded};
 use super::value::{Data, Entries, Value};
+use crate::tree::file_name;
 use crate::{Place, Source};
 use serde_json::Value as Json;
 use std::collections::{BTreeSet, HashMap};
@@ -167,19 +167,9 @@ impl Listed<'_> {
         let module = self.module.as_str().map(|module| format!("{module}.")).unwrap_or_default();
         let mode = if self.head["mode"] == "data" { "data." } else { "" };
         let kind = format!("{mode}{}", self.head["type"].as_str().unwrap_or_default());
-        let name = self.head["name"].as_str().unwrap_or_default().to_owned();
+        let name = self.head["name"].as_str().unwrap_or_default();
         let key = if self.key.is_null() { String::new() } else { format!("[{}]", self.key) };
-        let address = format!("{module}{kind}.{name}{key}").into();
-        Resource {
-            address,
-            module,
-            kind,
-            name,
-            place: place.clone(),
-            entry: place.clone(),
-            values: Value::default(),
-            count: 1.into(),
-        }
+        Resource::new(&module, &kind, name, &key, place.clone())
     }
 }
 
@@ -283,16 +273,10 @@ impl Reader<'_> {
         let is_whole = expression.get("references").is_some();
         match known {
             Json::String(text) => self.redacted(text),
-            Json::Array(all) => (0..all.len())
-                .map(|at| {
-                    self.value(
-                        &all[at],
-                        &unknown[at],
-                        if is_whole { expression } else { &expression[at] },
-                        module,
-                    )
-                })
-                .collect(),
+            Json::Array(all) => {
+                let of_item = |at: usize| if is_whole { expression } else { &expression[at] };
+                (0..all.len()).map(|at| self.value(&all[at], &unknown[at], of_item(at), module)).collect()
+            }
             Json::Object(_) => {
                 let keys: BTreeSet<_> = members(known).chain(members(unknown)).map(|(key, _)| key).collect();
                 Value::map(keys.into_iter().filter_map(|key| {
@@ -360,12 +344,8 @@ impl Reader<'_> {
                         found.extend(ends.filter_map(|end| self.addresses.get(&address[..end])).cloned());
                         for separator in ['.', '['] {
                             let start = Rc::<str>::from(format!("{address}{separator}"));
-                            found.extend(
-                                self.addresses
-                                    .range(start..)
-                                    .take_while(|longer| continues(longer, &address))
-                                    .cloned(),
-                            );
+                            let following = self.addresses.range(start..);
+                            found.extend(following.take_while(|longer| continues(longer, &address)).cloned());
                         }
                     }
                 }

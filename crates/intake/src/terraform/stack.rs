@@ -34,6 +34,20 @@ pub struct Resource {
 }
 
 impl Resource {
+    /// A single instance without arguments. `key` is its index in brackets, if it has one.
+    pub fn new(module: &str, kind: &str, name: &str, key: &str, place: Place) -> Self {
+        Self {
+            address: format!("{module}{kind}.{name}{key}").into(),
+            module: module.to_owned(),
+            kind: kind.to_owned(),
+            name: name.to_owned(),
+            entry: place.clone(),
+            place,
+            values: Value::default(),
+            count: 1.into(),
+        }
+    }
+
     /// Why it may not exist, or exist more often.
     pub fn doubt(&self) -> Doubt {
         self.count.doubt.clone()
@@ -49,6 +63,11 @@ impl Resource {
             .iter()
             .filter_map(|key| self.values.text_at(key))
             .any(|id| id == text || id.starts_with('/') && text.starts_with(&format!("{id}/")))
+    }
+
+    /// Whether the argument at this path names the other resource.
+    pub fn refers_to(&self, other: &Self, path: &str) -> bool {
+        self.values.get(path).is_some_and(|value| other.is_named_by(&value))
     }
 }
 

@@ -1,12 +1,13 @@
 //! The parsed files of each module.
 
-use crate::tree::normalised;
+use crate::tree::{file_name, folder_of, normalised};
 use crate::{Place, Source, Tree};
 use hcl::edit::Span;
 use hcl::edit::expr::Expression;
 use hcl::edit::structure::{Block, Body};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use vaultquake_input::client_path::is_in;
 
 /// The blocks that are evaluated, or known to change no resource.
 const MODELLED: &str = "terraform provider variable locals output module resource data ephemeral moved import \
@@ -113,8 +114,7 @@ pub fn modules(tree: &Tree) -> Modules {
                 module.skipped.push(source.place(1));
             }
             Ok(file) => {
-                let unknown =
-                    file.body.blocks().find(|block| !MODELLED.split(' ').any(|kind| block.has_ident(kind)));
+                let unknown = file.body.blocks().find(|block| !is_in(MODELLED, block.ident.as_str()));
                 module.skipped.extend(unknown.map(|block| file.lines.place(&block.ident)));
                 module.files.push(file);
             }
@@ -122,12 +122,4 @@ pub fn modules(tree: &Tree) -> Modules {
         }
     }
     modules
-}
-
-pub fn file_name(path: &Path) -> &str {
-    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
-}
-
-pub fn folder_of(file: &Path) -> PathBuf {
-    normalised(&file.join(".."))
 }

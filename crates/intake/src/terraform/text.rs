@@ -82,7 +82,3 @@ pub fn decoded(encoded: &str) -> Option<String> {
     flate2::read::GzDecoder::new(&bytes[..]).take(BYTES_MAX as u64).read_to_string(&mut text).ok()?;
     (text.len() < BYTES_MAX).then_some(text)
 }
-
-pub fn encoded(text: &str) -> String {
-    base64::engine::general_purpose::STANDARD.encode(text)
-}

@@ -4,6 +4,8 @@
 use super::text::{BYTES_MAX, Text, UNKNOWN, decoded};
 use crate::budget::Budget;
 use crate::{Fact, Place, Source};
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use serde_json::Value as Json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -350,7 +352,7 @@ impl Value {
     /// The value as a part of a script or of cloud-init, whose reader decodes it again.
     pub fn embedded(&self) -> String {
         match &self.data {
-            Data::Encoded { text, is_packed: false } => super::text::encoded(&text.content),
+            Data::Encoded { text, is_packed: false } => BASE64_STANDARD.encode(&text.content),
             _ => self.written(),
         }
     }

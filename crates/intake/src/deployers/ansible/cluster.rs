@@ -5,7 +5,9 @@ use super::inventory::{Inventory, SOME_HOST};
 use super::server::AnsibleServer;
 use super::task::UNDECIDED;
 use crate::Fact;
+use crate::lists::connected;
 use crate::template::jinja::Truth;
+use std::path::Path;
 
 /// A cluster has at least one server.
 pub struct Cluster<'v> {
@@ -19,7 +21,9 @@ pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) 
         servers.retain(|server| server.exists > Truth::Unlikely);
     }
     let joins = |one: &AnsibleServer, other: &AnsibleServer| {
-        !one.peers.is_disjoint(&other.names) || !one.peers.is_disjoint(&other.peers)
+        !one.peers.is_disjoint(&other.names)
+            || !other.peers.is_disjoint(&one.names)
+            || !one.peers.is_disjoint(&other.peers)
     };
     let are_alike = |one: &AnsibleServer, other: &AnsibleServer| {
         one.facts.storage.value() == other.facts.storage.value()
@@ -56,26 +60,13 @@ pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) 
     all
 }
 
-/// The sets within which a chain of links leads from any server to any other.
-fn connected(
-    servers: Vec<AnsibleServer<'_>>,
-    is_linked: impl Fn(&AnsibleServer, &AnsibleServer) -> bool,
-) -> Vec<Vec<AnsibleServer<'_>>> {
-    let mut sets = Vec::<Vec<AnsibleServer>>::new();
-    for server in servers {
-        let touched = sets.extract_if(.., |set| {
-            set.iter().any(|member| is_linked(member, &server) || is_linked(&server, member))
-        });
-        let mut merged: Vec<_> = touched.flatten().collect();
-        merged.push(server);
-        sets.push(merged);
-    }
-    sets
-}
-
 impl Cluster<'_> {
     pub fn has(&self, host: &str) -> bool {
         self.servers.iter().any(|server| server.host == host)
+    }
+
+    pub fn playbook(&self) -> &Path {
+        &self.servers[0].task.play.file
     }
 
     pub fn nodes(&self, inventory: &Inventory) -> Fact<u8> {
@@ -92,10 +83,7 @@ impl Cluster<'_> {
             self.doubt,
             inventory.is_dynamic.then_some("the inventory has more hosts than its files list"),
             is_example(&place.file).then_some("that inventory is an example"),
-            first
-                .names
-                .iter()
-                .all(|name| name != &first.host.to_lowercase())
+            (!first.names.contains(&first.host.to_lowercase()))
                 .then_some("the play may be run on each of several machines"),
             self.servers.iter().any(joins_others).then_some("the servers join more nodes than these"),
         ];

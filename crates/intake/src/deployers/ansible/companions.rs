@@ -2,7 +2,7 @@
 //! rules.
 
 use super::cluster::Cluster;
-use super::files::{file_name, names_server};
+use super::files::names_server;
 use super::inventory::Inventory;
 use super::task::{Module, Task, UNDECIDED};
 use super::written::{Disk, Written};
@@ -11,6 +11,7 @@ use crate::operation_notes::{Destination, Doubt, fingerprint};
 use crate::server::shape;
 use crate::template::jinja::{Evaluated, Truth, is_yes};
 use crate::template::{GAP, UNKNOWN};
+use crate::tree::file_name;
 use crate::{Fact, Route, Source, balancer, client, rules};
 use std::path::Path;
 
@@ -60,11 +61,9 @@ impl Companions {
             let mut words = text.split(|letter: char| !letter.is_alphanumeric() && !".-_".contains(letter));
             words.any(|word| cluster.servers.iter().any(|server| server.names.contains(word)))
         };
-        let is_aimed_at_cluster = is_server
-            || disk
-                .files
-                .iter()
-                .any(|file| file.source.text.contains("snapshot") && names_cluster(&file.source.text));
+        let backs_up_cluster = |text: &str| text.contains("snapshot") && names_cluster(text);
+        let is_aimed_at_cluster =
+            is_server || disk.files.iter().any(|file| backs_up_cluster(&file.source.text));
         for file in disk.files.iter().filter(|file| shape(&file.source.text).is_none()) {
             let source = &file.source;
             let drop_ins = format!("/{}.d/", file_name(Path::new(&file.path)));
@@ -81,9 +80,8 @@ impl Companions {
                 || rules::is_rule_file(source)
                 || client::recognise(source).is_some() && names_cluster(&source.text)
             {
-                let is_open = file
-                    .rendered
-                    .has_undecided(|line| SETTINGS.iter().chain(&COMMANDS).any(|word| line.contains(word)));
+                let is_open =
+                    file.rendered.has_undecided(&SETTINGS) || file.rendered.has_undecided(&COMMANDS);
                 let is_sure = file.exists == Truth::Yes && !is_open && !is_changed;
                 let doubt =
                     doubt
@@ -127,9 +125,7 @@ impl Companions {
 
     fn add_balancer(&mut self, file: &Written, doubt: Doubt) {
         let source = with_hosts(&file.source);
-        let is_open = file
-            .rendered
-            .has_undecided(|line| ["check", "httpchk", "upstream"].iter().any(|word| line.contains(word)));
+        let is_open = file.rendered.has_undecided(&["check", "httpchk", "upstream"]);
         if let Some(doubt) = doubt.or((file.exists != Truth::Yes || is_open).then_some(UNDECIDED))
             && let Some(Ok(found)) = balancer::recognise(&source)
         {
@@ -172,17 +168,16 @@ impl Companions {
 
 /// What a task does, as commands of a shell.
 fn command(task: &Task) -> Option<Evaluated> {
-    let as_text = |text: String, is_guess| Some(Evaluated { value: text.into(), is_guess });
-    match task.module {
-        Module::Command => task.argument(&["cmd"]).or_else(|| {
-            let words = task.argument(&["argv"])?;
-            as_text(
-                Vec::from_iter(words.value.try_iter().ok()?.map(|word| word.to_string())).join(" "),
-                words.is_guess,
-            )
-        }),
+    let (text, is_guess) = match task.module {
+        Module::Command => {
+            if let Some(line) = task.argument(&["cmd"]) {
+                return Some(line);
+            }
+            let Evaluated { value, is_guess } = task.argument(&["argv"])?;
+            (Vec::from_iter(value.try_iter().ok()?.map(|word| word.to_string())).join(" "), is_guess)
+        }
         Module::Script => {
-            as_text(task.find("files", task.text(&["cmd"]).split(' ').next()?).first()?.text.clone(), true)
+            (task.find("files", task.text(&["cmd"]).split(' ').next()?).first()?.text.clone(), true)
         }
         Module::Service => {
             let flag = |name| task.argument(&[name]).map(|flag| is_yes(&flag.value));
@@ -192,26 +187,23 @@ fn command(task: &Task) -> Option<Evaluated> {
                 (_, Some(true), _) => "enable",
                 _ => return None,
             };
-            as_text(
-                format!("systemctl {verb} {}", task.text(&["name"])),
-                !task.is_sure_of(&["enabled", "name"]),
-            )
+            (format!("systemctl {verb} {}", task.text(&["name"])), !task.is_sure_of(&["enabled", "name"]))
         }
         Module::Request => {
             let url = task.text(&["url"]);
             let (_, path) = url.split_once("/sys/audit/")?;
             if task.text(&["method"]) == "DELETE" {
-                return as_text(format!("vault audit disable {path}"), false);
+                (format!("vault audit disable {path}"), false)
+            } else {
+                let kind = task.argument(&["body.type"])?.text();
+                let file = task.text(&["body.options.file_path"]);
+                let line = format!("vault audit enable -path={path} {kind} file_path={file}");
+                (line, !task.is_sure_of(&["body.type"]))
             }
-            let (kind, file) =
-                (task.argument(&["body.type"])?.text(), task.text(&["body.options.file_path"]));
-            as_text(
-                format!("vault audit enable -path={path} {kind} file_path={file}"),
-                !task.is_sure_of(&["body.type"]),
-            )
         }
-        _ => None,
-    }
+        _ => return None,
+    };
+    Some(Evaluated { value: text.into(), is_guess })
 }
 
 /// A timer does nothing until a task enables it.

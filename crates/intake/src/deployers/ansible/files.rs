@@ -3,7 +3,7 @@
 use crate::budget::Budget;
 use crate::template::GAP;
 use crate::template::jinja::{Layer, Scope, Variable, guess, unknown};
-use crate::tree::normalised;
+use crate::tree::{file_name, folder_of, has_extension, normalised};
 use crate::yaml_tree::{self, Node};
 use crate::{Place, Source, Tree};
 use minijinja::Value;
@@ -111,10 +111,7 @@ impl<'t> Files<'t> {
         let entries =
             node.into_iter().flat_map(|node| node.items().iter().chain([node])).flat_map(Node::entries);
         let variable = |node: &Node| Variable { value: self.value(node), place: Some(node.place.clone()) };
-        Layer {
-            variables: entries.map(|(name, node)| (name.clone(), variable(node))).collect(),
-            ..Layer::default()
-        }
+        Layer::new(entries.map(|(name, node)| (name.clone(), variable(node))))
     }
 
     /// The value of a node with its templates rendered.
@@ -208,7 +205,7 @@ pub fn is_encrypted(text: &str) -> bool {
 }
 
 pub fn is_yaml(source: &Source) -> bool {
-    source.file.extension().is_some_and(|ending| ending == "yml" || ending == "yaml" || ending == "json")
+    has_extension(&source.file, &["yml", "yaml", "json"])
 }
 
 /// Whether the file's name, or one of the two folders above it, says that it is an example or a test.
@@ -225,14 +222,6 @@ pub fn is_example(path: &Path) -> bool {
 pub fn names_server(text: &str) -> bool {
     let text = text.to_lowercase().replace("vaultwarden", "");
     text.contains("vault") || text.contains("bao")
-}
-
-pub fn folder_of(file: &Path) -> PathBuf {
-    normalised(&file.join(".."))
-}
-
-pub fn file_name(path: &Path) -> &str {
-    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
 }
 
 /// Splits at the spaces outside of quotes and braces.

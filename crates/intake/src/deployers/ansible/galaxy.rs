@@ -1,13 +1,15 @@
 //! What the variables of a role say that installs the server and is not among the files.
 
-use super::files::{file_name, folder_of, names_server};
-use super::product::{by_variables, version};
+use super::files::names_server;
+use super::product::by_variables;
 use super::task::Task;
 use crate::release::of_text;
 use crate::template::jinja::{Evaluated, Truth, is_yes};
+use crate::tree::{file_name, folder_of};
 use crate::yaml_tree::Node;
 use crate::{Fact, Facts, UnreadFile};
 use vaultquake_configcheck::options::all_types;
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
 
 /// The names that ansible-community/ansible-vault has had. Only its variables are known for certain.
@@ -42,7 +44,7 @@ impl<'v> MissingRole<'v> {
         let requirement = requirement(&name, task);
         let source = requirement.as_ref().map_or(&*name, source_of).to_lowercase();
         let last = source.rsplit(['/', '.']).next()?;
-        let is_server = last.split(['-', '_']).all(|word| SERVER_WORDS.split(' ').any(|known| known == word));
+        let is_server = last.split(['-', '_']).all(|word| is_in(SERVER_WORDS, word));
         (is_server && names_server(&source)).then(|| Self {
             task,
             requirement,
@@ -59,7 +61,7 @@ impl<'v> MissingRole<'v> {
         let usual = "that is the usual default of such a role, which is not among the files";
         let is_on = |flag: &Evaluated| is_yes(&flag.value).then_some(());
         let mut version =
-            self.variable("vault_version", |given| version(&of_text(self.product, &given.text())?));
+            self.variable("vault_version", |given| of_text(self.product, &given.text())?.full_version());
         let enterprise = self.variable("vault_enterprise", |flag| Some(is_yes(&flag.value)));
         if enterprise.value() == Some(&true) {
             version = version.map(|number| number.replace("+ent", "") + "+ent");

@@ -1,9 +1,10 @@
 //! The hosts and groups of an inventory in INI or YAML, and the variables that it gives each host.
 
-use super::files::{Files, folder_of, is_yaml, number, unquoted, words};
+use super::files::{Files, is_yaml, number, unquoted, words};
 use crate::budget::{Budget, ITEM_STEPS, STEPS_MAX};
 use crate::template::GAP;
 use crate::template::jinja::{Layer, Scope, Variable, guess, unknown};
+use crate::tree::folder_of;
 use crate::yaml_tree::Node;
 use crate::{Place, Source};
 use minijinja::Value;
@@ -99,10 +100,10 @@ impl Inventory {
 
     fn add_group(&mut self, name: &str, node: &Node, files: &Files) {
         self.group(name).variables.push(files.layer(node.get("vars")));
-        for (pattern, host) in node.get("hosts").into_iter().flat_map(Node::entries) {
+        for (pattern, host) in node.entries_at("hosts") {
             self.add_hosts(name, pattern, &files.layer(Some(host)), &host.place);
         }
-        for (child, node) in node.get("children").into_iter().flat_map(Node::entries) {
+        for (child, node) in node.entries_at("children") {
             self.add_child(name, child);
             self.add_group(child, node, files);
         }
@@ -209,13 +210,8 @@ impl Inventory {
 
     /// What the inventory, `group_vars` and `host_vars` give a host.
     pub fn variables(&self, host: &str, playbook_folder: &Path, files: &Files) -> Scope {
-        let folders: Vec<_> = self
-            .files
-            .first()
-            .map(|file| folder_of(file))
-            .into_iter()
-            .chain([playbook_folder.into()])
-            .collect();
+        let beside = self.files.first().map(|file| folder_of(file));
+        let folders = Vec::from_iter(beside.into_iter().chain([playbook_folder.into()]));
         let of_files = |kind: &str, names: &[&str]| {
             let all = folders
                 .iter()
@@ -293,10 +289,7 @@ fn assignments(words: &[&str], place: &Place) -> Layer {
         };
         (name.trim().to_owned(), Variable { value, place: Some(place.clone()) })
     };
-    Layer {
-        variables: words.iter().filter_map(|word| word.split_once('=')).map(variable).collect(),
-        ..Layer::default()
-    }
+    Layer::new(words.iter().filter_map(|word| word.split_once('=')).map(variable))
 }
 
 /// The names of a pattern such as `vault-[01:05:2].[a:b]:2222`, without the port.

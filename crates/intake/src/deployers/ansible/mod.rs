@@ -21,9 +21,9 @@ mod written;
 
 use crate::deployed::Deployed;
 use crate::template::jinja::{Evaluated, Truth};
-use crate::tree::Tree;
+use crate::tree::{Tree, file_name, folder_of};
 use crate::yaml_tree::Node;
-use files::{Files, file_name, folder_of, is_example};
+use files::{Files, is_example};
 use inventory::Inventory;
 use overrides::Overrides;
 use project::{Play, Playbook};
@@ -147,18 +147,18 @@ fn of_role_alone(main: &crate::Place, overrides: &Overrides, files: &Files) -> V
 fn assume_templates(visit: &mut Visit) -> usize {
     let before = visit.tasks.len();
     for role in visit.roles.iter().filter(|role| role.runs != Truth::No) {
-        let (tree, Some(own)) = (role.files.tree, role.roles.last()) else { continue };
+        let (tree, Some(role_folder)) = (role.files.tree, role.roles.last()) else { continue };
         let tasks = |folder: &Path| tree.below(&folder.join("tasks"));
-        if tasks(own).any(|file| file.text.contains("template"))
-            || tree.below(&own.join("templates")).count() == 0
+        if tasks(role_folder).any(|file| file.text.contains("template"))
+            || tree.below(&role_folder.join("templates")).count() == 0
         {
             continue;
         }
-        for source in tree.below(&folder_of(own)) {
+        for source in tree.below(&folder_of(role_folder)) {
             let (templates, name) = (folder_of(&source.file), file_name(&source.file));
             let folder = folder_of(&templates);
-            let is_beside = folder.parent() == own.parent() && tasks(&folder).count() == 0;
-            if templates.ends_with("templates") && (folder == *own || is_beside) {
+            let is_beside = folder.parent() == role_folder.parent() && tasks(&folder).count() == 0;
+            if templates.ends_with("templates") && (folder == *role_folder || is_beside) {
                 let (path, destination) = (templates.join(name), name.trim_end_matches(".j2"));
                 let arguments = json!({ "src": path.to_string_lossy(), "dest": destination });
                 let arguments = Node::from_json(&arguments, role.place());

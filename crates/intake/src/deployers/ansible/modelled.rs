@@ -1,10 +1,11 @@
 //! The keywords, arguments and options of Ansible that are modelled, or known to change no fact. Any other
 //! makes a guess of what it may affect.
 
-use super::files::{Files, folder_of, options};
+use super::files::{Files, options};
 use super::task::{Module, Task};
 use crate::Place;
 use crate::template::jinja::is_yes;
+use crate::tree::folder_of;
 use crate::yaml_tree::Node;
 use std::path::Path;
 use vaultquake_model::fits_glob;

@@ -1,8 +1,9 @@
 //! Finds what may set variables where the walk through one host's tasks cannot see it.
 
-use super::files::{Files, file_name, is_example, is_yaml};
+use super::files::{Files, is_example, is_yaml};
 use super::task::Module;
 use crate::template::jinja::Layer;
+use crate::tree::file_name;
 use crate::yaml_tree::Node;
 use std::collections::BTreeSet;
 

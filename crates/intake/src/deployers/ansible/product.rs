@@ -1,18 +1,12 @@
 //! The product and the version that tasks install.
 
 use super::task::{Module, Task};
-use crate::release::{Release, mentions, of_image, of_text};
+use crate::release::{Release, VERSION_VARIABLES, mentions, of_image, of_text};
 use crate::template::GAP;
 use crate::template::jinja::{Evaluated, Truth};
 use crate::{Fact, Facts};
 use minijinja::value::ValueKind;
 use vaultquake_model::Product;
-
-const VERSION_VARIABLES: [(&str, Product); 3] = [
-    ("openbao_version", Product::OpenBao),
-    ("bao_version", Product::OpenBao),
-    ("vault_version", Product::Vault),
-];
 
 /// The first of the best known, which is a guess if another differs.
 pub fn agreed<T: PartialEq + Clone>(all: &[Fact<T>], reason: &str) -> Fact<T> {
@@ -33,9 +27,10 @@ pub fn installed(tasks: &[&Task]) -> Facts {
             let is_sure = task.runs == Truth::Yes && !is_guess;
             // An archive's address names the product, whichever version a variable puts into it.
             let names_product = task.runs == Truth::Yes && task.arguments.mentions("hashicorp.com/vault/");
-            products.extend(release.product.map(|product| task.fact(product, is_sure || names_product)));
+            products.push(task.fact(release.product, is_sure || names_product));
             if release.version.is_some() || task.module != Module::Download {
-                versions.push(version(&release).map_or(Fact::Unknown, |number| task.fact(number, is_sure)));
+                versions
+                    .push(release.full_version().map_or(Fact::Unknown, |number| task.fact(number, is_sure)));
             }
         }
     }
@@ -49,15 +44,11 @@ pub fn by_variables(task: &Task) -> Facts {
         let reason =
             format!("{} sets `{name}`, which was not followed to a download", task.scope.place(name)?);
         let release = of_text(product, &Evaluated::of(&task.scope.get(name)).text());
-        let version =
-            release.as_ref().and_then(version).map_or(Fact::Unknown, |number| Fact::guessed(number, &reason));
+        let version = release.and_then(|release| release.full_version());
+        let version = version.map_or(Fact::Unknown, |number| Fact::guessed(number, &reason));
         Some(Facts { product: Fact::guessed(product, reason), version, ..Facts::default() })
     };
     VERSION_VARIABLES.into_iter().find_map(of_variable).unwrap_or_default()
-}
-
-pub fn version(release: &Release) -> Option<String> {
-    Some(release.version.clone()? + if release.is_enterprise { "+ent" } else { "" })
 }
 
 pub fn is_server_container(task: &Task) -> bool {
@@ -99,7 +90,6 @@ fn of_package(text: &str) -> Option<Release> {
         "openbao" | "bao" => Product::OpenBao,
         _ => return None,
     };
-    let pinned = of_text(product, rest).filter(|_| !name.contains(['<', '>']));
-    let release = pinned.unwrap_or(Release { product: Some(product), ..Release::default() });
-    Some(Release { is_enterprise: release.is_enterprise || name.contains("enterprise"), ..release })
+    let pinned = if name.contains(['<', '>']) { "" } else { rest };
+    Some(Release::of_package(product, name, pinned))
 }

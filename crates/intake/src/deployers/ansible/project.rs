@@ -1,11 +1,11 @@
 //! Finds the playbooks, and the inventories with which each can be run.
 
-use super::files::{Files, file_name, folder_of, is_example, is_yaml};
+use super::files::{Files, is_example, is_yaml};
 use super::inventory::Inventory;
 use crate::Source;
 use crate::budget::{Budget, Limit};
 use crate::template::jinja::{Evaluated, Scope};
-use crate::tree::normalised;
+use crate::tree::{file_name, folder_of, normalised};
 use crate::yaml_tree::Node;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -113,13 +113,13 @@ fn may_be_inventory(source: &Source, files: &Files) -> bool {
 /// Whether the playbook can be meant for the inventory: no other ansible.cfg or playbook is nearer to that.
 pub fn belong_together(playbook: &Playbook, inventory: &Inventory, all: &[Playbook], files: &Files) -> bool {
     let Some(path) = inventory.files.first().map(|file| normalised(file)) else { return false };
-    let own = folder_of(&playbook.file);
+    let playbook_folder = folder_of(&playbook.file);
     let is_project = |folder: &&Path| {
         files.tree.get(&folder.join("ansible.cfg")).is_some()
             || all.iter().any(|other| normalised(&other.file).starts_with(folder))
     };
-    files.configured(&own, "inventory").iter().any(|named| path.starts_with(named))
-        || path.ancestors().find(is_project).is_some_and(|project| own.starts_with(project))
+    files.configured(&playbook_folder, "inventory").iter().any(|named| path.starts_with(named))
+        || path.ancestors().find(is_project).is_some_and(|project| playbook_folder.starts_with(project))
 }
 
 /// The folder of a role, as seen from that of a playbook or of another role.

@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, clusters};
 use super::companions::Companions;
-use super::files::{Files, file_name, folder_of, is_encrypted, is_example, names_server};
+use super::files::{Files, is_encrypted, is_example, names_server};
 use super::inventory::{Inventory, SOME_HOST};
 use super::modelled;
 use super::product::{self, agreed};
@@ -13,11 +13,14 @@ use super::written::{Disk, may_configure_server};
 use crate::budget::{Budget, Limit};
 use crate::deployed::Deployed;
 use crate::deployers::terraform::doubts::doubt_all;
+use crate::lists::retain_distinct;
 use crate::server::shape;
-use crate::{Fact, Facts, FileRole, UnreadFile};
+use crate::tree::{file_name, folder_of};
+use crate::{Fact, Facts, FileRole};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use vaultquake_input::client_path::is_in;
 
 /// The servers of a playbook are compared in pairs.
 const SERVERS_MAX: usize = 255;
@@ -42,10 +45,7 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         all.extend(clusters(servers, inventory));
     }
     all.sort_by_key(|cluster| {
-        (
-            is_example(&cluster.servers[0].task.play.file),
-            Reverse((cluster.servers.len(), cluster.servers[0].exists)),
-        )
+        (is_example(cluster.playbook()), Reverse((cluster.servers.len(), cluster.servers[0].exists)))
     });
     let server_hosts: BTreeSet<_> =
         all.iter().flat_map(|found| &found.servers).map(|found| found.host).collect();
@@ -61,16 +61,15 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         let installed = product::installed(&Vec::from_iter(visits().flat_map(|visit| &visit.tasks)));
         deployed.facts = deployed.facts.or(installed).or(product::by_variables(cluster.servers[0].task));
         if runs.len() > 1 && deployed.facts.seal.known().is_some_and(|seal| seal == "shamir") {
-            let is_own = |visit: &Visit| visit.files.contains(&cluster.servers[0].task.play.file);
+            let is_own = |visit: &Visit| visit.files.contains(cluster.playbook());
             if visits().filter(|visit| !is_own(visit)).any(writes_seal) {
                 deployed.facts.seal = deployed.facts.seal.doubted("another playbook adds a seal");
             }
         }
         let mut companions = Companions::default();
         for run in runs {
-            let configures = |cluster: &Cluster| {
-                run.values().any(|visit| visit.files.contains(&cluster.servers[0].task.play.file))
-            };
+            let configures =
+                |cluster: &Cluster| run.values().any(|visit| visit.files.contains(cluster.playbook()));
             let doubt = (!rivals.iter().chain([&cluster]).any(configures))
                 .then_some("that is in a playbook of its own, which may not have been run");
             for (host, visit) in
@@ -82,7 +81,7 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
             }
         }
         companions.add_to(&mut deployed);
-        let playbook = &cluster.servers[0].task.play.file;
+        let playbook = cluster.playbook();
         let unmodelled = visits()
             .filter(|visit| visit.files.contains(playbook))
             .find_map(|visit| visit.unmodelled.clone());
@@ -94,8 +93,7 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         deployed.environment = environment(&cluster, inventory, found.is_empty() && all.is_empty());
         let is_open = !deployed.facts.seal.is_known() || !deployed.facts.storage.is_known();
         deployed.configurations.iter_mut().flatten().for_each(|text| text.is_uncertain |= is_open);
-        let mut seen = BTreeSet::new();
-        deployed.unread.retain(|file| seen.insert((file.path.clone(), file.why.clone())));
+        retain_distinct(&mut deployed.unread, |file| (file.path.clone(), file.why.clone()));
         found.push(deployed);
     }
     Some(found)
@@ -162,7 +160,7 @@ fn account_for(visit: &Visit, deployed: &mut Deployed, files: &Files) {
              is wrong with `ansible-playbook --syntax-check`",
             place.line
         );
-        deployed.unread.push(UnreadFile { path: place.file.clone(), why });
+        deployed.leave(&place.file, why);
     }
 }
 
@@ -213,9 +211,7 @@ fn account_for_misplaced(folders: &BTreeSet<PathBuf>, deployed: &mut Deployed, f
 fn environment(cluster: &Cluster, inventory: &Inventory, is_alone: bool) -> Option<String> {
     let common = "hosts inventory inventories vault openbao ini yml yaml json ansible";
     let telling = |path: &Path| {
-        let words = file_name(path)
-            .split(['.', '-', '_'])
-            .filter(|word| common.split(' ').all(|usual| usual != *word));
+        let words = file_name(path).split(['.', '-', '_']).filter(|word| !is_in(common, word));
         Some(Vec::from_iter(words).join("-")).filter(|name| !name.is_empty())
     };
     let first = &cluster.servers[0];

@@ -1,6 +1,6 @@
 //! The configuration that the server on one host reads.
 
-use super::files::{file_name, names_server, unquoted};
+use super::files::{names_server, unquoted};
 use super::galaxy::MissingRole;
 use super::modelled::changed_paths;
 use super::product::is_server_container;
@@ -12,6 +12,7 @@ use crate::release::mentions;
 use crate::server::{Node, ServerText, mentions_stanza, shape};
 use crate::template::GAP;
 use crate::template::jinja::{Evaluated, Truth};
+use crate::tree::file_name;
 use crate::{Fact, Facts, UnreadFile};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -101,20 +102,11 @@ impl<'v> AnsibleServer<'v> {
                 server.texts.extend(part.file.rendered.server_texts());
             }
         }
-        let broken = disk
-            .files
-            .iter()
-            .filter(|file| Part::of(file).is_none() && file.rendered.is_open_about(|_| false));
-        let changes = disk
-            .changes
-            .iter()
-            .map(|(path, task)| (path, *task))
-            .chain(broken.map(|file| (&file.path, file.task)));
-        server.unread.extend(
-            changes
-                .filter(|(path, _)| is_read(path) && !path.ends_with(GAP))
-                .map(|(_, task)| changed_by(task)),
-        );
+        let is_broken = |file: &&Written| Part::of(file).is_none() && file.rendered.is_open_about(|_| false);
+        let broken = disk.files.iter().filter(is_broken).map(|file| (&file.path, file.task));
+        let changes = disk.changes.iter().map(|(path, task)| (path, *task)).chain(broken);
+        let hits = changes.filter(|(path, _)| is_read(path) && !path.ends_with(GAP));
+        server.unread.extend(hits.map(|(_, task)| changed_by(task)));
         let later = visit.tasks.iter().skip_while(|earlier| !std::ptr::eq(*earlier, task));
         for command in later.filter(|task| task.module == Module::Command) {
             let folder = command.text(&["chdir"]);
@@ -154,8 +146,7 @@ impl<'v> AnsibleServer<'v> {
 
     fn read_texts(&mut self, storage_doubt: Option<&str>, seal_doubt: Option<&str>) {
         let Ok(node) = Node::read(self.texts.clone()) else { return };
-        let seal = node.config.seal.clone().unwrap_or_else(|| "shamir".to_owned());
-        let seal = Fact::Read(seal, node.seal_place().unwrap_or_else(|| self.texts[0].source.place(1)));
+        let seal = node.seal(self.texts[0].source.place(1));
         self.facts.seal = seal_doubt.into_iter().fold(seal, Fact::doubted);
         self.facts.storage = storage_doubt.into_iter().fold(Some(node.storage.clone()).into(), Fact::doubted);
         self.texts[0].is_uncertain |= storage_doubt.or(seal_doubt).is_some();

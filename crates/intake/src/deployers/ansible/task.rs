@@ -1,8 +1,8 @@
 //! A task as it runs on one host: its module, its arguments and the variables that it sees.
 
-use super::files::{Files, folder_of, is_encrypted, unquoted, words};
+use super::files::{Files, is_encrypted, unquoted, words};
 use crate::template::jinja::{self, Evaluated, Rendered, Scope, Truth};
-use crate::tree::normalised;
+use crate::tree::{folder_of, normalised};
 use crate::yaml_tree::{self, Node};
 use crate::{Fact, Place, Source};
 use minijinja::Value;
@@ -143,9 +143,9 @@ impl<'f> Task<'f> {
 
     /// Where Ansible looks for a file of a kind such as `templates`.
     pub fn search_path(&self, kind: &str) -> Vec<PathBuf> {
-        let own = folder_of(&self.place().file);
-        let first = (kind == "tasks").then(|| own.clone());
-        let roots = self.roles.iter().rev().cloned().chain([own, folder_of(&self.play.file)]);
+        let task_folder = folder_of(&self.place().file);
+        let first = (kind == "tasks").then(|| task_folder.clone());
+        let roots = self.roles.iter().rev().cloned().chain([task_folder, folder_of(&self.play.file)]);
         first.into_iter().chain(roots.flat_map(|root| [root.join(kind), root])).collect()
     }
 

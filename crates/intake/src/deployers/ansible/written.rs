@@ -1,11 +1,12 @@
 //! The files and the lines of crontabs that tasks leave on a host.
 
-use super::files::{file_name, names_server};
+use super::files::names_server;
 use super::task::{Module, Task};
 use crate::Source;
 use crate::server::mentions_stanza;
 use crate::template::jinja::{Rendered, Truth, is_yes};
 use crate::template::{GAP, UNKNOWN};
+use crate::tree::file_name;
 use std::path::Path;
 
 const CRON_FIELDS: [&str; 5] = ["minute", "hour", "day", "month", "weekday"];

@@ -4,15 +4,15 @@ use super::container::Stack;
 use super::server::ContainerServer;
 use super::{companions, route};
 use crate::deployed::Deployed;
+use crate::lists::{connected, extend_new, grouped};
 use crate::operations::Trigger;
 use crate::server::Node;
 use crate::{Fact, FileRole};
 
 pub fn deployed(stack: &Stack) -> Vec<Deployed> {
     let running = stack.containers.iter().filter(|container| container.replicas.value() != Some(&0));
-    let servers = Vec::from_iter(running.filter_map(ContainerServer::of));
-    let each = servers.iter().map(|server| vec![server]).collect();
-    let linked = grouped(each, |one, other| one.iter().any(|server| server.is_linked_to(other[0])));
+    let servers = Vec::from_iter(running.clone().filter_map(ContainerServer::of));
+    let linked = connected(Vec::from_iter(&servers), |one, other| one.is_linked_to(other));
     let is_seal = |group: &Vec<&ContainerServer>| {
         group.iter().any(|seal| servers.iter().any(|server| server.is_unsealed_by(seal)))
     };
@@ -46,30 +46,12 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
             ));
         }
         let is_server = |container| servers.iter().any(|server| std::ptr::eq(server.container, container));
-        let others = Vec::from_iter(
-            stack.containers.iter().filter(|other| !is_server(*other) && other.replicas.value() != Some(&0)),
-        );
+        let others = Vec::from_iter(running.clone().filter(|other| !is_server(*other)));
         others.iter().for_each(|other| companions::add(other, members, &mut deployed));
         route::add(members, &others, &mut deployed);
         deployed
     };
     clusters.iter().map(describe).collect()
-}
-
-fn grouped<'s, 'c>(
-    groups: Vec<Vec<&'s ContainerServer<'c>>>,
-    belong: fn(&[&ContainerServer<'c>], &[&ContainerServer<'c>]) -> bool,
-) -> Vec<Vec<&'s ContainerServer<'c>>> {
-    let mut result: Vec<Vec<&ContainerServer>> = Vec::new();
-    for group in groups {
-        let joined = result
-            .extract_if(.., |known| belong(known, &group))
-            .flatten()
-            .chain(group.iter().copied())
-            .collect();
-        result.push(joined);
-    }
-    result
 }
 
 fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
@@ -80,7 +62,7 @@ fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
         matches!(folder, Some("test" | "tests" | "e2e" | "example" | "examples" | ".devcontainer"));
     deployed.environment.clone_from(&stack.environment);
     deployed.unread.clone_from(&stack.unread);
-    stack.files.iter().for_each(|file| deployed.take(&file.path, file.taken_for));
+    extend_new(&mut deployed.files, &stack.files);
     deployed.facts.product = common(members, |server| &server.container.image.release.product);
     deployed.facts.version = common(members, |server| &server.container.image.release.version);
     deployed.facts = deployed.facts.or(members[0].guessed_release());
@@ -99,7 +81,7 @@ fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
         host.shared_names.extend(host.names.extract_if(.., is_alias));
         deployed.hosts.push(host);
         companions::add_run(server.container, &server.run, Trigger::WithServer, None, &mut deployed);
-        server.container.files.iter().for_each(|file| deployed.take(&file.path, file.taken_for));
+        extend_new(&mut deployed.files, &server.container.files);
         server.run.scripts.iter().for_each(|path| deployed.take(path, FileRole::Entrypoint));
     }
     if members.iter().any(|server| server.started.seal.value() != members[0].started.seal.value()) {

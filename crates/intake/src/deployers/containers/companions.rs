@@ -71,9 +71,7 @@ pub fn add_run(container: &Container, run: &Shell, trigger: Trigger, doubt: Doub
     for file in
         operations::read_container(run, &container.image.name, trigger, doubt, &mut deployed.operations)
     {
-        if deployed.files.iter().all(|known| known.path != file.path) {
-            deployed.files.push(file);
-        }
+        deployed.take_if_new(&file.path, file.taken_for);
     }
     for job in &mut deployed.operations.notes.backups[first_job..] {
         job.is_in_container = true;
@@ -99,7 +97,7 @@ fn is_cron(command: &Command) -> bool {
     matches!(command.program(), "cron" | "crond" | "supercronic")
 }
 
-/// Those that the `rule_files` of Prometheus name, if it has an Alertmanager, and then its configuration.
+/// The files that the `rule_files` of Prometheus name, if it has an Alertmanager, and then its configuration.
 fn monitoring_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
     let given = machine.commands.iter().find_map(|command| option(&command.words, "--config.file"));
     let path = machine.files.absolute(given.unwrap_or("/etc/prometheus/prometheus.yml"));

@@ -8,7 +8,7 @@ use crate::operations::Trigger;
 use crate::operations::duration;
 use crate::shell::{Text, Unset, Variables, file_name, has_gap, split};
 use crate::yaml_tree::Node;
-use crate::{Fact, FileRole, Placed, Source, TakenFile, Tree, UnreadFile};
+use crate::{Fact, FileRole, Source, TakenFile, Tree, UnreadFile};
 use std::path::PathBuf;
 use vaultquake_model::{RestartPolicy, Span};
 
@@ -16,10 +16,7 @@ const SERVICES_MAX: usize = 200;
 
 pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let is_relevant = |project: &Project| {
-        project
-            .services()
-            .iter()
-            .any(|(_, service)| service.get("build").is_some() || names_the_server(&service.words()))
+        project.services().any(|service| service.get("build").is_some() || names_the_server(&service.words()))
     };
     projects(tree).into_iter().filter(is_relevant).map(|project| stack(&project, tree)).collect()
 }
@@ -34,19 +31,18 @@ pub fn toolboxes(tree: &Tree) -> Vec<PathBuf> {
                 .iter()
                 .all(|words| matches!(words.words().trim().trim_start_matches("/bin/"), "sh" | "bash"))
     };
-    let is_toolbox = |project: &Project| {
-        !project.is_incomplete && project.services().iter().all(|(_, service)| is_shell(service))
-    };
+    let is_toolbox = |project: &Project| !project.is_incomplete && project.services().all(is_shell);
     projects(tree).into_iter().filter(is_toolbox).flat_map(|project| project.files).collect()
 }
 
 fn stack(project: &Project, tree: &Tree) -> Stack {
     let is_swarm = project.document.get("networks").is_some_and(|networks| networks.mentions("overlay"))
-        || project.services().iter().any(|(_, service)| {
+        || project.services().any(|service| {
             ["deploy.placement", "deploy.mode", "deploy.update_config", "deploy.labels"]
                 .iter()
                 .any(|key| service.at(key).is_some())
         });
+    let services = project.document.entries_at("services");
     let container = |(name, service): &(String, Node)| container(name, service, is_swarm, project, tree);
     let why =
         "what it includes, extends or resets was not followed; give the output of `docker compose config`";
@@ -54,13 +50,9 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
         by: if is_swarm { "a Swarm service" } else { "a Compose service" },
         environment: project.environment.clone(),
         is_on_one_machine: !is_swarm
-            && project.services().iter().all(|(_, service)| service.at("deploy.replicas").is_none()),
-        containers: project.services().iter().take(SERVICES_MAX).map(container).collect(),
-        files: project
-            .files
-            .iter()
-            .map(|path| TakenFile { path: path.clone(), taken_for: FileRole::ComposeFile })
-            .collect(),
+            && project.services().all(|service| service.at("deploy.replicas").is_none()),
+        containers: services.iter().take(SERVICES_MAX).map(container).collect(),
+        files: project.files.iter().map(|path| TakenFile::new(path, FileRole::ComposeFile)).collect(),
         unread: Vec::from_iter(
             project.is_incomplete.then(|| UnreadFile { path: project.files[0].clone(), why: why.into() }),
         ),
@@ -70,15 +62,6 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
 /// A path is relative to the file in which it stands.
 fn path_at(node: &Node, path: &str) -> PathBuf {
     folder(&node.place.file).join(path)
-}
-
-fn entries<'n>(service: &'n Node, path: &str) -> &'n [(String, Node)] {
-    service.at(path).map_or(&[], Node::entries)
-}
-
-/// A list, or one text in its place.
-fn items<'n>(service: &'n Node, key: &str) -> impl Iterator<Item = &'n Node> + use<'n> {
-    service.list(key).iter().chain(service.get(key).filter(|node| node.as_text().is_some()))
 }
 
 fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree: &Tree) -> Container {
@@ -102,16 +85,14 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
     environment(service, project, tree, &mut container);
     mounts(service, project, tree, &mut container);
     supervision(service, is_swarm, &mut container);
-    let networks = entries(service, "networks").iter().map(|(_, network)| network);
+    let networks = service.entries_at("networks").iter().map(|(_, network)| network);
     let of_networks =
         networks.flat_map(|network| network.list("aliases").iter().chain(network.get("ipv4_address")));
     container.names.extend(
         of_networks.chain(service.get("hostname")).chain(service.get("container_name")).map(Node::words),
     );
-    let labels = entries(service, "labels").iter().chain(entries(service, "deploy.labels"));
-    container.labels = labels
-        .map(|(key, node)| Placed { value: format!("{key}={}", node.words()), place: node.place.clone() })
-        .collect();
+    let labels = service.entries_at("labels").iter().chain(service.entries_at("deploy.labels"));
+    container.labels = labels.map(|(key, node)| node.placed(format!("{key}={}", node.words()))).collect();
     container.has_health_check =
         service.at("healthcheck.test").is_some() && !service.is_on("healthcheck.disable");
     let active = project.variables.values.get("COMPOSE_PROFILES").map_or("", String::as_str);
@@ -129,11 +110,7 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
 
 fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Container) {
     let name = service.text("image");
-    let same_image = project
-        .services()
-        .iter()
-        .map(|(_, other)| other)
-        .filter(|other| name.is_some() && other.text("image") == name);
+    let same_image = project.services().filter(|other| name.is_some() && other.text("image") == name);
     let mut arguments = Variables::default();
     let dockerfile = if let Some(build) =
         [service].into_iter().chain(same_image).find_map(|service| service.get("build"))
@@ -143,7 +120,7 @@ fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Contain
         // The name of an image that is built says nothing about its content.
         container.image = Image::default();
         let Some(file) = build.get("dockerfile_inline").and_then(Node::as_source).or(file) else { return };
-        for (name, value) in entries(build, "args") {
+        for (name, value) in build.entries_at("args") {
             let value =
                 value.as_text().map(str::to_owned).or_else(|| project.variables.values.get(name).cloned());
             arguments.values.extend(value.map(|value| (name.clone(), value)));
@@ -163,23 +140,21 @@ fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Contain
         container.doubt = Some("nothing shows that the service's image is built from that Dockerfile");
         file
     };
-    container.files.push(TakenFile { path: dockerfile.file.clone(), taken_for: FileRole::Dockerfile });
+    container.files.push(TakenFile::new(&dockerfile.file, FileRole::Dockerfile));
 }
 
 fn environment(service: &Node, project: &Project, tree: &Tree, container: &mut Container) {
-    for item in items(service, "env_file") {
+    for item in service.one_or_list("env_file") {
         let variables = &mut container.image.machine.variables;
         match tree.get(&path_at(item, &item.get("path").unwrap_or(item).words())) {
             Some(file) => {
                 variables.load(&file.text);
-                container
-                    .files
-                    .push(TakenFile { path: file.file.clone(), taken_for: FileRole::ContainerVariables });
+                container.files.push(TakenFile::new(&file.file, FileRole::ContainerVariables));
             }
             None => variables.unset = Unset::Unknown,
         }
     }
-    for (name, value) in entries(service, "environment") {
+    for (name, value) in service.entries_at("environment") {
         let passed = || Source::implied(&value.place, project.variables.interpolate(&format!("${name}")));
         container.set_variable(name, &value.as_source().cloned().unwrap_or_else(passed));
     }
@@ -212,9 +187,8 @@ fn mounts(service: &Node, project: &Project, tree: &Tree, container: &mut Contai
             Some(_) => container.mount(None, target(item), tree),
         }
     }
-    container
-        .mounts
-        .extend(items(service, "tmpfs").filter_map(|item| item.as_text()?.split(':').next()).map(in_memory));
+    let tmpfs = service.one_or_list("tmpfs").iter();
+    container.mounts.extend(tmpfs.filter_map(|item| item.as_text()?.split(':').next()).map(in_memory));
     if service.get("volumes_from").is_some() {
         container.mount(None, "/", tree);
     }

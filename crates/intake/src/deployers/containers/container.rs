@@ -8,7 +8,7 @@ use crate::yaml_tree::Node;
 use crate::{Fact, Place, Placed, ServerProcess, Source, TakenFile, Tree, UnreadFile};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use vaultquake_model::Product;
+use vaultquake_input::client_path::is_in;
 
 /// Containers that are deployed together.
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub struct Container {
     /// Its host names and addresses. The first is that of its service.
     pub names: Vec<String>,
     pub place: Place,
-    /// With the mounted files and the variables of the container.
+    /// The image, with the mounted files and the variables of the container.
     pub image: Image,
     pub mounts: Vec<Mount>,
     /// Where each volume is mounted, by its name or its path on the host.
@@ -132,12 +132,9 @@ impl Container {
         let Some((entered, product)) = entered.zip(self.image.release.product.value()) else {
             return machine;
         };
-        let (program, variable) = match product {
-            Product::Vault => ("vault", "VAULT_LOCAL_CONFIG"),
-            Product::OpenBao => ("bao", "BAO_LOCAL_CONFIG"),
-        };
+        let variable = format!("{}_LOCAL_CONFIG", product.binary().to_uppercase());
         let folder = format!("/{}/config", product.name());
-        if let Some(text) = entered.environment.get(variable) {
+        if let Some(text) = entered.environment.get(&variable) {
             let in_place = self.local_config.clone().filter(|source| source.text == *text);
             let source = in_place.unwrap_or_else(|| Source::implied(&entered.place, text.clone()));
             machine.files.put(&format!("{folder}/local.json"), Text::sure(source));
@@ -146,11 +143,8 @@ impl Container {
         if words.first().is_some_and(|word| word == "server") {
             words.insert(1, format!("-config={folder}"));
         }
-        if words
-            .first()
-            .is_some_and(|word| matches!(&**word, "server" | "agent" | "proxy" | "operator" | "audit"))
-        {
-            words.insert(0, program.into());
+        if words.first().is_some_and(|word| is_in("server agent proxy operator audit", word)) {
+            words.insert(0, product.binary().into());
         }
         machine.variables.values.extend(entered.environment);
         machine.start(&words, &self.place);

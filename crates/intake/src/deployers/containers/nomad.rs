@@ -7,8 +7,9 @@ use crate::deployers::hosts::dockerfile::Image;
 use crate::deployers::hosts::installation;
 use crate::operations::{TURNED_OFF, Trigger, cron_schedule};
 use crate::shell::{Certainty, Shell, Text, UNKNOWN};
+use crate::tree::has_extension;
 use crate::yaml_tree::{Node, Value};
-use crate::{Fact, FileRole, Place, Placed, Source, TakenFile, Tree, terraform};
+use crate::{Fact, FileRole, Place, Source, TakenFile, Tree, terraform};
 use hcl::edit::Span as _;
 use hcl::edit::structure::{Body, Structure};
 use hcl::eval::{Context, Evaluate};
@@ -18,10 +19,10 @@ use std::path::Path;
 const FOLDERS: [(&str, &str); 3] =
     [("NOMAD_TASK_DIR", "/local"), ("NOMAD_SECRETS_DIR", "/secrets"), ("NOMAD_ALLOC_DIR", "/alloc")];
 
-/// One for each job. It also has the periodic jobs of its folder, which may make its backups.
+/// One stack for each job. It also has the periodic jobs of its folder, which may make its backups.
 pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let is_job = |source: &&Source| {
-        source.file.extension().is_some_and(|end| end == "nomad" || end == "hcl" || end == "job")
+        has_extension(&source.file, &["nomad", "hcl", "job"])
             && source.text.lines().any(|line| line.trim_start_matches('\u{feff}').starts_with("job "))
             && names_the_server(&source.text)
     };
@@ -32,7 +33,7 @@ pub fn stacks(tree: &Tree) -> Vec<Stack> {
         Stack {
             by: "a Nomad job",
             containers: [job].into_iter().chain(beside).flat_map(|job| containers(job, tree)).collect(),
-            files: vec![TakenFile { path: job.place.file.clone(), taken_for: FileRole::NomadJob }],
+            files: vec![TakenFile::new(&job.place.file, FileRole::NomadJob)],
             ..Stack::default()
         }
     };
@@ -148,9 +149,7 @@ fn container(job: &Node, group: &Node, task: &Node, tree: &Tree) -> Container {
     mounts(task, tree, &mut container);
     for service in blocks(group, "service").chain(blocks(task, "service")) {
         container.names.extend(service.get("name").map(Node::words));
-        container.labels.extend(
-            service.list("tags").iter().map(|tag| Placed { value: tag.words(), place: tag.place.clone() }),
-        );
+        container.labels.extend(service.list("tags").iter().map(|tag| tag.placed(tag.words())));
         container.has_health_check |= service.get("check").is_some();
     }
     container.set_replicas(group.get("count"));

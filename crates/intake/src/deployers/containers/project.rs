@@ -1,12 +1,14 @@
 //! Merges the files of a Compose project as Compose does: with `.env`, `include`, `extends` and the files
 //! that override.
 
+use crate::lists::retain_distinct;
 use crate::shell::{UNKNOWN, Variables, stem};
+use crate::tree::has_extension;
 use crate::yaml_tree::{self, Node, Value};
 use crate::{Source, Tree};
 use std::path::{Path, PathBuf};
 
-/// Of one project. It ends a cycle of `include` or `extends`.
+/// The limit for one project. It ends a cycle of `include` or `extends`.
 const FILES_MAX: usize = 48;
 const ADDED_LISTS: [&str; 6] = ["volumes", "configs", "secrets", "env_file", "ports", "tmpfs"];
 
@@ -29,8 +31,7 @@ pub fn projects(tree: &Tree) -> Vec<Project> {
         let has_key = |line: &str| {
             ["services:", "include:"].iter().any(|key| line.trim_start_matches('\u{feff}').starts_with(key))
         };
-        source.file.extension().is_some_and(|end| end == "yml" || end == "yaml")
-            && source.text.lines().any(has_key)
+        has_extension(&source.file, &["yml", "yaml"]) && source.text.lines().any(has_key)
     };
     let sources = Vec::from_iter(tree.sources().filter(is_compose));
     let mut projects = Vec::new();
@@ -50,10 +51,8 @@ pub fn projects(tree: &Tree) -> Vec<Project> {
             Some(_) if overriding.is_some_and(|other| other.file == source.file) => continue,
             Some(base) => {
                 let alone = Project::of(source, None, tree);
-                let is_whole = alone
-                    .services()
-                    .iter()
-                    .all(|(_, service)| service.get("image").or(service.get("build")).is_some());
+                let is_whole =
+                    alone.services().all(|service| service.get("image").or(service.get("build")).is_some());
                 let environment = stem(&source.file).rsplit(['.', '-', '_']).nth(1).map(str::to_owned);
                 Project {
                     environment,
@@ -87,7 +86,7 @@ impl Project {
             variables.values.values_mut().for_each(|value| *value = UNKNOWN.into());
         }
         variables.set("PWD", ".");
-        let document = Node { place: base.place(1), value: Value::Map(Vec::new()) };
+        let document = Node::empty_map(&base.place(1));
         let mut project =
             Self { document, environment: None, variables, files: Vec::new(), is_incomplete: false };
         for source in [base].into_iter().chain(overriding) {
@@ -97,8 +96,8 @@ impl Project {
         project
     }
 
-    pub fn services(&self) -> &[(String, Node)] {
-        self.document.get("services").map_or(&[], Node::entries)
+    pub fn services(&self) -> impl Iterator<Item = &Node> {
+        self.document.entries_at("services").iter().map(|(_, service)| service)
     }
 
     fn load(&mut self, path: &Path, tree: &Tree) -> Option<Node> {
@@ -119,7 +118,7 @@ impl Project {
                 self.add(&folder(path).join(included), tree);
             }
         }
-        let services = document.get("services").map_or(&[][..], Node::entries).iter();
+        let services = document.entries_at("services").iter();
         let extended = services.map(|(name, service)| (name.clone(), self.extended(service, tree))).collect();
         document.set("services", Node { place: document.place.clone(), value: Value::Map(extended) });
         merge("", &mut self.document, document);
@@ -148,13 +147,9 @@ fn replaces(line: &str) -> bool {
 /// Puts the variables in, drops keys that are repeated, and turns lists of `NAME=value` into mappings.
 fn normalise(key: &str, node: &mut Node, variables: &Variables) {
     if matches!(key, "environment" | "labels" | "args") && !node.items().is_empty() {
-        let entry = |item: &Node| {
-            let text = item.words();
-            let name = text.split('=').next().unwrap_or_default();
-            let value = text
-                .get(name.len() + 1..)
-                .map(|value| Value::Text(Source::implied(&item.place, value.into())));
-            (name.to_owned(), Node { place: item.place.clone(), value: value.unwrap_or(Value::Null) })
+        let entry = |item: &Node| match item.words().split_once('=') {
+            Some((name, value)) => (name.to_owned(), Node::from_text(value, &item.place)),
+            None => (item.words(), Node::null(&item.place)),
         };
         node.value = Value::Map(node.items().iter().map(entry).collect());
     }
@@ -162,9 +157,8 @@ fn normalise(key: &str, node: &mut Node, variables: &Variables) {
         Value::Text(source) => source.text = variables.interpolate(&source.text),
         Value::List(items) => items.iter_mut().for_each(|item| normalise("", item, variables)),
         Value::Map(entries) => {
-            let mut seen = std::collections::HashSet::new();
             entries.reverse();
-            entries.retain(|(key, _)| seen.insert(key.clone()));
+            retain_distinct(entries, |(key, _)| key.clone());
             entries.reverse();
             entries.iter_mut().for_each(|(key, child)| normalise(key, child, variables));
         }

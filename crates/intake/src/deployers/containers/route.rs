@@ -3,6 +3,7 @@
 use super::container::Container;
 use super::server::ContainerServer;
 use crate::deployed::Deployed;
+use crate::tree::has_extension;
 use crate::{Fact, FileRole, Route, balancer, traefik};
 use std::path::Path;
 
@@ -56,7 +57,7 @@ fn is_read_by(container: &Container, path: &Path) -> bool {
     );
     let runs = |program: &str| container.is_of(program) || words.iter().any(|word| word.ends_with(program));
     let is_given = words.iter().any(|word| word.len() > 1 && path.starts_with(word));
-    let is_included = path.extension().is_some_and(|end| end == "conf" || end == "template");
+    let is_included = has_extension(path, &["conf", "template"]);
     runs("haproxy") && (is_given || !words.contains(&"-f") && path.ends_with("etc/haproxy/haproxy.cfg"))
         || runs("nginx") && (is_given || path.starts_with("/etc/nginx") && is_included)
 }

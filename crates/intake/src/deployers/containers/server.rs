@@ -63,25 +63,15 @@ impl<'c> ContainerServer<'c> {
             started.seal = started.seal.or(Fact::guessed(SHAMIR.into(), reason));
             started.variables.extend(release::VARIABLES.map(str::to_owned));
         }
-        let node = Some(started.texts.clone())
-            .filter(|texts| !texts.is_empty())
-            .and_then(|texts| Node::read(texts).ok());
+        let node = Node::usable(&started.texts);
         Some(Self { container, run, started, node, command })
     }
 
     pub fn host(&self) -> ServerHost {
         let mut process = self.container.process.clone();
-        self.command
-            .environment
-            .iter()
-            .chain(
-                self.run
-                    .variables
-                    .values
-                    .iter()
-                    .filter(|(name, _)| !self.command.environment.contains_key(*name)),
-            )
-            .for_each(|(name, value)| process.set_variable(name, value));
+        let of_command = &self.command.environment;
+        let others = self.run.variables.values.iter().filter(|(name, _)| !of_command.contains_key(*name));
+        of_command.iter().chain(others).for_each(|(name, value)| process.set_variable(name, value));
         process.set_flags(&self.command.words);
         // The image's entrypoint looks these addresses up.
         for (interface, name) in
@@ -197,14 +187,8 @@ impl<'c> ContainerServer<'c> {
             && !self.container.runs_as_root
             && self.run.variables.unset != Unset::Unknown
             && self.run.variables.values.get("SKIP_SETCAP").is_none_or(String::is_empty);
-        let what = match image
-            .name
-            .split('@')
-            .next()?
-            .rsplit_once("hashicorp/vault:")
-            .filter(|_| !is_built)?
-            .1
-        {
+        let (_, tag) = image.name.split('@').next()?.rsplit_once("hashicorp/vault:").filter(|_| !is_built)?;
+        let what = match tag {
             "2.0.0" if sets_capability => {
                 "The entrypoint of hashicorp/vault:2.0.0 exits as its default user unless SKIP_SETCAP is set \
                  (hashicorp/vault#31919; read, not run)."

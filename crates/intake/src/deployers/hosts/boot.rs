@@ -6,19 +6,19 @@ use crate::deployed::Deployed;
 use crate::operation_notes::{Destination, fingerprint};
 use crate::operations::{self, Mode, Trigger, mode};
 use crate::shell::{Certainty, Shell, Text, stem};
-use crate::{Facts, Placed, Source, Tree, UnreadFile};
+use crate::{Facts, Placed, Source};
 use std::mem::take;
 use vaultquake_model::Product;
 
 /// Adds the product and the version that the rendered script installs, and the configuration, units and
 /// variables that it writes. It finds the files of earlier scripts. A value that the caller could not
 /// evaluate is written as `${unknown}`.
-pub(crate) fn follow(script: &Source, _tree: &Tree, deployed: &mut Deployed) {
+pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
     let mut machine = Shell::default();
     let earlier = take(&mut deployed.operations.notes.destinations);
     for source in take(&mut deployed.installed) {
-        let own = fingerprint(&source);
-        let paths = Vec::from_iter(earlier.iter().filter(|destination| destination.fingerprint == own));
+        let hash = fingerprint(&source);
+        let paths = Vec::from_iter(earlier.iter().filter(|destination| destination.fingerprint == hash));
         for Destination { path, doubt, .. } in &paths {
             let is_doubtful = doubt.is_some() && !stem(path).ends_with(".timer");
             let certainty = if is_doubtful { Certainty::Doubtful } else { Certainty::Sure };
@@ -34,7 +34,7 @@ pub(crate) fn follow(script: &Source, _tree: &Tree, deployed: &mut Deployed) {
     if machine.is_cut_short {
         let why =
             "the boot script could not be followed to its end; name the files that it writes on a server";
-        deployed.unread.push(UnreadFile { path: script.file.clone(), why: why.into() });
+        deployed.leave(&script.file, why);
     }
     if let Some(package) = installation::package(&machine.commands) {
         add_packaged_unit(&package, &mut machine);
@@ -88,10 +88,8 @@ fn add_packaged_unit(package: &Placed<Product>, machine: &mut Shell) {
     if !is_used || machine.files.placed.keys().any(|path| path.ends_with(&unit)) {
         return;
     }
-    let (program, files) = match package.value {
-        Product::Vault => ("vault", "/etc/vault.d/vault"),
-        Product::OpenBao => ("bao", "/etc/openbao/openbao"),
-    };
+    let program = package.value.binary();
+    let files = if package.value == Product::Vault { "/etc/vault.d/vault" } else { "/etc/openbao/openbao" };
     let text = format!(
         "[Unit]\nStartLimitIntervalSec=60\nStartLimitBurst=3\n[Service]\nEnvironmentFile={files}.env\n\
          ExecStart=/usr/bin/{program} server -config={files}.hcl\nRestart=on-failure\nRestartSec=5\n\

@@ -7,14 +7,14 @@ use crate::{Facts, Place, Source, Tree};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// That of the makers' images.
+/// The entrypoint of the makers' images.
 pub(crate) const ENTRYPOINT: &str = "docker-entrypoint.sh";
-/// Of one copy or mount. More are an application's sources.
+/// The limit for one copy or mount. More are an application's sources.
 const FILES_MAX: usize = 500;
 
 #[derive(Clone, Default)]
 pub(crate) struct Image {
-    /// That of the image on which it is built.
+    /// The name of the image on which it is built.
     pub name: String,
     /// The product and the version that it holds.
     pub release: Facts,

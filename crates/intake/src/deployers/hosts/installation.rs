@@ -5,6 +5,7 @@ use crate::operations::{Mode, mode};
 use crate::release::{self, Release};
 use crate::shell::{Certainty, Command, file_name, has_gap};
 use crate::{Fact, Facts, Place, Placed};
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
 
 const PACKAGES: [(&str, Product); 5] = [
@@ -42,18 +43,13 @@ pub(crate) fn of_image(image: &str, place: &Place) -> Facts {
 }
 
 fn facts(release: &Release, place: &Place) -> Facts {
-    let version = |number: &String| {
+    let version = |number: String| {
         let floats = number.matches('.').count() < 2;
-        let edition = if release.is_enterprise { "+ent" } else { "" };
-        read_unless(
-            floats.then_some("that stands for the newest patch release"),
-            format!("{number}{edition}"),
-            place,
-        )
+        read_unless(floats.then_some("that stands for the newest patch release"), number, place)
     };
     Facts {
-        product: release.product.map_or(Fact::Unknown, |product| Fact::Read(product, place.clone())),
-        version: release.version.as_ref().map(version).unwrap_or_default(),
+        product: Fact::Read(release.product, place.clone()),
+        version: release.full_version().map(version).unwrap_or_default(),
         ..Facts::default()
     }
 }
@@ -63,16 +59,13 @@ pub(super) fn package(commands: &[Command]) -> Option<Placed<Product>> {
     let mut installs = commands
         .iter()
         .filter(|command| installs_packages(command) && command.certainty != Certainty::Doubtful);
-    installs.find_map(|command| {
-        Some(Placed { value: installed(command)?.product?, place: command.place.clone() })
-    })
+    installs
+        .find_map(|command| Some(Placed { value: installed(command)?.product, place: command.place.clone() }))
 }
 
 fn installs_packages(command: &Command) -> bool {
-    matches!(
-        command.program(),
-        "apt" | "apt-get" | "yum" | "dnf" | "microdnf" | "zypper" | "apk" | "dpkg" | "rpm"
-    ) && command.words.iter().any(|word| matches!(&**word, "install" | "add" | "-i" | "-ivh" | "-Uvh"))
+    is_in("apt apt-get yum dnf microdnf zypper apk dpkg rpm", command.program())
+        && command.has_any(&["install", "add", "-i", "-ivh", "-Uvh"])
 }
 
 fn installed(command: &Command) -> Option<Release> {
@@ -103,13 +96,6 @@ fn of_name(name: &str) -> Option<Release> {
             return None;
         }
         let number = version.split(['_', '-']).next().filter(|number| !has_gap(number));
-        let release = number
-            .and_then(|number| release::of_text(product, &number.replace("%2B", "+")))
-            .unwrap_or_default();
-        Some(Release {
-            product: Some(product),
-            is_enterprise: release.is_enterprise || package.ends_with("enterprise"),
-            ..release
-        })
+        Some(Release::of_package(product, package, &number.unwrap_or_default().replace("%2B", "+")))
     })
 }

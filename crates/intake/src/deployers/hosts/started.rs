@@ -4,6 +4,7 @@ use crate::deployed::Deployed;
 use crate::server::{ServerText, mentions_stanza, shape};
 use crate::shell::{Certainty, Command, Shell, Text, has_gap, stem};
 use crate::template::{Variables, render};
+use crate::tree::has_extension;
 use crate::{Fact, FileRole, SHAMIR, release};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -29,10 +30,10 @@ impl Started {
         let mut is_uncertain =
             machine.is_cut_short || command.is_some_and(|command| command.certainty == Certainty::Doubtful);
         for path in &started.paths {
-            let own = files
+            let named = files
                 .keys()
                 .filter(|file| *file == path || file.parent() == Some(path) && is_configuration(file));
-            let new = Vec::from_iter(own.filter(|file| !read.contains(file)));
+            let new = Vec::from_iter(named.filter(|file| !read.contains(file)));
             is_uncertain |=
                 !files.contains_key(path) && (is_configuration(path) || has_gap(&path.to_string_lossy()));
             read.extend(new);
@@ -90,27 +91,18 @@ impl Started {
         }
     }
 
-    pub fn has_seal_stanza(&self) -> bool {
-        self.texts.iter().any(|text| shape(&text.source.text).is_some_and(|shape| shape.has_seal))
-    }
-
     pub fn add_to(&self, deployed: &mut Deployed) {
-        if !self.has_seal_stanza() {
+        if !self.texts.iter().any(|text| shape(&text.source.text).is_some_and(|shape| shape.has_seal)) {
             deployed.facts.seal = std::mem::take(&mut deployed.facts.seal).or(self.seal.clone());
         }
         deployed.variables.extend(self.variables.iter().cloned());
         self.texts.iter().for_each(|text| deployed.take(&text.source.file, FileRole::ServerConfiguration));
-        let is_same = |known: &Vec<ServerText>| {
-            known.iter().map(|text| &text.source.text).eq(self.texts.iter().map(|text| &text.source.text))
-        };
-        if !self.texts.is_empty() && !deployed.configurations.iter().any(is_same) {
-            deployed.configurations.push(self.texts.clone());
-        }
+        deployed.add_configuration(&self.texts);
     }
 }
 
 pub(crate) fn is_configuration(path: &Path) -> bool {
-    path.extension().is_some_and(|extension| extension == "hcl" || extension == "json")
+    has_extension(path, &["hcl", "json"])
 }
 
 fn has_storage(text: &ServerText) -> bool {

@@ -13,7 +13,7 @@ fn booted(scripts: &[&str]) -> Deployed {
     let source = |text: &str| Source::whole("boot".into(), text);
     let tree = Tree::default();
     let mut deployed = Deployed::new("a machine", source("").place(1));
-    scripts.iter().for_each(|script| follow(&source(script), &tree, &mut deployed));
+    scripts.iter().for_each(|script| follow(&source(script), &mut deployed));
     operations::read_all(&deployed.installed, &[], &tree, &mut deployed.operations);
     deployed.facts = deployed.facts.or(operations::facts(&deployed.operations, "raft"));
     deployed

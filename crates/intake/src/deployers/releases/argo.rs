@@ -108,8 +108,8 @@ fn install(chart: Chart, source: &Node, application: &Object, files: &Files) -> 
             (Some((name, path)), _) => {
                 let sources = application.node.list("spec.sources").iter();
                 let found = in_repository(path);
-                for own in sources.filter(|source| source.text("ref") == Some(name)) {
-                    check_source(own, path, found.as_deref().unwrap_or(Path::new("")), files, &mut origin);
+                for referred in sources.filter(|source| source.text("ref") == Some(name)) {
+                    check_source(referred, path, &found.clone().unwrap_or_default(), files, &mut origin);
                 }
                 found
             }

@@ -3,8 +3,8 @@
 use super::bundle::{Object, agree};
 use super::files::Files;
 use super::follow::{Found, StartKind};
-use super::loose::nearness;
 use super::server::HelmServer;
+use crate::tree::shared_depth;
 use std::collections::BTreeMap;
 
 /// These have been followed, and the values in them are not objects.
@@ -96,6 +96,6 @@ fn tie(object: &Object, server: &HelmServer, files: &Files) -> Option<Tie> {
         has_same_unit,
         has_same_start,
         has_same_environment: own.is_some() && own == other,
-        shared_folders: nearness(&ours.place.file, &theirs.place.file),
+        shared_folders: shared_depth(&ours.place.file, &theirs.place.file),
     })
 }

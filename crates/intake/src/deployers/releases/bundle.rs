@@ -22,7 +22,7 @@ pub struct Bundle {
 #[derive(Clone)]
 pub struct Object {
     pub node: Node,
-    /// Those that it had before a kustomization gave it a prefix or a suffix.
+    /// The names that it had before a kustomization gave it a prefix or a suffix.
     pub former_names: Vec<String>,
     pub origin: Origin,
 }
@@ -45,13 +45,13 @@ pub enum Chart {
         repository: Option<String>,
         version: Option<Placed<String>>,
     },
-    /// With its folder.
+    /// A chart in this folder.
     Local(PathBuf),
 }
 
 #[derive(Clone)]
 pub enum Layer {
-    /// With the place that names it.
+    /// A file of values, with the place that names it.
     File(Placed<PathBuf>),
     /// A mapping, or a text with one.
     Inline(Node),
@@ -182,6 +182,18 @@ impl Object {
             ))
         };
         plain.or_else(decoded).filter(|node| !node.mentions("ENC[") && self.origin.gaps.is_empty())
+    }
+}
+
+impl Install {
+    pub fn new(
+        name: &str,
+        namespace: Option<&str>,
+        chart: Chart,
+        layers: Vec<Layer>,
+        origin: Origin,
+    ) -> Self {
+        Self { name: name.to_owned(), namespace: namespace.map(str::to_owned), chart, layers, origin }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, clause, placed_text};
 use super::files::{self, File, Files, names_server};
-use super::server::{Form, HelmServer, Release, has_official_keys, product_named};
+use super::server::{Form, HelmServer, Release, has_official_keys};
 use super::transform::NOT_GIVEN;
 use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::kubernetes::runs_servers;
@@ -48,7 +48,7 @@ pub fn open(mut install: Install, files: &Files, servers: &mut Vec<HelmServer>) 
         let mut opened = Opened::merge(install, files);
         let form = match opened.install.chart.clone() {
             Chart::Local(folder) => opened.local(&folder, files, &mut bundle),
-            Chart::Remote { name, repository, version } => match product_named(&name) {
+            Chart::Remote { name, repository, version } => match Product::from_name(&name) {
                 Some(product) => opened.named(product, repository.as_deref(), version),
                 None => opened.generic(&name, &mut bundle),
             },
@@ -225,7 +225,7 @@ impl Opened {
             bundle.objects.push(object);
         }
         let has_server = bundle.objects.iter().any(|object| kubernetes::is_server(&object.node));
-        let product = product_named(&self.install.name).filter(|_| !has_server)?;
+        let product = Product::from_name(&self.install.name).filter(|_| !has_server)?;
         if has_official_keys(&self.values) {
             self.doubt("is about a chart that is not known to be the official one");
             return self.official(product, None, false);
@@ -237,7 +237,7 @@ impl Opened {
     fn local(&mut self, folder: &Path, files: &Files, bundle: &mut Bundle) -> Option<Form> {
         let chart = files.document(&folder.join("Chart.yaml"))?;
         self.install.origin.files.push(chart.place.file.clone());
-        let product = chart.text("name").and_then(product_named);
+        let product = chart.text("name").and_then(Product::from_name);
         let templates = files.below(&folder.join("templates"));
         if let Some(product) = product
             && OFFICIAL.iter().any(|official| chart.mentions(official))
@@ -271,7 +271,7 @@ impl Opened {
         templates.iter().filter(is_wanted).for_each(|file| bundle.add(self.template(file, &context)));
         let is_workload = |file: &File| file.has("kind: StatefulSet") || file.has("kind: Deployment");
         let is_explained =
-            listed.iter().any(|dependency| dependency.text("name").and_then(product_named).is_some())
+            listed.iter().any(|dependency| dependency.text("name").and_then(Product::from_name).is_some())
                 || bundle.objects.iter().any(|object| kubernetes::is_server(&object.node));
         product
             .filter(|_| !is_explained && templates.iter().any(is_workload))

@@ -156,6 +156,6 @@ fn environment(server: &HelmServer, all: &[HelmServer], files: &Files) -> Option
         [&server.origin.names[..], server.namespace.as_slice(), std::slice::from_ref(&server.name)].concat()
     };
     let taken: Vec<_> = twins.into_iter().flat_map(names).collect();
-    let own = names(server).into_iter().filter(|name| !taken.contains(name) && !name.contains(ELLIPSIS));
-    own.min_by_key(|name| environment_in(name).is_none())
+    let unique = names(server).into_iter().filter(|name| !taken.contains(name) && !name.contains(ELLIPSIS));
+    unique.min_by_key(|name| environment_in(name).is_none())
 }

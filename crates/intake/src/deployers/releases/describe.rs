@@ -8,9 +8,7 @@ use super::server::{Form, HelmServer};
 use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::yaml_tree::Node;
-use crate::{
-    Code, Configuration, Fact, Facts, FileRole, Harm, SHAMIR, Source, UnreadFile, operations, server,
-};
+use crate::{Code, Configuration, Fact, Facts, FileRole, Harm, Source, operations};
 
 pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
     let origin = &server.origin;
@@ -42,7 +40,7 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
                 code.name(),
             );
             deployed.findings.retain(|finding| finding.code != code);
-            deployed.unread.push(UnreadFile { path: object.node.place.file.clone(), why });
+            deployed.leave(&object.node.place.file, why);
         }
         for sighting in &mut deployed.operations.details.sightings {
             if !certain.operations.details.sightings.contains(sighting) {
@@ -74,7 +72,7 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
             origin.command,
             server.output_name(files)
         );
-        deployed.unread.push(UnreadFile { path: gap.place.file.clone(), why });
+        deployed.leave(&gap.place.file, why);
     }
     if let Some(output) = server.output {
         let output = found.starts[output].file.source.file.display();
@@ -94,9 +92,7 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
         );
     }
     for path in origin.files.iter().chain(taken.iter().flat_map(|neighbour| &neighbour.object.origin.files)) {
-        if !deployed.files.iter().any(|file| file.path == *path) {
-            deployed.take(path, taken_for(path, files));
-        }
+        deployed.take_if_new(path, taken_for(path, files));
     }
     deployed.files.retain(|file| !left.contains(&file.path));
     let is_copy = start.file.name == "Chart.yaml" && !origin.gaps.is_empty() && release.is_some();
@@ -141,15 +137,13 @@ fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
                 hidden_values: release.hidden.as_ref().map(|why| why.value.clone()),
             };
             kubernetes::of_release(&release, beside).unwrap_or_else(|why| {
-                unknown.unread.push(UnreadFile { path: place.file.clone(), why: why.to_string() });
+                unknown.leave(&place.file, why.to_string());
                 Deployed { is_example: true, ..unknown }
             })
         }
         Form::Object(node) if node.number("spec.replicas") == Some(0) => {
             let place = node.place_of("spec.replicas");
-            unknown
-                .unread
-                .push(UnreadFile { why: format!("{place}: {}", kubernetes::NO_REPLICAS), path: place.file });
+            unknown.leave(&place.file, format!("{place}: {}", kubernetes::NO_REPLICAS));
             Deployed { by: "a workload", ..unknown }
         }
         Form::Object(node) => {
@@ -166,13 +160,10 @@ fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
 /// The facts that would later be derived from the texts, where nothing is known of any doubt.
 fn with_derived(deployed: &Deployed) -> Facts {
     let mut facts = deployed.facts.clone();
-    if let Some(node) =
-        deployed.configurations.first().and_then(|texts| server::Node::read(texts.clone()).ok())
-    {
+    if let Some(node) = deployed.first_node() {
         let place = &node.storage.place;
-        let seal = node.config.seal.clone().unwrap_or_else(|| SHAMIR.to_owned());
         if facts.seal.value().is_none() {
-            facts.seal = Fact::Read(seal, node.seal_place().unwrap_or(place.clone()));
+            facts.seal = node.seal(place.clone());
         }
         if facts.storage.value().is_none() {
             facts.storage = Fact::Read(node.storage.value.clone(), place.clone());
@@ -183,7 +174,7 @@ fn with_derived(deployed: &Deployed) -> Facts {
 }
 
 fn texts(deployed: &Deployed) -> Vec<&str> {
-    deployed.configurations.iter().flatten().map(|text| &*text.source.text).collect()
+    deployed.texts().map(|text| &*text.source.text).collect()
 }
 
 /// A grave risk that only one of two readings has. Where their texts differ, it is a question anyway.

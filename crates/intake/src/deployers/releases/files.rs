@@ -4,13 +4,14 @@ use crate::go_template;
 use crate::kubernetes;
 pub(super) use crate::kubernetes::{kind, name};
 use crate::location::{Root, environment_in};
-use crate::tree::{Tree, normalised};
+use crate::tree::{Tree, folder_of, normalised};
 use crate::yaml_tree::{self, Node};
 use crate::{Place, Source};
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeSet, HashMap};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use vaultquake_input::client_path::is_in;
 
 const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 const SERVER_WORDS: [&str; 6] = ["vault", "Vault", "VAULT", "bao", "Bao", "BAO"];
@@ -78,7 +79,7 @@ impl File<'_> {
         self.has("kustomize.toolkit.fluxcd.io/v") || self.has("argoproj.io/v") && self.has("repoURL")
     }
 
-    /// Those of a template have stand-ins.
+    /// The documents of a template have stand-ins.
     pub fn documents(&self) -> &[Node] {
         &self.parsed().documents
     }
@@ -222,7 +223,7 @@ impl<'t> Files<'t> {
         if matches!(path, "" | ".") {
             return Some(self.top.clone());
         }
-        let folder = folder_of(place);
+        let folder = folder_of(&place.file);
         let (inside, above): (Vec<_>, Vec<_>) =
             folder.ancestors().partition(|root| root.starts_with(&self.top));
         let mut paths = inside.into_iter().rev().chain(above).map(|root| normalised(&root.join(path)));
@@ -258,10 +259,6 @@ pub fn documents(source: &Source) -> Result<Vec<Node>, Place> {
     let unpack = |node: Node| if kind(&node) == "List" { node.list("items").to_vec() } else { vec![node] };
     let documents = yaml_tree::documents(source)?.into_iter().flat_map(unpack);
     Ok(documents.filter(|node| node.children().next().is_some()).collect())
-}
-
-pub fn folder_of(place: &Place) -> PathBuf {
-    normalised(&place.file.join(".."))
 }
 
 /// The folder of a place, as the user would type it.
@@ -311,7 +308,7 @@ fn telling_names(object: &Node) -> Vec<String> {
 }
 
 fn referred_names(node: &Node) -> Vec<String> {
-    let references = node.entries().iter().filter(|(key, _)| REFERENCES.split(' ').any(|known| known == key));
+    let references = node.entries().iter().filter(|(key, _)| is_in(REFERENCES, key));
     let targets = references.flat_map(|(_, reference)| reference.items().iter().chain([reference]));
     let names = targets.filter_map(|target| target.as_text().or(target.text("name"))).map(str::to_owned);
     names.filter(|name| !name.is_empty()).chain(node.children().flat_map(referred_names)).collect()

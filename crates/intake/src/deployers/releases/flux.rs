@@ -1,11 +1,12 @@
 //! The controllers that take their input from other objects: those of Flux, and the Helm controller of k3s.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, Origin, agree, clause, placed_text};
-use super::files::{self, Files, folder_of};
+use super::files::{self, Files};
 use super::kustomize::Kustomize;
 use super::{repository, transform};
 use crate::go_template::{ELLIPSIS, rewrite};
 use crate::kubernetes;
+use crate::tree::folder_of;
 use crate::yaml_tree::Node;
 use std::collections::HashMap;
 
@@ -150,7 +151,6 @@ impl Cluster<'_> {
             let path = path.filter(|_| matches!(install.chart, Chart::Local(_)));
             install.layers.push(Layer::file(path.unwrap_or_default(), &item.place));
         }
-        let mut bundle = Bundle::default();
         let mut targeted = Vec::new();
         for reference in spec.list("valuesFrom") {
             let source = self.follow(reference, release);
@@ -167,9 +167,9 @@ impl Cluster<'_> {
             }
         }
         install.layers.extend(spec.get("values").cloned().map(Layer::Inline).into_iter().chain(targeted));
-        bundle.installs.push(install);
+        let mut bundle = Bundle::from(install);
         for renderer in spec.list("postRenderers").iter().filter_map(|renderer| renderer.get("kustomize")) {
-            transform::apply(renderer, &folder_of(&spec.place), self.files, &mut bundle);
+            transform::apply(renderer, &folder_of(&spec.place.file), self.files, &mut bundle);
         }
         Some(bundle)
     }
@@ -217,19 +217,14 @@ impl Cluster<'_> {
                 inline.cloned().map(Layer::Inline).chain(spec.list("valuesSecrets").iter().map(hidden)),
             );
         }
-        let settings = spec.get("set").into_iter().flat_map(Node::entries);
+        let settings = spec.entries_at("set").iter();
         layers.extend(settings.map(|(key, value)| Layer::Set(key.clone(), value.clone())));
         let namespace = spec.text("targetNamespace").or(chart.namespace());
         let mut origin = chart.origin.clone();
         origin.command = helm_get(chart.name(), namespace);
         origin.files.extend(config.into_iter().flat_map(|config| config.origin.files));
-        Some(Bundle::from(Install {
-            name: chart.name().to_owned(),
-            namespace: namespace.map(str::to_owned),
-            chart: Chart::remote(spec.text("chart")?, spec.text("repo"), placed_text(spec, "version")),
-            layers,
-            origin,
-        }))
+        let remote = Chart::remote(spec.text("chart")?, spec.text("repo"), placed_text(spec, "version"));
+        Some(Install::new(chart.name(), namespace, remote, layers, origin).into())
     }
 }
 

@@ -38,7 +38,7 @@ pub struct Found<'f> {
     pub reached: HashSet<PathBuf>,
     /// The files of all servers, also of those that were then found in a better way.
     pub server_files: HashSet<PathBuf>,
-    /// Of the starts that a later one may include.
+    /// The numbers of the starts that a later one may include.
     numbers: HashMap<PathBuf, usize>,
 }
 

@@ -22,7 +22,7 @@ pub fn helmfile(file: &File, files: &Files) -> Bundle {
     let bases = file.documents().iter().flat_map(|document| document.list("bases"));
     let bases: Vec<_> = bases.map(|base| files.document(&file.folder().join(base.as_text()?))).collect();
     bases.iter().flatten().copied().chain(file.documents()).for_each(|part| state.merge(part.clone()));
-    let environments = state.get("environments").map_or(&[][..], Node::entries);
+    let environments = state.entries_at("environments");
     // Another helmfile may include this one, and give it environments.
     let unnamed = (ELLIPSIS.to_owned(), Node::empty_map(&state.place));
     let mut bundle = Bundle::default();
@@ -110,13 +110,8 @@ fn release(entry: &Node, state: &Node, mut context: Node, file: &File, files: &F
     layers.extend(entry.list("set").iter().chain(entry.list("setString")).map(Layer::parameter));
     let alias = entry.text("chart")?.split('/').next();
     let repository = state.list("repositories").iter().find(|repository| repository.text("name") == alias);
-    Some(Install {
-        name: entry.text("name").unwrap_or("vault").to_owned(),
-        namespace: entry.text("namespace").map(str::to_owned),
-        chart: chart(&entry, repository.and_then(|repository| repository.text("url")), file, files),
-        layers,
-        origin,
-    })
+    let chart = chart(&entry, repository.and_then(|repository| repository.text("url")), file, files);
+    Some(Install::new(entry.text("name").unwrap_or("vault"), entry.text("namespace"), chart, layers, origin))
 }
 
 fn chart(entry: &Node, repository: Option<&str>, file: &File, files: &Files) -> Chart {
@@ -138,10 +133,10 @@ pub fn fleet(file: &File, files: &Files) -> Bundle {
         target.into_iter().for_each(|target| options.merge(target.clone()));
         let Some(helm) = options.get("helm") else { continue };
         let mut layers = Vec::new();
-        for own in [shared].into_iter().chain(target) {
-            layers.extend(own.at("helm.values").cloned().map(Layer::Inline));
+        for part in [shared].into_iter().chain(target) {
+            layers.extend(part.at("helm.values").cloned().map(Layer::Inline));
             let named = |item: &Node| Some(Layer::file(file.folder().join(item.as_text()?), &item.place));
-            layers.extend(own.list("helm.valuesFiles").iter().filter_map(named));
+            layers.extend(part.list("helm.valuesFiles").iter().filter_map(named));
         }
         layers.extend(helm.list("valuesFrom").iter().map(hidden));
         let name = helm.text("releaseName").unwrap_or(ELLIPSIS).to_owned();
@@ -155,13 +150,7 @@ pub fn fleet(file: &File, files: &Files) -> Bundle {
             ..Origin::at(&helm.place)
         };
         let chart = chart(helm, helm.text("repo"), file, files);
-        bundle.installs.push(Install {
-            name,
-            namespace: namespace.map(str::to_owned),
-            chart,
-            layers,
-            origin,
-        });
+        bundle.installs.push(Install::new(&name, namespace, chart, layers, origin));
     }
     bundle
 }

@@ -1,9 +1,9 @@
 //! Builds a kustomization. Objects that cannot matter are left out, and generated names get no hash.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, Origin, agree, placed_text};
-use super::files::{File, Files, folder_of, names_server, shown_folder};
+use super::files::{File, Files, names_server, shown_folder};
 use super::transform::{self, NOT_GIVEN};
-use crate::tree::normalised;
+use crate::tree::{folder_of, normalised};
 use crate::yaml_tree::{Node, Value};
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ impl<'f, 't> Kustomize<'f, 't> {
         let names = std::cell::LazyCell::new(|| self.files.names(&file.path));
         for origin in bundle.origins() {
             // An overlay takes its base from elsewhere. A list of the folders below it is no overlay.
-            if !folder_of(&origin.place).starts_with(file.folder()) {
+            if !folder_of(&origin.place.file).starts_with(file.folder()) {
                 origin.place = file.place();
             }
             origin.is_listed = true;
@@ -172,18 +172,11 @@ fn chart(entry: &Node, spec: &Node, folder: &Path) -> Option<Install> {
         }
         _ => [named, inline.map(Layer::Inline)],
     };
-    Some(Install {
-        name: entry.text("releaseName").unwrap_or("release-name").to_owned(),
-        namespace: entry.text("namespace").map(str::to_owned),
-        chart: match entry.text("repo") {
-            Some(repository) => Chart::remote(name, Some(repository), placed_text(entry, "version")),
-            None => Chart::Local(normalised(&home.join(name))),
-        },
-        layers: layers
-            .into_iter()
-            .chain(entry.list("additionalValuesFiles").iter().map(file))
-            .flatten()
-            .collect(),
-        origin,
-    })
+    let chart = match entry.text("repo") {
+        Some(repository) => Chart::remote(name, Some(repository), placed_text(entry, "version")),
+        None => Chart::Local(normalised(&home.join(name))),
+    };
+    let layers = layers.into_iter().chain(entry.list("additionalValuesFiles").iter().map(file)).flatten();
+    let release = entry.text("releaseName").unwrap_or("release-name");
+    Some(Install::new(release, entry.text("namespace"), chart, layers.collect(), origin))
 }

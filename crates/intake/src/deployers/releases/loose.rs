@@ -3,13 +3,15 @@
 use super::bundle::{Chart, Install, Layer, Origin};
 use super::charts::may_deploy;
 use super::files::{self, File, Files, shown_folder};
-use super::server::{Form, HelmServer, Release, has_official_keys, product_named};
+use super::server::{Form, HelmServer, Release, has_official_keys};
 use crate::Fact;
 use crate::kubernetes::runs_servers;
 use crate::location::{PRODUCTION, environment_in, words};
+use crate::tree::shared_depth;
 use crate::yaml_tree::Node;
 use std::collections::HashSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
 
 const TOP_KEYS: [&str; 8] =
@@ -34,7 +36,7 @@ fn has_units(chart: &File, files: &Files) -> bool {
     files.below(&chart.folder().join("templates")).iter().any(File::applies_files)
 }
 
-/// One with each file of values that no release has, and one with the chart's own values alone.
+/// One release with each file of values that no release has, and one with the chart's own values alone.
 pub fn installs_of_chart<'f>(
     chart: &'f File<'f>,
     files: &'f Files<'f>,
@@ -62,13 +64,7 @@ pub fn installs_of_chart<'f>(
             );
         }
         let layers = Vec::from_iter(overlay.map(|file| Layer::file(file.path.clone(), &file.place())));
-        Install {
-            name: name.to_owned(),
-            namespace: None,
-            chart: Chart::Local(chart.folder().into()),
-            layers,
-            origin,
-        }
+        Install::new(name, None, Chart::Local(chart.folder().into()), layers, origin)
     };
     let is_alone = !is_installed && !overlays.iter().any(|file| replaces_base(file, files));
     let alone = is_alone.then(|| (chart, install(None)));
@@ -82,7 +78,7 @@ fn is_overlay(file: &File, chart: &File, files: &Files) -> bool {
     let values = || file.documents().first().filter(|values| values.get("kind").is_none());
     let wraps_values = || {
         let dependencies = chart.documents().iter().flat_map(|about| about.list("dependencies"));
-        let official = dependencies.filter(|entry| entry.text("name").and_then(product_named).is_some());
+        let official = dependencies.filter(|entry| entry.text("name").and_then(Product::from_name).is_some());
         let mut keys = official.filter_map(|entry| entry.text("alias").or(entry.text("name")));
         keys.any(|key| {
             file.has(key) && values().and_then(|values| values.get(key)).is_some_and(has_official_keys)
@@ -207,7 +203,7 @@ fn layered<'f>(
 
 fn bare<'f>(file: &'f File<'f>) -> Option<Bare<'f>> {
     let names = file.path.iter().rev().take(3).flat_map(|name| words(&name.to_string_lossy()));
-    let product = names.into_iter().find_map(|word| product_named(&word));
+    let product = names.into_iter().find_map(|word| Product::from_name(&word));
     let document = file.documents().iter().find(|document| document.get("kind").is_none())?;
     let has_map = |key: &&str| document.get(key).is_some_and(|node| !node.entries().is_empty());
     let is_plausible = product.is_some()
@@ -215,11 +211,13 @@ fn bare<'f>(file: &'f File<'f>) -> Option<Bare<'f>> {
         && TOP_KEYS[1..].iter().any(has_map)
         && ["server.replicaCount", "server.port"].iter().all(|key| document.at(key).is_none());
     let is_whole = is_plausible || has_official_keys(document);
-    let wrapped =
-        document.entries().iter().find(|(key, node)| product_named(key).is_some() && has_official_keys(node));
+    let wrapped = document
+        .entries()
+        .iter()
+        .find(|(key, node)| Product::from_name(key).is_some() && has_official_keys(node));
     let own = is_whole.then_some(document).or(wrapped.map(|(_, node)| node));
     let values = own.cloned().or_else(|| nested(document).filter(|_| file.mentions_server))?;
-    let product = wrapped.and_then(|(key, _)| product_named(key)).or(product);
+    let product = wrapped.and_then(|(key, _)| Product::from_name(key)).or(product);
     Some(Bare { file, values, product, is_nested: own.is_none() })
 }
 
@@ -229,7 +227,7 @@ fn nested(node: &Node) -> Option<Node> {
         return None;
     }
     let holders =
-        node.entries().iter().filter(|(key, _)| key.contains("values") || product_named(key).is_some());
+        node.entries().iter().filter(|(key, _)| key.contains("values") || Product::from_name(key).is_some());
     let parsed =
         |node: &Node| node.as_source().map_or(Some(node.clone()), |text| files::documents(text).ok()?.pop());
     holders
@@ -242,7 +240,7 @@ fn nested(node: &Node) -> Option<Node> {
 fn base_of<'a, 'f>(own: &Bare, all: &'a [Bare<'f>], files: &Files) -> Option<&'a Bare<'f>> {
     let is_base = |file: &File| {
         let plain = "values vault openbao helm common base default yaml yml";
-        words(&file.name).iter().all(|word| plain.split(' ').any(|plain| plain == word))
+        words(&file.name).iter().all(|word| is_in(plain, word))
     };
     let is_below = |base: &&Bare| {
         if base.file.folder() == own.file.folder() {
@@ -251,14 +249,10 @@ fn base_of<'a, 'f>(own: &Bare, all: &'a [Bare<'f>], files: &Files) -> Option<&'a
         let depth = base.file.folder().iter().filter(|name| *name != "base" && *name != "common").count();
         files.environment(&own.file.path).is_some()
             && files.environment(&base.file.path).is_none()
-            && nearness(&base.file.path, &own.file.path) >= depth
+            && shared_depth(&base.file.path, &own.file.path) >= depth
     };
     let bases = all.iter().filter(|base| is_base(base.file) && !base.is_nested).filter(is_below);
-    bases.max_by_key(|base| nearness(&base.file.path, &own.file.path))
-}
-
-pub fn nearness(one: &Path, other: &Path) -> usize {
-    one.iter().zip(other).take_while(|(ours, theirs)| ours == theirs).count()
+    bases.max_by_key(|base| shared_depth(&base.file.path, &own.file.path))
 }
 
 fn server(own: &Bare, base: Option<&Bare>) -> HelmServer {

@@ -13,11 +13,11 @@ pub fn doubt(url: &Node, path: &str, found: &Path, files: &Files) -> Option<Plac
     let named = name(url.as_text()?)?;
     let root = found.ancestors().find(|root| normalised(&root.join(path.trim_matches('/'))) == found)?;
     let mut known = files.repository_names.borrow_mut();
-    let own = known.entry(root.to_owned()).or_insert_with(|| {
+    let names = known.entry(root.to_owned()).or_insert_with(|| {
         remotes(root).or_else(|| of_flux(root, files)).or_else(|| most_fitting(root, files))
     });
     let cause = "names a repository that may not be the one with these files";
-    (!own.as_ref()?.contains(&named)).then(|| clause(&url.place, cause))
+    (!names.as_ref()?.contains(&named)).then(|| clause(&url.place, cause))
 }
 
 /// Mirrors and forks differ in the rest of the URL.

@@ -11,12 +11,15 @@ use regex_lite::{Captures, Regex};
 use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::LazyLock;
+use vaultquake_input::client_path::is_in;
 
 /// The options of Helm that take a value.
 const WITH_VALUE: &str = "-f --values --set --set-string --set-literal --set-json --set-file -n --namespace \
                           --version --repo --timeout --kube-context --kubeconfig --post-renderer \
                           --description --history-max -o --output --username --password --ca-file \
                           -l --labels";
+const NOT_EVALUATED: &str =
+    "--set-json --set-file --set-literal --reuse-values --reset-then-reuse-values --post-renderer";
 const VALUE_MAX: usize = 256;
 static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"\$?\{\{.*?\}\}|\$\{([^}]*)\}|\$\(([^)]*)\)|\$([\w@*]+)|`[^`]*`").expect("it is valid")
@@ -115,7 +118,7 @@ impl Script<'_> {
         while let Some(word) = words.next() {
             if !word.starts_with('-') {
                 arguments.push(word);
-            } else if WITH_VALUE.split(' ').any(|option| option == word) {
+            } else if is_in(WITH_VALUE, word) {
                 options.push((word, words.next().unwrap_or_default()));
             } else {
                 options.push(word.split_once('=').unwrap_or((word, "")));
@@ -151,12 +154,9 @@ impl Script<'_> {
                     }
                     _ => Layer::Hidden(clause(place, "sets a value whose key is not known")),
                 })),
-                "--set-json"
-                | "--set-file"
-                | "--set-literal"
-                | "--reuse-values"
-                | "--reset-then-reuse-values"
-                | "--post-renderer" => origin.gap(place, &format!("uses `{option}`, which is not evaluated")),
+                _ if is_in(NOT_EVALUATED, option) => {
+                    origin.gap(place, &format!("uses `{option}`, which is not evaluated"))
+                }
                 _ => {}
             }
         }
@@ -174,12 +174,6 @@ impl Script<'_> {
             .path(chart)
             .filter(is_local)
             .map_or_else(|| Chart::remote(chart, repository, version), Chart::Local);
-        Some(Install {
-            name: name.to_owned(),
-            namespace: namespace.map(str::to_owned),
-            chart,
-            layers,
-            origin,
-        })
+        Some(Install::new(name, namespace, chart, layers, origin))
     }
 }

@@ -72,17 +72,9 @@ impl HelmServer {
 
 /// Whether the values have keys that only the official charts have.
 pub fn has_official_keys(values: &Node) -> bool {
-    let own = "ha standalone dev dataStorage auditStorage updateStrategyType extraSecretEnvironmentVars";
+    let keys = "ha standalone dev dataStorage auditStorage updateStrategyType extraSecretEnvironmentVars";
     // Bitnami's chart has other keys and other defaults.
     values.at("server.replicaCount").is_none()
-        && (values.get("server").is_some_and(|server| own.split(' ').any(|key| server.get(key).is_some()))
+        && (values.get("server").is_some_and(|server| keys.split(' ').any(|key| server.get(key).is_some()))
             || values.at("global.tlsDisable").is_some())
-}
-
-pub fn product_named(name: &str) -> Option<Product> {
-    match name {
-        "vault" => Some(Product::Vault),
-        "openbao" => Some(Product::OpenBao),
-        _ => None,
-    }
 }

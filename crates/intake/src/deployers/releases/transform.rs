@@ -6,6 +6,7 @@ use super::patch;
 use crate::kubernetes;
 use crate::yaml_tree::{Node, Value};
 use std::path::Path;
+use vaultquake_input::client_path::is_in;
 
 /// The kinds of the official charts that facts rest on.
 const CHART_KINDS: [&str; 6] =
@@ -78,9 +79,9 @@ fn apply_patch(entry: &Node, folder: &Path, files: &Files, bundle: &mut Bundle) 
     };
     let Some(patches) = patches else { return bundle.gap(&entry.place, "has a patch that cannot be read") };
     for patch in &patches {
-        let mut own = patch.get("metadata").unwrap_or(patch).clone();
-        own.set("kind", Node::from_text(files::kind(patch), &patch.place));
-        let target = entry.get("target").unwrap_or(&own);
+        let mut identity = patch.get("metadata").unwrap_or(patch).clone();
+        identity.set("kind", Node::from_text(files::kind(patch), &patch.place));
+        let target = entry.get("target").unwrap_or(&identity);
         if !patch_objects(patch, target, &mut bundle.objects) {
             keep_without_base(patch, bundle);
         } else if target.text("name").is_some() {
@@ -195,7 +196,7 @@ fn rename(spec: &Node, objects: &mut [Object]) {
             continue;
         }
         visit(&mut object.node, &mut |key, node| {
-            let kind = REFERENCES.iter().find(|(_, keys)| keys.split(' ').any(|known| known == key));
+            let kind = REFERENCES.iter().find(|(_, keys)| is_in(keys, key));
             if let Some(((kind, _), name)) = kind.zip(node.as_text().or(node.text("name")))
                 && known.contains(&format!("{kind}/{name}"))
             {

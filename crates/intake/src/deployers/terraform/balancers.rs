@@ -3,7 +3,7 @@
 use super::checks::{Backend, backends};
 use super::doubts::doubted;
 use crate::address::Address;
-use crate::terraform::{Doubt, Resource, Stack};
+use crate::terraform::{Doubt, Resource, Stack, Value};
 use crate::{Fact, HealthCheck, Route};
 use std::collections::BTreeMap;
 
@@ -51,25 +51,12 @@ impl<'s> Links<'s> {
     pub fn new(stack: &'s Stack) -> Self {
         let mut of_address = BTreeMap::<&str, Vec<Link>>::new();
         for from in &stack.resources {
-            for (block, entries) in
-                from.values.parts().into_iter().filter_map(|part| Some((part, part.entries()?)))
-            {
-                for (names, kind) in LINKS {
-                    for value in names
-                        .split(' ')
-                        .filter(|name| entries.contains_key(*name))
-                        .flat_map(|name| block.all(name))
-                    {
-                        let doubt = value.doubt.clone().or_else(|| from.doubt());
-                        for to in stack.named_by(&value, kind) {
-                            let doubt = doubt.clone().or_else(|| other_port(from, to));
-                            for [from, to] in [[from, to], [to, from]] {
-                                of_address
-                                    .entry(&from.address)
-                                    .or_default()
-                                    .push(Link { to, doubt: doubt.clone() });
-                            }
-                        }
+            for (value, kind) in from.values.parts().into_iter().flat_map(linking_arguments) {
+                let doubt = value.doubt.clone().or_else(|| from.doubt());
+                for to in stack.named_by(&value, kind) {
+                    let doubt = doubt.clone().or_else(|| other_port(from, to));
+                    for [from, to] in [[from, to], [to, from]] {
+                        of_address.entry(&from.address).or_default().push(Link { to, doubt: doubt.clone() });
                     }
                 }
             }
@@ -127,6 +114,14 @@ impl<'s> Links<'s> {
         }
         found
     }
+}
+
+/// The values of a block's arguments that are among the `LINKS`, each with the type that it names.
+fn linking_arguments(block: &Value) -> Vec<(Value, &'static str)> {
+    let Some(entries) = block.entries() else { return Vec::new() };
+    let all = LINKS.into_iter().flat_map(|(names, kind)| names.split(' ').map(move |name| (name, kind)));
+    let set = all.filter(|(name, _)| entries.contains_key(*name));
+    set.flat_map(|(name, kind)| block.all(name).into_iter().map(move |value| (value, kind))).collect()
 }
 
 fn other_port(attachment: &Resource, pool: &Resource) -> Doubt {

@@ -6,7 +6,7 @@ use crate::deployed::Deployed;
 use crate::deployers::hosts;
 use crate::server::ServerText;
 use crate::terraform::{Stack, Value};
-use crate::{FileRole, Place, Tree};
+use crate::{FileRole, Place};
 
 const USER_DATA: &str = "user_data user_data_base64 custom_data os_profile.custom_data cloud_init \
                          metadata_startup_script metadata.startup-script metadata.user-data \
@@ -67,12 +67,12 @@ fn provisioned(provisioner: &Value) -> Option<Value> {
     counts.then(|| Value::from(script).within(provisioner).doubted(&doubt))
 }
 
-pub fn follow(scripts: &[Value], place: &Place, tree: &Tree, deployed: &mut Deployed) {
+pub fn follow(scripts: &[Value], place: &Place, deployed: &mut Deployed) {
     let mut certain = deployed.clone();
     for script in scripts {
         match script.source(place).filter(|_| !script.is_unknown()) {
             Some(source) => {
-                hosts::follow(&source, tree, deployed);
+                hosts::follow(&source, deployed);
                 deployed.take(&source.file, FileRole::BootScript);
             }
             None => leave_unread(deployed, place, "the boot script of the resource"),
@@ -85,7 +85,7 @@ pub fn follow(scripts: &[Value], place: &Place, tree: &Tree, deployed: &mut Depl
         // the doubtful values, shows what does not depend on them.
         doubt_all(deployed, &reason);
         if let Some(scripts) = scripts.iter().map(Value::without_guesses).collect::<Option<Vec<_>>>() {
-            follow(&scripts, place, tree, &mut certain);
+            follow(&scripts, place, &mut certain);
             confirm(deployed, certain);
         }
     }

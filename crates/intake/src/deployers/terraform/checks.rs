@@ -80,12 +80,9 @@ impl Reader {
         // The provider's defaults hold inside the block, and those of AWS without it.
         let has_block = group.get("health_check").is_some();
         let block = &self.block(group, "health_check");
+        let usual_protocol = if has_block || is_http { "HTTP" } else { "TCP" };
         let check = HealthCheck {
-            protocol: protocol(&self.text(
-                block,
-                "protocol",
-                if has_block || is_http { "HTTP" } else { "TCP" },
-            )),
+            protocol: protocol(&self.text(block, "protocol", usual_protocol)),
             path: self.text(block, "path", "/"),
             statuses: self.statuses(block, "matcher", if is_http { 200..=200 } else { 200..=399 }),
             interval: self.seconds(block, "interval", 30),
@@ -178,6 +175,7 @@ impl Reader {
 
     fn google(mut self, Resource { kind, values, .. }: &Resource, argument: &str, stack: &Stack) -> Backend {
         const NAME: &str = "a Google Cloud load balancer";
+        const PERSISTENCE: &str = "connection_tracking_policy.connection_persistence_on_unhealthy_backends";
         let is_proxy = kind == "google_compute_backend_service"
             || self.text(values, "load_balancing_scheme", "INTERNAL").ends_with("MANAGED");
         let Some(health) = &self.referred(values, argument, "health_check", stack) else {
@@ -204,11 +202,7 @@ impl Reader {
             healthy_after: self.option(health, "healthy_threshold", 2),
             fails_open: !is_proxy && !self.option(values, "failover_policy.drop_traffic_if_unhealthy", false),
             closes_connections: is_proxy && self.text(values, "protocol", "HTTP").starts_with("HTTP")
-                || self.text(
-                    values,
-                    "connection_tracking_policy.connection_persistence_on_unhealthy_backends",
-                    "",
-                ) == "NEVER_PERSIST",
+                || self.text(values, PERSISTENCE, "") == "NEVER_PERSIST",
         };
         let is_fixed = block.text_at("port_specification").is_none_or(|how| how == "USE_FIXED_PORT");
         let checked_port = if is_fixed && block.get("port_name").is_none() {

@@ -7,7 +7,7 @@ use super::settings::Settings;
 use super::{boot, edit_warnings, hazards, likeness, replacements};
 use crate::Tree;
 use crate::deployed::Deployed;
-use crate::server::ServerText;
+use crate::lists::extend_new;
 use crate::terraform::Stack;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
     for machines in machines::all(stack) {
         let resource = machines.resource;
         let mut booted = Deployed::new(machines.noun(), resource.entry.clone());
-        boot::follow(&machines.scripts, &resource.place, tree, &mut booted);
+        boot::follow(&machines.scripts, &resource.place, &mut booted);
         if !booted.configurations.is_empty() || shows_server(&machines, &links) {
             servers.push(MachineServer { machines, booted });
         }
@@ -65,7 +65,7 @@ fn doubt_size(deployed: &mut Deployed, reason: &str) {
 
 impl MachineServer<'_> {
     fn identity(&self) -> BTreeSet<&str> {
-        let lines = self.booted.configurations.iter().flatten().flat_map(|text| text.source.text.lines());
+        let lines = self.booted.texts().flat_map(|text| text.source.text.lines());
         lines.map(str::trim).filter(|line| IDENTITY.iter().any(|start| line.starts_with(start))).collect()
     }
 }
@@ -99,33 +99,15 @@ fn of_cluster<'s>(cluster: &[&MachineServer<'s>], links: &Links<'s>, stack: &Sta
 }
 
 fn add_node(node: &Deployed, cluster: &mut Deployed) {
-    for texts in &node.configurations {
-        let is_same = |known: &Vec<ServerText>| {
-            known.iter().map(|text| &text.source.text).eq(texts.iter().map(|text| &text.source.text))
-        };
-        if !cluster.configurations.iter().any(is_same) {
-            cluster.configurations.push(texts.clone());
-        }
-    }
+    node.configurations.iter().for_each(|texts| cluster.add_configuration(texts));
     for source in &node.installed {
         if !cluster.installed.iter().any(|known| known.place(1) == source.place(1)) {
             cluster.installed.push(source.clone());
         }
     }
-    let destinations = &mut cluster.operations.notes.destinations;
-    for destination in &node.operations.notes.destinations {
-        if !destinations.contains(destination) {
-            destinations.push(destination.clone());
-        }
-    }
-    for file in &node.files {
-        cluster.take(&file.path, file.taken_for);
-    }
-    for unread in &node.unread {
-        if !cluster.unread.contains(unread) {
-            cluster.unread.push(unread.clone());
-        }
-    }
+    extend_new(&mut cluster.operations.notes.destinations, &node.operations.notes.destinations);
+    extend_new(&mut cluster.files, &node.files);
+    extend_new(&mut cluster.unread, &node.unread);
     if node.facts.version.value() != cluster.facts.version.value() {
         doubt(&mut cluster.facts.version, "not all nodes install that version");
     }

@@ -1,6 +1,7 @@
 //! Turns the facts that rest on a doubtful value into guesses.
 
 use crate::deployed::Deployed;
+use crate::lists::push_new;
 use crate::terraform::{Doubt, SHOW_COMMAND};
 use crate::{Fact, Place, UnreadFile};
 
@@ -48,7 +49,5 @@ pub fn doubt_backup(deployed: &mut Deployed, reason: &str) {
 /// `what` is a noun phrase.
 pub fn leave_unread(deployed: &mut Deployed, place: &Place, what: &str) {
     let why = format!("{what} in line {} cannot be evaluated from your files; {SHOW_COMMAND}", place.line);
-    if !deployed.unread.iter().any(|known| known.path == place.file && known.why == why) {
-        deployed.unread.push(UnreadFile { path: place.file.clone(), why });
-    }
+    push_new(&mut deployed.unread, UnreadFile { path: place.file.clone(), why });
 }

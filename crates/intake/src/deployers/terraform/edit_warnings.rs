@@ -6,6 +6,7 @@ use super::machines::{Machines, template};
 use super::settings::Settings;
 use crate::Source;
 use crate::deployed::Deployed;
+use crate::lists::push_new;
 use crate::operation_notes::EditWarning;
 use crate::platform::{DISKS, MACHINES};
 use crate::terraform::{REMOTE_MODULE, Resource, Stack};
@@ -122,8 +123,8 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
         }
     }
     let scripts = Vec::from_iter(cluster.iter().map(|machines| boot_scripts(machines, stack)));
-    for (machines, own) in cluster.iter().zip(&scripts) {
-        let Some(first) = own.first() else { continue };
+    for (machines, of_machines) in cluster.iter().zip(&scripts) {
+        let Some(first) = of_machines.first() else { continue };
         let sharing = cluster.iter().zip(&scripts).filter_map(|(other, theirs)| {
             theirs.iter().any(|script| script.place(1) == first.place(1)).then_some(*other)
         });
@@ -134,13 +135,12 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
         }
         // Without provisioners, it is the boot script that brings the other texts.
         let brought = deployed.configurations.iter().flatten().map(|text| &text.source);
-        let brought = brought.chain(&deployed.installed).filter(|_| own.len() == machines.scripts.len());
-        for source in own.iter().chain(brought) {
+        let brought =
+            brought.chain(&deployed.installed).filter(|_| of_machines.len() == machines.scripts.len());
+        for source in of_machines.iter().chain(brought) {
             let (start, end) = (source.place(1), source.place(source.text.lines().count().max(1)));
             let warning = EditWarning { file: start.file, lines: start.line..=end.line, text: text.clone() };
-            if !deployed.operations.notes.edit_warnings.contains(&warning) {
-                deployed.operations.notes.edit_warnings.push(warning);
-            }
+            push_new(&mut deployed.operations.notes.edit_warnings, warning);
         }
     }
 }

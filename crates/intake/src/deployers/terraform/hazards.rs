@@ -85,9 +85,8 @@ fn unpinned(script: &Value, place: &Place) -> Option<Sighting> {
 
 /// How many machines one change takes away at once, and by which argument.
 fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'static str)> {
-    let Resource { values, kind, name, .. } = cluster[0].resource;
+    let resource @ Resource { values, kind, name, .. } = cluster[0].resource;
     if !cluster[0].is_group() {
-        let resource = cluster[0].resource;
         let is_unguarded = Protection::of(resource, stack) != Protection::Holds
             && resource.place.file.extension().is_some_and(|ending| ending != "json")
             && cluster.iter().all(|other| other.resource.name == *name);
@@ -98,19 +97,14 @@ fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'s
             ("metadata_startup_script", values.get("metadata_startup_script").is_some()),
             ("custom_data", kind.starts_with("azurerm") && values.get("custom_data").is_some()),
         ];
-        return causes
-            .into_iter()
-            .find(|(path, replaces)| {
-                *replaces && is_unguarded && !is_ignored(resource, changing_argument(resource, path))
-            })
-            .map(|(path, _)| (nodes, path));
+        let is_heeded = |path| is_unguarded && !is_ignored(resource, changing_argument(resource, path));
+        let (path, _) = causes.into_iter().find(|&(path, replaces)| replaces && is_heeded(path))?;
+        return Some((nodes, path));
     }
     let taken = |path, count: &dyn Fn(u32) -> u32| Some((count(number(values, path)?).min(nodes), path));
     let is_rolling = is(values, "update_policy.type", "PROACTIVE") || is(values, "upgrade_mode", "Rolling");
     let is_scaled = stack.resources.iter().any(|other| {
-        let group = other.values.get("autoscaling_group_name");
-        other.kind == "aws_autoscaling_policy"
-            && group.is_some_and(|group| cluster[0].resource.is_named_by(&group))
+        other.kind == "aws_autoscaling_policy" && other.refers_to(resource, "autoscaling_group_name")
     });
     let ways = [
         taken("instance_refresh.preferences.min_healthy_percentage", &|kept| {
@@ -178,14 +172,12 @@ fn reimaged(scale_set: &Resource, nodes: u8, stack: &Stack) -> Option<MassReplac
 
 fn single_gateway(stack: &Stack) -> Option<Sighting> {
     let is_gateway = |resource: &&Resource| {
-        resource.kind == "aws_nat_gateway"
-            || resource.values.text_at("single_nat_gateway").as_deref() == Some("true")
+        resource.kind == "aws_nat_gateway" || is(&resource.values, "single_nat_gateway", "true")
     };
     let gateways = Vec::from_iter(stack.resources.iter().filter(is_gateway));
     let [gateway] = gateways[..] else { return None };
     let may_reach_kms = |resource: &Resource| {
-        resource.kind == "aws_vpc_endpoint"
-            && resource.values.text_at("vpc_endpoint_type").as_deref() == Some("Interface")
+        resource.kind == "aws_vpc_endpoint" && is(&resource.values, "vpc_endpoint_type", "Interface")
             || resource.values.get("endpoints").is_some()
     };
     (gateway.doubt().is_none() && !stack.resources.iter().any(may_reach_kms))

@@ -5,8 +5,10 @@ use super::{balancers, boot, machines};
 use crate::deployed::Deployed;
 use crate::server::{ServerText, shape};
 use crate::terraform::{self, REMOTE_MODULE, Resource, Stack, Value};
+use crate::tree::has_extension;
 use crate::{Fact, Facts, FileRole, Place, Source, Tree, release};
 use std::collections::BTreeMap;
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
 
 const COUNTS: &str = "node_count nodes num_nodes num_servers server_count instance_count cluster_size \
@@ -30,23 +32,14 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
 
 fn of_remote_module(call: &Resource, stack: &Stack) -> Option<Deployed> {
     let source = call.values.get("source")?.written().to_lowercase();
-    let words: Vec<_> = source
-        .split('?')
-        .next()?
-        .split(|c: char| !c.is_alphanumeric())
-        .filter(|word| !word.is_empty())
-        .collect();
-    let at = words.iter().position(|word| ["vault", "openbao"].contains(word))?;
-    let is_other_vault = words[..at]
-        .iter()
-        .any(|word| ["key", "keyvault", "backup", "recovery", "glacier", "hcp"].contains(word));
+    let words = crate::location::words(source.split('?').next()?);
+    let at = words.iter().position(|word| is_in("vault openbao", word))?;
+    let is_other_vault =
+        words[..at].iter().any(|word| is_in("key keyvault backup recovery glacier hcp", word));
     // A name in a registry ends with the provider, and the modules of `vault` configure a server that exists.
     let configures =
         source.ends_with("/vault") && source.matches('/').count() == 2 && !source.starts_with('.');
-    if is_other_vault
-        || configures
-        || !words[at..].iter().all(|word| OF_SERVERS.split_whitespace().any(|known| known == *word))
-    {
+    if is_other_vault || configures || !words[at..].iter().all(|word| is_in(OF_SERVERS, word)) {
         return None;
     }
     let mut deployed = Deployed::new("a Terraform module", call.entry.clone());
@@ -112,9 +105,7 @@ fn of_neighbours(stack: &Stack, tree: &Tree) -> Option<Deployed> {
 pub fn is_named_like_servers(machines: &machines::Machines) -> bool {
     let Resource { kind, name, .. } = machines.resource;
     let mut words = name.split(|letter: char| !letter.is_alphabetic());
-    let is_of_servers = |word: &str| {
-        word.len() <= 1 || OF_MACHINES.split(' ').any(|known| known == word.trim_end_matches('s'))
-    };
+    let is_of_servers = |word: &str| word.len() <= 1 || is_in(OF_MACHINES, word.trim_end_matches('s'));
     !["_db_", "sql", "_rds_"].iter().any(|database| kind.contains(database))
         && words.next().is_some_and(|first| ["vault", "openbao", "bao"].contains(&first))
         && words.all(is_of_servers)
@@ -140,7 +131,7 @@ fn neighbour(stack: &Stack, tree: &Tree) -> Option<Deployed> {
                 continue;
             }
             let mut deployed = Deployed::new("a Terraform module", module.entry.clone());
-            read_file(source, &variables, stack, tree, &mut deployed);
+            read_file(source, &variables, stack, &mut deployed);
             deployed.facts = deployed.facts.or(of_variables(&variables, &module.entry));
             found.extend((!deployed.configurations.is_empty()).then_some((&source.file, deployed)));
         }
@@ -148,7 +139,7 @@ fn neighbour(stack: &Stack, tree: &Tree) -> Option<Deployed> {
     found.pop_first().filter(|_| found.is_empty()).map(|(_, deployed)| deployed)
 }
 
-fn read_file(source: &Source, variables: &Value, stack: &Stack, tree: &Tree, deployed: &mut Deployed) {
+fn read_file(source: &Source, variables: &Value, stack: &Stack, deployed: &mut Deployed) {
     let is_rendering = |value: &&Value| {
         value.place.as_ref().is_some_and(|place| place.file == source.file)
             && value.written().contains("listener")
@@ -156,11 +147,10 @@ fn read_file(source: &Source, variables: &Value, stack: &Stack, tree: &Tree, dep
     let rendering = stack.resources.iter().flat_map(|resource| resource.values.parts()).find(is_rendering);
     let rendering = rendering.cloned().unwrap_or_else(|| terraform::render(source, variables));
     let place = source.place(1);
-    let is_yaml_or_toml =
-        source.file.extension().is_some_and(|ending| ending == "yml" || ending == "yaml" || ending == "toml");
+    let is_yaml_or_toml = has_extension(&source.file, &["yml", "yaml", "toml"]);
     let is_template = source.text.contains("${") || source.text.contains("%{");
     if source.text.starts_with("#!") || source.text.starts_with("#cloud-config") {
-        boot::follow(&[rendering], &place, tree, deployed);
+        boot::follow(&[rendering], &place, deployed);
     } else if !is_yaml_or_toml && shape(&source.text).is_some_and(|shape| shape.has_storage) {
         let text = if is_template {
             crate::template::terraform::filled(source, &rendering)

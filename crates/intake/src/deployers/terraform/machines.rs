@@ -71,11 +71,8 @@ pub struct Machines<'s> {
 pub fn all(stack: &Stack) -> Vec<Machines<'_>> {
     let mut all = Vec::new();
     let mut provisioned = BTreeMap::<&str, Vec<Value>>::new();
-    for Resource { values, .. } in stack
-        .resources
-        .iter()
-        .filter(|resource| matches!(&*resource.kind, "null_resource" | "terraform_data"))
-    {
+    let only_provisions = |other: &&Resource| matches!(&*other.kind, "null_resource" | "terraform_data");
+    for Resource { values, .. } in stack.resources.iter().filter(only_provisions) {
         let host = values.get("connection.host").or(values.get("provisioner.connection.host"));
         for machine in host.iter().flat_map(|host| stack.named_by(host, "")) {
             provisioned.entry(&machine.address).or_default().extend(boot::scripts(values, stack));
@@ -147,14 +144,8 @@ impl Machines<'_> {
         let size = scaled.or_else(|| group.sizes.iter().find_map(|path| values.get(path)));
         // A plan that moves the limits still has the present capacity.
         let size = size.map(|size| {
-            let limit = |name, side| {
-                values.get(name).filter(|limit| {
-                    limit
-                        .parsed::<u32>()
-                        .zip(size.parsed())
-                        .is_some_and(|(limit, size)| limit.cmp(&size) == side)
-                })
-            };
+            let order = |limit: &Value| Some(limit.parsed::<u32>()?.cmp(&size.parsed()?));
+            let limit = |name, side| values.get(name).filter(|limit| order(limit) == Some(side));
             limit("min_size", Ordering::Greater).or(limit("max_size", Ordering::Less)).unwrap_or(size)
         });
         let size = if kind == REMOTE_MODULE {
@@ -166,10 +157,7 @@ impl Machines<'_> {
         let may_shrink = |other: &Resource| {
             let has_room = || values.text_at("min_size") != size.text();
             (other.kind == "aws_autoscaling_schedule" || other.kind == "aws_autoscaling_policy" && has_room())
-                && other
-                    .values
-                    .get("autoscaling_group_name")
-                    .is_some_and(|name| self.resource.is_named_by(&name))
+                && other.refers_to(self.resource, "autoscaling_group_name")
         };
         let scaler = stack.resources.iter().find(|other| may_shrink(other));
         let size = size.doubted(&scaler.map(|other| format!("{} may shrink the group", other.place).into()));

@@ -27,10 +27,10 @@ pub(super) fn find(tree: &Tree, plays: Vec<Deployed>) -> Vec<Deployed> {
     let mut found = Vec::new();
     let mut hosts = Vec::new();
     for stack in &stacks {
-        let own = of_stack(stack, tree);
-        match plays::Hosts::of(stack, &own, &plays) {
+        let deployed = of_stack(stack, tree);
+        match plays::Hosts::of(stack, &deployed, &plays) {
             Some(machines) => hosts.push(machines),
-            None => found.extend(own),
+            None => found.extend(deployed),
         }
     }
     found.extend(plays.into_iter().flat_map(|play| plays::joined(play, &hosts, tree)));
@@ -74,9 +74,5 @@ fn has_arrived(source: &Source, deployed: &Deployed) -> bool {
     let literal = || source.text.lines().filter(|line| !line.contains(['$', '%'])).map(str::trim);
     let is_rendering = |installed: &Source| literal().all(|line| installed.text.contains(line));
     !deployed.configurations.is_empty() && has("listener") && (has("storage") || has("backend"))
-        || deployed
-            .installed
-            .iter()
-            .chain(deployed.configurations.iter().flatten().map(|text| &text.source))
-            .any(is_rendering)
+        || deployed.sources().any(is_rendering)
 }

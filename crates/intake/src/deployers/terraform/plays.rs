@@ -27,7 +27,7 @@ impl<'s> Hosts<'s> {
     /// `None` if what Terraform was `found` to deploy needs no play, or if none fits.
     pub fn of(stack: &'s Stack, found: &[Deployed], plays: &[Deployed]) -> Option<Self> {
         let needs_play = |deployed: &Deployed| {
-            let mut files = deployed.configurations.iter().flatten().map(|text| &text.source.file);
+            let mut files = deployed.texts().map(|text| &text.source.file);
             !deployed.is_on_kubernetes
                 && files.all(|file| plays.iter().flat_map(Deployed::paths).any(|path| path == file))
         };

@@ -9,7 +9,7 @@ use crate::balancer::HealthRequest;
 use crate::deployed::Deployed;
 use crate::operation_notes::Replacing;
 use crate::terraform::{Resource, SHOW_COMMAND, Value};
-use crate::{CheckProtocol, Fact, HealthCheck, Placed, UnreadFile};
+use crate::{CheckProtocol, Fact, HealthCheck, Placed};
 use vaultquake_rules::Uncertain;
 use vaultquake_rules::details::{GroupCheck, NodeState, StoreFate};
 
@@ -64,7 +64,7 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
                 "the group in line {} may replace sound nodes by a health check: {reason}; {SHOW_COMMAND}",
                 group.place.line
             );
-            deployed.unread.push(UnreadFile { path: group.place.file.clone(), why });
+            deployed.leave(&group.place.file, why);
         }
         let places = [&group.place].into_iter().chain(basis.place()).cloned().collect();
         let check = GroupCheck { store, is_on_aws: group.kind.starts_with("aws_"), places };

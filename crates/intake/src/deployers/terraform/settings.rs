@@ -2,7 +2,6 @@
 
 use crate::address::Address;
 use crate::deployed::Deployed;
-use crate::server::Node;
 use crate::{SHAMIR, Tree, Unsealer, operations};
 
 pub struct Settings {
@@ -14,8 +13,7 @@ pub struct Settings {
 
 impl Settings {
     pub fn of(deployed: &Deployed, tree: &Tree) -> Self {
-        let texts = deployed.configurations.first().filter(|texts| !texts.is_empty());
-        let Some(node) = texts.and_then(|texts| Node::read(texts.clone()).ok()) else {
+        let Some(node) = deployed.first_node() else {
             return Self {
                 ports: vec![Address::API_PORT],
                 has_local_store: false,

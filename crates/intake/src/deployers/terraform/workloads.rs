@@ -48,22 +48,15 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
     let chart = arguments.get("chart")?.written();
     let name = chart.trim_end_matches('/').rsplit('/').next()?;
     let (name, variant) = name.split_once('-').unwrap_or((name, ""));
-    let product = match name {
-        _ if !matches!(variant, "" | "helm") && !variant.starts_with(|c: char| c.is_ascii_digit()) => {
-            return None;
-        }
-        "vault" => Product::Vault,
-        "openbao" => Product::OpenBao,
-        _ => return None,
-    };
+    let is_of_server = matches!(variant, "" | "helm") || variant.starts_with(|c: char| c.is_ascii_digit());
+    let product = Product::from_name(name).filter(|_| is_of_server)?;
     let is_local = chart.starts_with(['/', '.']);
     let origin = arguments.text_at("repository").unwrap_or_else(|| chart.clone());
     let is_official = !is_local && (origin.contains("hashicorp") || origin.contains("openbao"));
     if ["bitnami", "banzaicloud", "bank-vaults"].iter().any(|maker| origin.contains(maker)) {
         let mut deployed = Deployed::new("a Helm release", resource.entry.clone());
-        let why =
-            "its chart is not the official one; assess the output of `helm get manifest` instead".to_owned();
-        deployed.unread.push(crate::UnreadFile { path: place.file.clone(), why });
+        let why = "its chart is not the official one; assess the output of `helm get manifest` instead";
+        deployed.leave(&place.file, why);
         return Some(Deployed { is_on_kubernetes: true, ..deployed });
     }
     let mut layers = Layers {

@@ -76,7 +76,7 @@ impl Values {
 
     pub fn stateful_set(&self) -> Node {
         let mut labels = self.labels();
-        for (label, value) in self.root.at("server.extraLabels").into_iter().flat_map(Node::entries) {
+        for (label, value) in self.root.entries_at("server.extraLabels") {
             labels[label] = value.to_json();
         }
         // With these, a webhook may add files to the pod, and Prometheus may scrape it.
@@ -217,7 +217,7 @@ impl Values {
     }
 
     fn variables(&self) -> Vec<Value> {
-        let own = |name: &str| format!("{}_{name}", self.chart.product.binary().to_uppercase());
+        let prefixed = |name: &str| format!("{}_{name}", self.chart.product.binary().to_uppercase());
         let field =
             |name: &str, path| json!({ "name": name, "valueFrom": { "fieldRef": { "fieldPath": path } } });
         let plain = |name: &str, value: Value| json!({ "name": name, "value": value });
@@ -226,14 +226,14 @@ impl Values {
         let mut all = vec![
             field("HOST_IP", "status.hostIP"),
             field("POD_IP", "status.podIP"),
-            field(&own("K8S_POD_NAME"), "metadata.name"),
-            field(&own("K8S_NAMESPACE"), "metadata.namespace"),
-            plain(&own("ADDR"), api("127.0.0.1")),
-            plain(&own("API_ADDR"), self.or("server.ha.apiAddr", api("$(POD_IP)"))),
-            plain(&own("CLUSTER_ADDR"), self.or("server.ha.clusterAddr", cluster.into())),
+            field(&prefixed("K8S_POD_NAME"), "metadata.name"),
+            field(&prefixed("K8S_NAMESPACE"), "metadata.namespace"),
+            plain(&prefixed("ADDR"), api("127.0.0.1")),
+            plain(&prefixed("API_ADDR"), self.or("server.ha.apiAddr", api("$(POD_IP)"))),
+            plain(&prefixed("CLUSTER_ADDR"), self.or("server.ha.clusterAddr", cluster.into())),
         ];
         if self.is_on("server.ha.raft.enabled") && self.is_on("server.ha.raft.setNodeId") {
-            all.push(field(&own("RAFT_NODE_ID"), "metadata.name"));
+            all.push(field(&prefixed("RAFT_NODE_ID"), "metadata.name"));
         }
         if self.has("server.enterpriseLicense.secretName") {
             all.push(plain("VAULT_LICENSE_PATH", "/vault/license".into()));
@@ -246,7 +246,7 @@ impl Values {
     pub(super) fn extra_variables(&self, part: &str) -> Vec<Value> {
         let [plain, secret] =
             ["extraEnvironmentVars", "extraSecretEnvironmentVars"].map(|key| format!("{part}.{key}"));
-        let of_plain = self.root.at(&plain).into_iter().flat_map(Node::entries).map(|(name, node)| {
+        let of_plain = self.root.entries_at(&plain).iter().map(|(name, node)| {
             let value = self.or(&format!("{plain}.{name}"), node.words().into());
             json!({ "name": name.replace('.', "_").to_uppercase(), "value": value })
         });

@@ -7,6 +7,7 @@ use crate::kubernetes::stand_ins::UNDECIDED;
 use crate::yaml_tree::{self, Node};
 use crate::{Fact, Place, Source};
 use serde_json::{Value, json};
+use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
 
 /// Under these keys the charts have defaults, of which only some are known here.
@@ -19,7 +20,7 @@ const ON: &str = "\
     server.serviceAccount.serviceDiscovery.enabled ui.publishNotReadyAddresses \
     server.ingress.activeService server.route.activeService server.httproute.activeService \
     server.gateway.httpRoute.activeService server.gateway.tlsRoute.activeService";
-/// Those that are off, or follow `global.enabled`.
+/// The switches that are off, or follow `global.enabled`.
 const OTHER_SWITCHES: &str = "\
     server.enabled server.dev.enabled server.ha.enabled server.ha.raft.enabled injector.enabled \
     server.livenessProbe.enabled server.auditStorage.enabled server.ingress.enabled ui.enabled \
@@ -47,7 +48,7 @@ pub struct HelmRelease {
     pub chart_version: Fact<String>,
     pub name: String,
     pub namespace: Option<String>,
-    /// Merged, without the chart's defaults.
+    /// The merged values, without the chart's defaults.
     pub values: Node,
     pub place: Place,
     /// Why some values are not seen, as a clause.
@@ -190,8 +191,7 @@ impl Values {
 
     /// The keys whose values have a type that the charts' schemas refuse.
     pub fn mistyped(&self) -> impl Iterator<Item = &'static str> {
-        let is_strict =
-            |key: &&str| !MAY_BE_TEXT.split(' ').any(|known| known == *key) && !key.contains(".gateway.");
+        let is_strict = |key: &&str| !is_in(MAY_BE_TEXT, key) && !key.contains(".gateway.");
         ON.split(' ').chain(OTHER_SWITCHES.split(' ')).filter(is_strict).chain([REPLICAS]).filter(|key| {
             let Some(node) = self.root.at(key).filter(|node| !is_empty(node)) else { return false };
             let fits = |text: &str| {
@@ -231,7 +231,7 @@ impl Values {
         self.root.text("server.serviceAccount.name").unwrap_or(default)
     }
 
-    /// Those of the servers' pods.
+    /// The labels of the servers' pods.
     pub fn labels(&self) -> Value {
         let mut labels = self.release_labels();
         labels["component"] = "server".into();

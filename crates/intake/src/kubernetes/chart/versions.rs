@@ -82,8 +82,8 @@ impl Chart {
         let rows = table.split(' ').filter_map(|row| row.split_once('='));
         let rows =
             Vec::from_iter(rows.filter_map(|(chart, tag)| Some((Version::parse(chart)?.numbers, tag))));
-        let own = self.version.filter(|pinned| rows.last().is_some_and(|(newest, _)| pinned <= newest))?;
-        rows.iter().rfind(|(since, _)| *since <= own).map(|(_, tag)| *tag)
+        let pinned = self.version.filter(|pinned| rows.last().is_some_and(|(newest, _)| pinned <= newest))?;
+        rows.iter().rfind(|(since, _)| *since <= pinned).map(|(_, tag)| *tag)
     }
 
     pub fn ignored_keys(self) -> impl Iterator<Item = &'static str> {

@@ -3,6 +3,7 @@
 use super::run::{Block, GUESSED, MAIN, Notes, Output};
 use super::scope::Scope;
 use crate::budget::Budget;
+use crate::lists::retain_distinct;
 use crate::server::ServerText;
 use crate::template::stand_ins::{GAP, UNKNOWN, fill};
 use crate::{Placed, Source};
@@ -109,8 +110,9 @@ impl Rendered {
                 .any(|line| line.starts_with([GAP, GUESSED]) || matters(line))
     }
 
-    /// Whether a line that `matters` is in a branch that no file decides, or has a guess.
-    pub fn has_undecided(&self, matters: impl Fn(&str) -> bool) -> bool {
+    /// Whether a line with one of these words is in a branch that no file decides, or has a guess.
+    pub fn has_undecided(&self, words: &[&str]) -> bool {
+        let matters = |line: &str| words.iter().any(|word| line.contains(word));
         let guessed = self.lines.iter().map(|line| line.text.as_str()).filter(|line| line.contains(GUESSED));
         self.notes.undecided.iter().flat_map(|(block, _)| self.text_of(block)).chain(guessed).any(matters)
     }
@@ -166,8 +168,7 @@ impl Rendered {
             });
         }
         fill(&text.replace(GUESSED, ""), &mut result);
-        let mut seen = BTreeSet::new();
-        result.assumptions.retain(|sentence| seen.insert(sentence.clone()));
+        retain_distinct(&mut result.assumptions, String::clone);
         result
     }
 }

@@ -56,10 +56,7 @@ pub fn run(
     evaluate: impl Fn(&str, &State) -> Value + Send + Sync + 'static,
 ) -> Option<Output> {
     let shared = Arc::new(Run { evaluate, includable, notes: Mutex::default() });
-    let block = |state: &State, first: usize, last: usize| Block {
-        template: state.name().to_owned(),
-        lines: first..=last,
-    };
+    let block = |state: &State, lines| Block { template: state.name().to_owned(), lines };
     let mut jinja = ENVIRONMENT.clone();
     let run = shared.clone();
     jinja.set_loader(move |name| {
@@ -71,23 +68,23 @@ pub fn run(
     jinja.add_function("_write", move |state: &State, code: &str| run.write(code, state));
     let run = shared.clone();
     jinja.add_function("_holds", move |state: &State, code: &str, first: usize, last: usize| {
-        run.holds(code, state, block(state, first, last))
+        run.holds(code, state, block(state, first..=last))
     });
     let run = shared.clone();
     jinja.add_function(
         "_items",
         move |state: &State, code: &str, width: usize, first: usize, last: usize| {
-            run.items(&(run.evaluate)(code, state), width, block(state, first, last))
+            run.items(&(run.evaluate)(code, state), width, block(state, first..=last))
         },
     );
     let run = shared.clone();
     jinja.add_function("_template", move |state: &State, code: &str, first: usize, last: usize| {
-        run.template(&Evaluated::of(&(run.evaluate)(code, state)), block(state, first, last))
+        run.template(&Evaluated::of(&(run.evaluate)(code, state)), block(state, first..=last))
     });
     let run = shared.clone();
     jinja.add_function("_unsupported", move |state: &State, first: usize, last: usize| {
         run.notes().is_unsupported = true;
-        run.notes().undecided.push((block(state, first, last), "this statement is not evaluated"));
+        run.notes().undecided.push((block(state, first..=last), "this statement is not evaluated"));
         ""
     });
     jinja.add_template_owned(MAIN, instrument(template)?).ok()?;

@@ -6,8 +6,7 @@ use super::run::{GUESSED, Output, run};
 use super::value::{Touched, guess, inside_guess, rebuilt, unknown};
 use crate::Place;
 use crate::budget::{Budget, ITEM_STEPS};
-use crate::template::variables::Variables;
-use minijinja::value::{Enumerator, Object, Serde};
+use minijinja::value::{Enumerator, Object};
 use minijinja::{State, Value};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -39,13 +38,13 @@ impl Layer {
         Self { is_open: true, ..Self::default() }
     }
 
-    pub fn of<'n>(values: impl IntoIterator<Item = (&'n str, Value)>) -> Self {
-        let variable = |(name, value): (&str, _)| (name.to_owned(), Variable { value, place: None });
-        Self { variables: values.into_iter().map(variable).collect(), ..Self::default() }
+    pub fn new(variables: impl Iterator<Item = (String, Variable)>) -> Self {
+        Self { variables: variables.collect(), ..Self::default() }
     }
 
-    pub fn of_json(variables: &Variables) -> Self {
-        Self::of(variables.iter().map(|(name, value)| (name.as_str(), Serde(value).into())))
+    pub fn of<'n>(values: impl IntoIterator<Item = (&'n str, Value)>) -> Self {
+        let variable = |(name, value): (&str, _)| (name.to_owned(), Variable { value, place: None });
+        Self::new(values.into_iter().map(variable))
     }
 
     /// The layer with every value as a guess.

@@ -3,7 +3,7 @@
 
 mod roles;
 
-use super::files::{Files, folder_of};
+use super::files::Files;
 use super::inventory::Inventory;
 use super::modelled;
 use super::overrides::Overrides;
@@ -11,6 +11,7 @@ use super::project::Play;
 use super::task::{Module, Task};
 use crate::budget::{Budget, ITEM_STEPS};
 use crate::template::jinja::{Evaluated, Layer, Scope, Truth, guess, is_yes, unknown};
+use crate::tree::folder_of;
 use crate::yaml_tree::Node;
 use crate::{Place, Source};
 use minijinja::Value;
@@ -18,6 +19,7 @@ use minijinja::value::ValueKind;
 use roles::{Exports, RoleUse};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use vaultquake_input::client_path::is_in;
 
 /// What a playbook does on one host.
 #[derive(Default)]
@@ -113,24 +115,16 @@ pub fn visits<'f>(
             }))
         });
         let all = if inventory.is_dynamic { unknown() } else { hosts.iter().collect() };
+        let inventory_dir = inventory.files.first().map(|file| folder_of(file).to_string_lossy().into());
+        let sources = inventory.files.iter().map(|file| crate::tree::normalised(file).display().to_string());
         let magic = groups.clone().with(literal(Layer::of([
             ("hostvars", hostvars.clone()),
             ("ansible_play_hosts", all.clone()),
             ("ansible_play_hosts_all", all.clone()),
             ("play_hosts", all),
             ("playbook_dir", folder.to_string_lossy().into()),
-            (
-                "inventory_dir",
-                inventory.files.first().map_or_else(unknown, |file| folder_of(file).to_string_lossy().into()),
-            ),
-            (
-                "ansible_inventory_sources",
-                inventory
-                    .files
-                    .iter()
-                    .map(|file| crate::tree::normalised(file).display().to_string())
-                    .collect(),
-            ),
+            ("inventory_dir", inventory_dir.unwrap_or_else(unknown)),
+            ("ansible_inventory_sources", sources.collect()),
             ("ansible_managed", "Ansible managed".into()),
             ("ansible_check_mode", false.into()),
             ("omit", ().into()),
@@ -164,13 +158,6 @@ pub fn visits<'f>(
     visits
 }
 
-/// A single value counts as a list of one.
-fn listed<'n>(node: &'n Node, key: &str) -> &'n [Node] {
-    node.get(key).map_or(&[], |value| {
-        if value.as_text().is_some() { std::slice::from_ref(value) } else { value.items() }
-    })
-}
-
 impl<'f> Walk<'_, 'f> {
     fn play(mut self) {
         let Play { node, imports, hosts } = self.play;
@@ -184,7 +171,7 @@ impl<'f> Walk<'_, 'f> {
             let value = prompt.get("default").map_or_else(unknown, |value| guess(self.files.value(value)));
             self.variables.push(Layer::of(prompt.text("name").map(|name| (name, value))));
         }
-        for entry in listed(node, "vars_files") {
+        for entry in node.one_or_list("vars_files") {
             let mut arguments = Node::empty_map(&entry.place);
             arguments.set("file", entry.items().first().unwrap_or(entry).clone());
             let loaded = self.load(&self.task(Module::Variables, arguments, &frame));
@@ -241,7 +228,7 @@ impl<'f> Walk<'_, 'f> {
     /// Applies the keywords that an entry passes on to each of its tasks.
     fn inherit(&self, entry: &Node, frame: &mut Frame) {
         frame.runs = self.runs(entry, frame);
-        frame.conditions.extend(listed(entry, "when").iter().map(|condition| self.files.value(condition)));
+        frame.conditions.extend(entry.one_or_list("when").iter().map(|when| self.files.value(when)));
         frame.is_delegated |= entry.get("delegate_to").or(entry.get("local_action")).is_some();
         frame.may_be_left_out |= entry.get("run_once").is_some() && entry.flag("run_once") != Some(false)
             || entry.is_on("ignore_errors")
@@ -288,9 +275,9 @@ impl<'f> Walk<'_, 'f> {
         if frame.runs == Truth::No || modelled::is_dry_run(node) {
             return Truth::No;
         }
-        let is_on_demand =
-            listed(node, "tags").iter().any(|tag| tag.words().split([',', ' ']).any(|tag| tag == "never"));
-        listed(node, "when")
+        let tags = node.one_or_list("tags");
+        let is_on_demand = tags.iter().any(|tag| tag.words().split([',', ' ']).any(|tag| tag == "never"));
+        node.one_or_list("when")
             .iter()
             .map(|condition| self.files.value(condition))
             .chain(frame.conditions.iter().cloned())
@@ -431,7 +418,7 @@ impl<'f> Walk<'_, 'f> {
                     if variable
                         .value
                         .as_str()
-                        .is_some_and(|text| matches!(&*text.to_lowercase(), "true" | "false" | "yes" | "no"))
+                        .is_some_and(|text| is_in("true false yes no", &text.to_lowercase()))
                     {
                         variable.value = guess(is_yes(&variable.value).into());
                     }

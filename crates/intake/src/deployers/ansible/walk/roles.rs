@@ -2,11 +2,11 @@
 
 use super::{Frame, Walk};
 use crate::budget::{Budget, ITEM_STEPS};
-use crate::deployers::ansible::files::{file_name, folder_of};
 use crate::deployers::ansible::modelled;
 use crate::deployers::ansible::project::role_folder;
 use crate::deployers::ansible::task::{Module, Task};
 use crate::template::jinja::{Layer, Scope, Truth};
+use crate::tree::{file_name, folder_of};
 use crate::yaml_tree::Node;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
