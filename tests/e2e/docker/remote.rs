@@ -110,7 +110,11 @@ fn images_run_as_they_are(engine: &RemoteEngine) {
     let container = engine.docker("create team:broken");
     for (name, script, last_words) in [
         ("shell-form", "entrypoint server", "unable-to-set-capabilities"),
-        ("like-a-server", "echo Error initializing secrets; exit 1", "Error initializing secrets"),
+        (
+            "like-a-server",
+            "echo Root Token: a; echo Error initializing; exit 1",
+            "(secret) | Error initializing",
+        ),
         ("lost-file", "bao server -config=/lost.hcl", "/lost.hcl"),
     ] {
         let change = format!(r#"ENTRYPOINT ["busybox", "sh", "-c", "{script}"]"#);

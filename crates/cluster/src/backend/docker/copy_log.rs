@@ -88,11 +88,19 @@ async fn copy(engine: &Engine, container: &str, file: &Path, copied: &AtomicUsiz
         let new = &chunk[had.min(chunk.len())..];
         had -= chunk.len() - new.len();
         if !new.is_empty() {
-            append(file, new).map_err(|_| Broken::File)?;
+            append(file, without_keys(new)).map_err(|_| Broken::File)?;
             copied.fetch_add(new.len(), Ordering::Relaxed);
         }
     }
     Ok(())
+}
+
+/// A team's entrypoint may start a development server or initialise one, and both print their keys. The engine sends single lines.
+fn without_keys(line: &[u8]) -> &[u8] {
+    let is_secret = ["Root Token:", "Initial Root Token:", "Unseal Key", "Recovery Key"]
+        .iter()
+        .any(|label| line.starts_with(label.as_bytes()));
+    if is_secret { b"(secret)\n" } else { line }
 }
 
 async fn is_running(engine: &Engine, container: &str) -> bool {
