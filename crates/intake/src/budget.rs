@@ -108,6 +108,21 @@ impl Budget {
         is_within
     }
 
+    /// The first `max` items. It records the limit if there are more.
+    pub fn take<T>(
+        file: &Path,
+        max: usize,
+        unit: &'static str,
+        items: impl IntoIterator<Item = T>,
+    ) -> Vec<T> {
+        let mut items = items.into_iter();
+        let taken = items.by_ref().take(max).collect();
+        if items.next().is_some() {
+            Self::record(file, Limit::Count(max, unit));
+        }
+        taken
+    }
+
     pub fn record(file: &Path, limit: Limit) {
         BUDGET.with_borrow_mut(|budget| budget.exceeded.insert((file.to_owned(), limit)));
     }
@@ -115,5 +130,17 @@ impl Budget {
     /// The limits that were exceeded since the last call.
     pub fn take_exceeded() -> BTreeSet<(PathBuf, Limit)> {
         BUDGET.take().exceeded
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_list_that_is_cut_records_its_limit() {
+        assert_eq!(Budget::take(Path::new("whole"), 2, "services", 0..2), [0, 1]);
+        assert_eq!(Budget::take(Path::new("cut"), 2, "services", 0..3), [0, 1]);
+        assert_eq!(Budget::take_exceeded(), [("cut".into(), Limit::Count(2, "services"))].into());
     }
 }

@@ -3,6 +3,7 @@
 use super::container::{Container, Mount, Stack};
 use super::project::{Project, folder, projects};
 use crate::address::names_the_server;
+use crate::budget::Budget;
 use crate::deployers::hosts::dockerfile::Image;
 use crate::operations::Trigger;
 use crate::operations::duration;
@@ -51,7 +52,7 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
         environment: project.environment.clone(),
         is_on_one_machine: !is_swarm
             && project.services().all(|service| service.at("deploy.replicas").is_none()),
-        containers: services.iter().take(SERVICES_MAX).map(container).collect(),
+        containers: Budget::take(&project.files[0], SERVICES_MAX, "services", services.iter().map(container)),
         files: project.files.iter().map(|path| TakenFile::new(path, FileRole::ComposeFile)).collect(),
         unread: Vec::from_iter(
             project.is_incomplete.then(|| UnreadFile { path: project.files[0].clone(), why: why.into() }),

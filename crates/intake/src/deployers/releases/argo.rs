@@ -5,6 +5,7 @@ use super::files::{File, Files, glob, names_server};
 use super::kustomize::Kustomize;
 use super::repository;
 use crate::Source;
+use crate::budget::Budget;
 use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
@@ -180,7 +181,7 @@ impl Generators<'_> {
                     inner
                 })
             });
-            found.extend(combinations.take(APPLICATIONS_MAX));
+            found.extend(combinations.take(APPLICATIONS_MAX + 1));
         }
         for path in self.paths(generator.list("git.directories"), "/**") {
             found.push(self.with_path(Node::empty_map(&generator.place), &path));
@@ -196,8 +197,7 @@ impl Generators<'_> {
         if found.is_empty() {
             found.push(Node::empty_map(&generator.place));
         }
-        found.truncate(APPLICATIONS_MAX);
-        found
+        Budget::take(&generator.place.file, APPLICATIONS_MAX, "applications", found)
     }
 
     /// The paths in the repository that patterns select. With the suffix, a pattern matches files.

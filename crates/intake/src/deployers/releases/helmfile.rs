@@ -3,6 +3,7 @@
 use super::bundle::{Bundle, Chart, Install, Layer, Origin, clause, placed_text};
 use super::files::{self, File, Files};
 use super::flux::{helm_get, hidden};
+use crate::budget::Budget;
 use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
@@ -26,9 +27,8 @@ pub fn helmfile(file: &File, files: &Files) -> Bundle {
     // Another helmfile may include this one, and give it environments.
     let unnamed = (ELLIPSIS.to_owned(), Node::empty_map(&state.place));
     let mut bundle = Bundle::default();
-    for (name, environment) in
-        environments.iter().take(ENVIRONMENTS_MAX).chain(environments.is_empty().then_some(&unnamed))
-    {
+    let named = Budget::take(&file.source.file, ENVIRONMENTS_MAX, "environments", environments.iter());
+    for (name, environment) in named.into_iter().chain(environments.is_empty().then_some(&unnamed)) {
         let values = state_values(&state, environment, file, files);
         let values = values.filter(|_| name != ELLIPSIS && bases.iter().all(Option::is_some));
         let mut context = Node::empty_map(&state.place);
@@ -128,7 +128,8 @@ pub fn fleet(file: &File, files: &Files) -> Bundle {
     let mut bundle = Bundle::default();
     let Some(shared) = file.documents().first() else { return bundle };
     let targets = shared.list("targetCustomizations").iter().filter(|target| !target.is_on("doNotDeploy"));
-    for target in targets.take(ENVIRONMENTS_MAX).map(Some).chain([None]) {
+    let targets = Budget::take(&file.source.file, ENVIRONMENTS_MAX, "targets", targets);
+    for target in targets.into_iter().map(Some).chain([None]) {
         let mut options = shared.clone();
         target.into_iter().for_each(|target| options.merge(target.clone()));
         let Some(helm) = options.get("helm") else { continue };

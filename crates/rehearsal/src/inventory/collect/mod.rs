@@ -89,7 +89,7 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
                 });
             }
         }
-        for name in reader.names("sys/namespaces").await.filter(|_| depth < DEPTH_MAX).unwrap_or_default() {
+        for name in reader.names("sys/namespaces").await.unwrap_or_default() {
             let name = name.trim_end_matches('/');
             let mut resource = resource(ResourceKind::Namespace, &reader.namespace, name);
             let status = format!("{}sys/namespaces/{}/seal-status", resource.namespace, resource.path);
@@ -97,8 +97,13 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
                 resource.state =
                     ThingState::Unknown { why: "It has a seal of its own, and is sealed.".to_owned() };
             }
+            if depth < DEPTH_MAX {
+                namespaces.push((format!("{}{name}/", reader.namespace), depth + 1));
+            } else {
+                resource.state =
+                    ThingState::Unknown { why: format!("Only {DEPTH_MAX} levels of namespaces are read.") };
+            }
             inventory.things.push(resource);
-            namespaces.push((format!("{}{name}/", reader.namespace), depth + 1));
         }
     }
     inventory.things.sort_by(|a, b| (&a.namespace, a.kind, &a.path).cmp(&(&b.namespace, b.kind, &b.path)));

@@ -121,6 +121,7 @@ pub async fn walk_within(
         names: BTreeMap::new(),
         found: BTreeSet::new(),
         cuts: Vec::new(),
+        too_deep: BTreeSet::new(),
     };
     let mut skipped = Vec::new();
     for (template, path) in &described.paths {
@@ -145,6 +146,8 @@ pub async fn walk_within(
             }
         }
     }
+    skipped
+        .extend(walk.too_deep.into_iter().map(|prefix| (prefix, format!("folders below level {DEPTH_MAX}"))));
     let paths = walk.found.into_iter().filter(|path| wanted(path));
     let paths = paths.map(|path| format!("{}{path}", scope.namespace)).collect();
     Ok(Walked { paths, left_out: skipped, cuts: walk.cuts })
@@ -156,6 +159,8 @@ struct Walk<'a> {
     /// The names below each prefix that was listed.
     names: BTreeMap<String, Vec<String>>,
     found: BTreeSet<String>,
+    /// The prefixes whose folders go deeper than [`DEPTH_MAX`].
+    too_deep: BTreeSet<String>,
     cuts: Vec<CutList>,
 }
 
@@ -203,7 +208,7 @@ impl Walk<'_> {
                         self.found.insert(format!("{prefix}/{folder}{inner}?list=true"));
                         folders.push((format!("{folder}{inner}/"), depth + 1));
                     }
-                    Some(_) => {}
+                    Some(_) => self.too_deep.extend([prefix.to_owned()]),
                     None => names.push(format!("{folder}{name}")),
                 }
             }
