@@ -235,7 +235,8 @@ async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &s
     again?;
     let heard = watch.end().await?;
     let stored = RedisSession::open(&address).await?.everything().await?;
-    let stored: Vec<u8> = stored.into_iter().flat_map(|stored| stored.parts.join(&b'\n')).collect();
+    let stored: Vec<u8> =
+        stored.into_iter().flat_map(|stored| [stored.key, stored.parts.join(&b'\n')].join(&b'\n')).collect();
     let mut facts = judged(&traffics, &statuses, killed)?;
     let mut lost = Vec::new();
     for (key, traffic) in keys.iter().zip(&traffics) {
