@@ -147,6 +147,7 @@ fn holds(bound: &Bound, us: u64) -> bool {
     let per_unit = match bound.unit {
         Unit::S => 1e6,
         Unit::Minutes => 60e6,
+        Unit::Hours => 3.6e9,
         _ => 1e3,
     };
     bound.holds(us as f64 / per_unit)
@@ -261,5 +262,16 @@ impl<'a> Newer<'a> {
             Some(version) => newer.last().map_or(0, |(newest, _)| newest.from.saturating_sub(version)),
             None => newer.iter().filter(|(_, write)| write.done_us < read.sent_us).count() as u64,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bound_in_hours_is_not_read_as_milliseconds() {
+        let hour = Bound { comparison: vaultquake_model::Comparison::Equal, value: 1.0, unit: Unit::Hours };
+        assert!(holds(&hour, 3_600_000_000) && !holds(&hour, 1_000));
     }
 }

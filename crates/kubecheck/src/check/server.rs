@@ -101,6 +101,13 @@ impl<'s> Server<'s> {
         !self.config.surroundings.has_other_files
     }
 
+    pub fn may_lock_memory(&self) -> bool {
+        self.container.security_context.as_ref().is_some_and(|context| {
+            let mut added = context.capabilities.iter().flat_map(|set| set.add.iter().flatten());
+            context.privileged == Some(true) || added.any(|name| name.ends_with("IPC_LOCK") || name == "ALL")
+        })
+    }
+
     /// Whether a variable of the server is not set, for certain.
     pub fn lacks_variable(&self, name: &str) -> bool {
         self.process.variable(name).is_none() && self.config.surroundings.has_no_other_variables

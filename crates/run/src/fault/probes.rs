@@ -7,7 +7,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
-use vaultquake_client::{Client, Endpoint};
+use vaultquake_client::{Client, ClientError, Endpoint};
 use vaultquake_cluster::backend::{Node, Signal};
 use vaultquake_cluster::hosts::{Relay, Supervised};
 use vaultquake_model::error::Result;
@@ -154,8 +154,8 @@ async fn check(node: &Node, server: &Supervised, probe: &PodProbe) -> Result<()>
     // The client's paths begin below `/v1`.
     let path = format!("../{}", probe.path.trim_start_matches('/'));
     match Client::new(&endpoint)?.without_quota_wait().get(&path).await {
-        Ok(response) if response.status < 400 => Ok(()),
-        Ok(response) => bail!("status {}", response.status),
+        Ok(_) | Err(ClientError::Refused { status: ..400, .. }) => Ok(()),
+        Err(ClientError::Refused { status, .. }) => bail!("status {status}"),
         Err(_) => bail!("no response to {scheme} on port {}", probe.port),
     }
 }

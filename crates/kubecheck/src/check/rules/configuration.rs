@@ -4,7 +4,7 @@ use crate::check::finding::{Change, Checked, Code, Edit, Fix, Severity};
 use crate::check::process::mounts::mounted;
 use crate::check::server::{Election, Server};
 use crate::installation::Product;
-use crate::resources::{items, name};
+use crate::resources::name;
 use k8s_openapi::api::core::v1::ConfigMap;
 use serde_json::json;
 use std::path::Path;
@@ -167,12 +167,10 @@ pub fn placeholders(server: &Server, checked: &mut Checked) {
 
 pub fn mlock(server: &Server, checked: &mut Checked) {
     let setting = server.config.get("disable_mlock").filter(|setting| setting.flag() == Some(false));
-    let capabilities = server.container.security_context.as_ref().and_then(|it| it.capabilities.as_ref());
-    let may_lock = capabilities.is_some_and(|it| items(&it.add).iter().any(|it| it.ends_with("IPC_LOCK")));
     let is_decided = server.product == Product::Vault
         && server.is_config_complete()
         && server.lacks_variable("DISABLE_MLOCK");
-    if let (Some(setting), false, true) = (setting, may_lock, is_decided) {
+    if let (Some(setting), false, true) = (setting, server.may_lock_memory(), is_decided) {
         checked
             .warn(
                 Code::MlockDenied,

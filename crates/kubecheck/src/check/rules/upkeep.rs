@@ -99,11 +99,7 @@ pub fn audit_volume(server: &Server, checked: &mut Checked) {
 /// The program in this image has the file capability, so the kernel refuses to start it without.
 pub fn image_capability(server: &Server, checked: &mut Checked) {
     let image = server.image().split('@').next().unwrap_or_default();
-    let context = server.container.security_context.as_ref();
-    let added = context.and_then(|it| it.capabilities.as_ref()).map(|it| items(&it.add)).unwrap_or_default();
-    let may_lock = added.iter().any(|it| it.ends_with("IPC_LOCK") || it == "ALL")
-        || context.is_some_and(|it| it.privileged == Some(true));
-    if image.ends_with("hashicorp/vault:2.0.1") && !may_lock {
+    if image.ends_with("hashicorp/vault:2.0.1") && !server.may_lock_memory() {
         checked
             .error(
                 Code::ImageNeedsCapability,

@@ -123,6 +123,10 @@ fn the_start_command_and_the_environment_count() {
         ""
     );
     assert_eq!(mlock(&[("disable_mlock = true", "disable_mlock = false")]), "risk mlock-denied");
+    let privileged = ("allowPrivilegeEscalation: false", "privileged: true");
+    assert!(
+        !mlock(&[("disable_mlock = true", "disable_mlock = false"), privileged]).contains("mlock-denied")
+    );
 }
 
 #[test]
