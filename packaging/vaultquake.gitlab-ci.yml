@@ -88,7 +88,7 @@
           install -D -m 644 "$folder/runs/nights.json" "$CI_PROJECT_DIR/.vaultquake/nights/nights.json"
         wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)
         wanted+=(-o -name 'suite*.json' -o -name assessment.json -o -name fixes.patch -o -path './*/drills/*')
-        wanted+=(-o -name slo.json -o -name nights.json)
+        wanted+=(-o -name slo.json -o -name nights.json -o -name restore.json -o -name migration.json -o -name assessment.sarif)
         [ "${VAULTQUAKE_EVIDENCE:-}" != true ] || wanted=(-true)
         (cd "$folder/runs" && find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t "$reports" {} +)
       fi
