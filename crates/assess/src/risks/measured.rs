@@ -316,7 +316,8 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
         ),
     };
     let (subject, outage) = (capitalised(describe(shown.event).subject), duration(shown.measured_s.typical));
-    let what = format!("{subject} stops requests {} for {outage}. {consequence}", forecast.route);
+    let bound = if shown.is_upper_bound { " at most, measured on an overloaded machine" } else { "" };
+    let what = format!("{subject} stops requests {} for {outage}{bound}. {consequence}", forecast.route);
     let harm = if too_slow.is_some() { Harm::BreaksPromise } else { Harm::Outage };
     let places = if places.is_empty() { vec![deployment.server.storage_place.clone()] } else { places };
     Some(Risk { month_s, ..Risk::new(Code::SlowFailover, harm, what).at(places).seen_in(&costs) })

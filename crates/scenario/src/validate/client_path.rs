@@ -373,7 +373,9 @@ fn route(
 fn possible(direct: &[&str], services: &[&str]) -> String {
     let services: Vec<String> = services.iter().map(|id| format!("service:{id}")).collect();
     match list(direct.iter().copied().chain(services.iter().map(String::as_str))) {
-        routes if routes.is_empty() => "only a balancer, an Agent or a Proxy is a service".to_owned(),
+        _ if direct.is_empty() && services.is_empty() => {
+            "only a balancer, an Agent or a Proxy is a service".to_owned()
+        }
         routes => format!("this scenario has {routes}"),
     }
 }

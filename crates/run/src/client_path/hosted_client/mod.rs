@@ -274,7 +274,7 @@ impl Start<'_> {
             names.push(name.into());
         }
         if policies.is_empty() && file.requests().next().is_some() {
-            let done = "It was allowed what its templates ask for, because no file shows its policies.";
+            let done = "The Agent may read all that its templates name, because no file shows its policies.";
             file.differences.push(FileDifference::minor(done, "your policies"));
         }
         let mut role = role_options(&self.client.id, &self.client.approle, self.setting);
