@@ -133,10 +133,12 @@ impl ClusterView {
         Duration::from_secs(highest_s.abs_diff(lowest_s))
     }
 
+    #[inline]
     pub fn ids(&self) -> &[NodeId] {
         &self.ids
     }
 
+    #[inline]
     pub fn id(&self, index: usize) -> &NodeId {
         &self.ids[index]
     }
@@ -146,6 +148,7 @@ impl ClusterView {
     }
 
     #[doc(hidden)]
+    #[inline]
     pub fn presence(&self, index: usize) -> Presence {
         PRESENCES[usize::from(self.presences[index].load(Ordering::Relaxed))]
     }
@@ -197,11 +200,13 @@ impl ClusterView {
         self.looks[index].load(Ordering::Acquire)
     }
 
+    #[inline]
     pub fn role(&self, index: usize) -> Role {
         ROLES[self.roles[index].load(Ordering::Relaxed) as usize]
     }
 
     /// The node that most recently began to claim leadership, if it still does; otherwise any node that claims it.
+    #[inline]
     pub fn leader(&self) -> Option<usize> {
         let last = self.last_leader();
         if self.role(last) == Role::Active {
@@ -221,6 +226,7 @@ impl ClusterView {
     }
 
     /// The node to which a client that follows the leader sends requests now, even if no node claims to lead.
+    #[inline]
     pub fn followed(&self) -> usize {
         self.leader().unwrap_or_else(|| self.last_leader())
     }
@@ -321,6 +327,7 @@ impl ClusterView {
     }
 
     /// Whether a readiness probe would let the node receive requests.
+    #[inline]
     pub fn is_ready(&self, index: usize) -> bool {
         self.ready[index].load(Ordering::Relaxed)
     }
