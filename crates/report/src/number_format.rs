@@ -1,6 +1,7 @@
 //! Formats numbers for people. All reports round here and nowhere else, so a number looks the same in all of them.
 //! This module does not know what a number means.
 
+use vaultquake_model::Unit;
 pub use vaultquake_model::{counted, thousands as count};
 
 /// A duration in milliseconds with about three digits: `0.42 ms`, `104 ms`, `11.3 s`, `4 min 19 s`, `1 h 12 min`.
@@ -86,13 +87,7 @@ pub fn percent(value: f64) -> String {
 /// The most readable unit for a time, and the factor to convert it. Other units stay as they are, and so does 0
 /// without an interval.
 pub fn readable(value: f64, interval: Option<[f64; 2]>, unit: &str) -> (f64, &str) {
-    let unit_ms = match unit {
-        "ms" => 1.0,
-        "s" => 1e3,
-        "min" => 60e3,
-        "h" => 3.6e6,
-        _ => return (1.0, unit),
-    };
+    let Some(unit_ms) = Unit::from_name(unit).and_then(Unit::as_ms) else { return (1.0, unit) };
     let high = interval.map_or(value, |[low, high]| value.abs().max(low.abs()).max(high.abs()));
     let ms = high.abs() * unit_ms;
     let (readable_ms, readable) = match ms {

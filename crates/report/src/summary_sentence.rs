@@ -4,7 +4,7 @@ use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
     Application, CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW,
-    OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, QUOTA_ROW, RunResult, Verdict,
+    OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, QUOTA_ROW, RunResult, Unit, Verdict,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
@@ -217,8 +217,7 @@ fn service(result: &RunResult) -> String {
 fn write_recovery_ms(result: &RunResult, outage: &Outage) -> Option<f64> {
     result.failovers.iter().find(|failover| outage.fault.as_ref() == Some(&failover.fault))?;
     let row = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverMttr.name())?;
-    let units = [("ms", 1.0), ("s", 1e3), ("min", 60e3), ("h", 3_600e3)];
-    Some(row.measured? * units.into_iter().find(|(unit, _)| *unit == row.unit)?.1)
+    Some(row.measured? * Unit::from_name(&row.unit)?.as_ms()?)
 }
 
 /// Names the route of the worst outage and the best route, if that did much better.

@@ -2,7 +2,7 @@
 
 use std::ops::Add;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Bound, Event, ObjectiveId, Unit};
+use vaultquake_model::{Bound, Event, ObjectiveId};
 
 /// The limit for a disturbed window if the blueprint promises no latency.
 pub const DEFAULT_CONTAMINATION_MS: f64 = 5.0;
@@ -50,11 +50,7 @@ impl Contamination {
 
 /// The strictest promise for a 99th percentile in the blueprint.
 pub(super) fn strictest_p99_ms(run: &SavedRun) -> f64 {
-    let in_ms = |bound: &Bound| match bound.unit {
-        Unit::Ms => Some(bound.value),
-        Unit::S => Some(bound.value * 1e3),
-        _ => None,
-    };
+    let in_ms = |bound: &Bound| Some(bound.value * bound.unit.as_ms()?);
     let objectives = &run.info.scenario.blueprint.objectives;
     let ids = [ObjectiveId::ReadP99, ObjectiveId::WriteP99].map(ObjectiveId::name);
     let of_p99 = objectives.iter().filter(|objective| ids.contains(&objective.id.as_str()));

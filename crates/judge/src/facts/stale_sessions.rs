@@ -10,7 +10,7 @@ use super::{Facts, KeyOp, Latencies};
 use crate::history::{First, KeyHistory};
 use foldhash::HashMap;
 use std::cmp::Reverse;
-use vaultquake_model::{Bound, ObjectiveId, Unit, Workload};
+use vaultquake_model::{Bound, ObjectiveId, Workload};
 
 /// A read whose response was already stale when the read was sent.
 #[derive(Clone, Copy)]
@@ -144,13 +144,7 @@ impl Facts<'_> {
 }
 
 fn holds(bound: &Bound, us: u64) -> bool {
-    let per_unit = match bound.unit {
-        Unit::S => 1e6,
-        Unit::Minutes => 60e6,
-        Unit::Hours => 3.6e9,
-        _ => 1e3,
-    };
-    bound.holds(us as f64 / per_unit)
+    bound.holds(us as f64 / (1e3 * bound.unit.as_ms().unwrap_or(1.0)))
 }
 
 fn older(one: Option<Stale>, other: Option<Stale>) -> Option<Stale> {
@@ -271,7 +265,7 @@ mod tests {
 
     #[test]
     fn a_bound_in_hours_is_not_read_as_milliseconds() {
-        let hour = Bound { comparison: vaultquake_model::Comparison::Equal, value: 1.0, unit: Unit::Hours };
+        let hour = "= 1 h".parse().unwrap();
         assert!(holds(&hour, 3_600_000_000) && !holds(&hour, 1_000));
     }
 }

@@ -21,7 +21,7 @@ const COVERED_SHARE_MIN: f64 = 0.9;
 
 /// Judges a percentile, above 0 and below 100, of the requests of a service level.
 pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) -> Judged {
-    let Some(unit_ms) = ms_in(bound.unit, 1.0).map(|units_per_ms| 1.0 / units_per_ms) else {
+    let Some(unit_ms) = bound.unit.as_ms() else {
         return not_a_time(&bound);
     };
     let phase = level.phase.unwrap_or(Phase::Steady);

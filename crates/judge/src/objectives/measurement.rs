@@ -116,14 +116,7 @@ impl Judged {
 
 /// Converts milliseconds to the unit of a bound. `None` if the bound is no time.
 pub fn ms_in(unit: Unit, ms: f64) -> Option<f64> {
-    let unit_ms = match unit {
-        Unit::Ms => 1.0,
-        Unit::S => 1e3,
-        Unit::Minutes => 60e3,
-        Unit::Hours => 3.6e6,
-        Unit::Percent | Unit::PerSecond | Unit::Count => return None,
-    };
-    Some(ms / unit_ms)
+    Some(ms / unit.as_ms()?)
 }
 
 /// The end of a sentence about loads, if a promise names their route.

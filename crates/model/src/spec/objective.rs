@@ -62,6 +62,24 @@ impl Unit {
             Unit::Count => "",
         }
     }
+
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::TIMES
+            .into_iter()
+            .chain([Unit::Percent, Unit::PerSecond, Unit::Count])
+            .find(|unit| unit.name() == name)
+    }
+
+    /// Its length in milliseconds, if it is a unit of time.
+    pub fn as_ms(self) -> Option<f64> {
+        match self {
+            Unit::Ms => Some(1.0),
+            Unit::S => Some(1e3),
+            Unit::Minutes => Some(60e3),
+            Unit::Hours => Some(3.6e6),
+            Unit::Percent | Unit::PerSecond | Unit::Count => None,
+        }
+    }
 }
 
 impl Bound {
@@ -107,16 +125,8 @@ impl FromStr for Bound {
         .find_map(|(symbol, comparison)| trimmed.strip_prefix(symbol).map(|rest| (*comparison, rest)))
         .ok_or_else(|| wrong("it must begin with one of < <= > >= ="))?;
         let (value, unit) = leading_number(rest.trim()).ok_or_else(|| wrong("a number is expected"))?;
-        let unit = match unit.trim() {
-            "ms" => Unit::Ms,
-            "s" => Unit::S,
-            "min" => Unit::Minutes,
-            "h" => Unit::Hours,
-            "%" => Unit::Percent,
-            "/s" => Unit::PerSecond,
-            "" => Unit::Count,
-            _ => return Err(wrong("the unit is not one of ms, s, min, h, %, /s")),
-        };
+        let unit = Unit::from_name(unit.trim())
+            .ok_or_else(|| wrong("the unit is not one of ms, s, min, h, %, /s"))?;
         Ok(Bound { comparison, value, unit })
     }
 }
