@@ -146,7 +146,12 @@ fn check_yaml(
             valid(path, counted + "; `run --rules` shows whether their functions and metrics exist")
         }),
         FileKind::AcceptedDifferences => AcceptFile::read(path).map(|it| {
-            let findings = it.findings.len() + it.violations.len() + it.cases.len();
+            let findings = it.findings.len()
+                + it.violations.len()
+                + it.cases.len()
+                + it.checks.len()
+                + it.explored.len()
+                + it.endings.len();
             let what = if findings == 0 { "accepted differences" } else { "accepted findings" };
             listed(what, findings + it.differences.len())
         }),

@@ -6,6 +6,7 @@ use super::flux::Cluster;
 use super::kustomize::Kustomize;
 use super::server::HelmServer;
 use super::{argo, charts, helmfile, loose, scripts};
+use crate::budget::{Budget, Limit};
 use crate::kubernetes;
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
@@ -80,7 +81,7 @@ pub fn all<'f>(files: &'f Files<'f>, claimed: HashSet<PathBuf>) -> Found<'f> {
 impl<'f> Found<'f> {
     fn start(&mut self, file: &'f File<'f>, kind: StartKind, bundle: Bundle, files: &Files) {
         let mut servers = Vec::new();
-        let Bundle { mut objects, reached, .. } = reconcile(bundle, files, &mut servers);
+        let Bundle { mut objects, reached, .. } = reconcile(file, bundle, files, &mut servers);
         let workloads = objects.extract_if(.., |object| kubernetes::is_server(&object.node));
         let workloads: Vec<_> = workloads.collect();
         // A running cluster also has what controllers have made of a resource.
@@ -115,7 +116,7 @@ impl<'f> Found<'f> {
 }
 
 /// Follows objects until none is left that applies others.
-fn reconcile(first: Bundle, files: &Files, servers: &mut Vec<HelmServer>) -> Bundle {
+fn reconcile(start: &File, first: Bundle, files: &Files, servers: &mut Vec<HelmServer>) -> Bundle {
     let mut all = first;
     let mut next = 0;
     // These take their input from objects that may be applied after them.
@@ -151,12 +152,13 @@ fn reconcile(first: Bundle, files: &Files, servers: &mut Vec<HelmServer>) -> Bun
                 cluster.helm_release(release)
             }
         } else {
-            break;
+            return all;
         };
         if let Some(more) = more {
             steps += 1;
             all.add(more);
         }
     }
+    Budget::record(&start.source.file, Limit::Count(STEPS_MAX, "releases and applications"));
     all
 }
