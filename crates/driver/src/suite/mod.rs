@@ -20,7 +20,7 @@ pub use shards::Merged;
 use crate::accept_file::AcceptFile;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::frontend::errln;
+use crate::frontend::{errln, outln};
 use crate::interrupts::Interrupts;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions, Shard};
@@ -94,11 +94,6 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     // Copies can be large, and their sandboxes do not know of each other.
     plan.policy.is_parallel =
         typed.jobs.map_or(plan.policy.is_parallel, |jobs| jobs > 1) && cluster.snapshot.is_none();
-    if typed.plan {
-        return Ok(show_plan(
-            plan.tonight.iter().map(|entry| (&entry.planned, entry.item.backend == SuiteBackend::Process)),
-        ));
-    }
     if typed.accept.is_some() {
         plan.tonight
             .iter_mut()
@@ -106,6 +101,22 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
             .for_each(|entry| entry.planned.accept(&accepted.violations));
     }
     let mut terms = terms::terms(&plan, &cluster, accepted.checks, is_built_in);
+    if typed.plan {
+        for promise in &terms.promises {
+            outln!("Promise: {} {} ({})", promise.id, promise.target, promise.source);
+        }
+        let (in_time, late, takes) = plan.estimated_schedule();
+        outln!(
+            "The time limit of {} has room for {} of {} runs, which take about {}.\n",
+            plan.suite.within,
+            in_time.len(),
+            in_time.len() + late.len(),
+            rounded(takes)
+        );
+        return Ok(show_plan(
+            in_time.iter().map(|(_, entry)| (&entry.planned, entry.item.backend == SuiteBackend::Process)),
+        ));
+    }
     let _lock = terminal.lock_machine()?;
     let history = HistoryFile::read(&typed.out, history_key(&plan, &cluster)).map_err(CommandError::setup)?;
     terms.needs_comparison = baseline.is_some();
