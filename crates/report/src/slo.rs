@@ -23,7 +23,7 @@ const MEASURES: [&str; 3] = ["availability", "failover.", "read."];
 const NO_PROMISE: &str = "No promise is stated. Add `slo`, `failover` and `read_latency` to vaultquake.yaml.";
 
 /// The first lines: the gravest news with its cause, and how many promises hold.
-pub(crate) fn lead(slo: &SloReport) -> Block {
+pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
     let deciding = Vec::from_iter(slo.findings.iter().filter(|finding| finding.decides));
     let news = deciding.first().map(|first| {
         let more = (deciding.len() > 1)
@@ -40,10 +40,12 @@ pub(crate) fn lead(slo: &SloReport) -> Block {
         (PromiseStatus::Untested, "not tested"),
     ];
     let counts = statuses.iter().filter_map(|(status, word)| {
-        let ids = Vec::from_iter(slo.promises.iter().filter(|row| row.status == *status).map(|row| &*row.id));
+        let names = Vec::from_iter(
+            slo.promises.iter().filter(|row| row.status == *status).map(|row| name(row, format)),
+        );
         let named =
-            if *status == PromiseStatus::Missed { format!(" ({})", ids.join(", ")) } else { String::new() };
-        (!ids.is_empty()).then(|| format!("{} {word}{named}", ids.len()))
+            if *status == PromiseStatus::Missed { format!(" ({})", names.join("; ")) } else { String::new() };
+        (!names.is_empty()).then(|| format!("{} {word}{named}", names.len()))
     });
     let promises = Text::from(Vec::from_iter(counts).join(", ")).between("Promises: ", ".");
     let suspected = slo.benchmarks.iter().find(|row| row.outcome == BenchmarkOutcome::Undecided);
@@ -130,18 +132,21 @@ fn promises(slo: &SloReport, format: Format) -> Block {
     ]
 }
 
-fn promise_row(number: usize, promise: &PromiseRow, has_one_source: bool, format: Format) -> Row {
-    let name = match format {
+fn name(promise: &PromiseRow, format: Format) -> String {
+    match format {
         Format::Terminal => promise.id.clone(),
         _ if promise.id == ObjectiveId::Availability.name() => "Availability in a month".into(),
         _ => slo_labels::title(&promise.id),
-    };
+    }
+}
+
+fn promise_row(number: usize, promise: &PromiseRow, has_one_source: bool, format: Format) -> Row {
     let source = if has_one_source { Text::default() } else { Text::from(" ") + Muted.text(&promise.source) };
     let verdict =
         badge_style(promise.status.verdict(), promise.accepted.is_none()).text(promise.status.name());
     let note = with_acceptance(&promise.note, promise.accepted.as_ref());
     let cells = row![
-        name,
+        name(promise, format),
         Plain.text(&promise.target) + source,
         measured(promise),
         verdict,

@@ -162,7 +162,7 @@ pub fn shards_markdown(report: &SuiteReport, shards: &Shards, slo: Option<&SloRe
         by_gravity(report).into_iter().partition(|run| run.verdict == Some(Verdict::Pass));
     let summary = group![
         Block::Title(format!("{} {}", sign(gravest(report, slo).0), headline(report, shards, slo))),
-        slo.map(|slo| group![slo::lead(slo), slo::body(slo, Format::Markdown)]),
+        slo.map(|slo| group![slo::lead(slo, Format::Markdown), slo::body(slo, Format::Markdown)]),
         Normal.text(about(report, shards) + "."),
         table(&others),
         (!passed.is_empty()).then(|| Folded.titled(format!("{} passed", passed.len()), table(&passed))),
@@ -235,7 +235,7 @@ pub fn shards_terminal(
             not_run,
             Block::Gap,
             verdict,
-            slo.map(slo::lead),
+            slo.map(|slo| slo::lead(slo, Format::Terminal)),
             Line.text(about(report, shards))
         ],
         colour,
@@ -260,7 +260,7 @@ pub fn page(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> B
     let (verdict, word) = gravest(report, slo);
     let (counts, about) = (counts(report, shards), about(report, shards));
     let head = match slo {
-        Some(slo) => group![slo::lead(slo), Small.text(format!("{counts}; {about}"))],
+        Some(slo) => group![slo::lead(slo, Format::Html), Small.text(format!("{counts}; {about}"))],
         None => group![Lead.text(counts), Normal.text(about), Small.text(&report.summary)],
     };
     let title = slo.map_or("", |slo| slo.twin.as_ref().map_or(&report.suite, |twin| &twin.name));
