@@ -11,7 +11,8 @@ load:
   - { workload: isolation.probe, route: any, rate: 130/s }
 steady: 20s
 timeline:
-  - { at: 0s, kill: leader, heal_after: 20s }
+  # A verdict needs half of the requests, so the new leader has to serve for 12 s before the heal.
+  - { at: 0s, kill: leader, heal_after: 35s }
 recovery: { within: 60s, hold: 20s }
 abort_when: { outage: 90s }
 expect: [isolation, no-lost-writes, single-leader]

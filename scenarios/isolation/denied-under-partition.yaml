@@ -11,8 +11,8 @@ load:
   - { workload: isolation.probe, route: any, rate: 130/s }
 steady: 20s
 timeline:
-  # At the server's default timing another node takes over after 13 to 20 s.
-  - { at: 0s, isolate: leader, heal_after: 30s }
+  # At the server's default timing another node takes over after 13 to 20 s. A verdict needs 12 s of requests after that.
+  - { at: 0s, isolate: leader, heal_after: 45s }
 recovery: { within: 60s, hold: 20s }
 abort_when: { outage: 90s }
 expect: [isolation, no-lost-writes, minority-silent]
