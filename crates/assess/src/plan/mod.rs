@@ -162,7 +162,7 @@ impl Plan {
                 of_upkeep,
                 deployment.running.as_ref().map(running::differences).unwrap_or_default(),
                 typos::differences(&given),
-                rules.map(alerts::differences).unwrap_or_default(),
+                rules.map(vaultquake_driver::twin::alerts::differences).unwrap_or_default(),
             ]
             .concat(),
             given,

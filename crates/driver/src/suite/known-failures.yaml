@@ -1,4 +1,4 @@
-# Promises of built-in blueprints that a product does not keep. The built-in suite accepts them, unless it has `--rules`.
+# Promises of built-in blueprints that a product does not keep. The built-in suite accepts them, unless it has `--rules` or `--like`.
 accept:
   - check: alerts
     scenario: sealed

@@ -37,7 +37,7 @@ pub fn terms(
             }
         }
     }
-    if is_built_in && options.rules.is_empty() {
+    if is_built_in && options.rules.is_empty() && !twin.is_whole() {
         accepted
             .extend(AcceptFile::parse(include_str!("known-failures.yaml")).expect("a test reads it").checks);
     }

@@ -79,7 +79,8 @@ impl Sources {
         let unseal_takes = twin.seal();
         let Description { mut spec, origins, differences, .. } = twin;
         spec.twin = is_whole.then_some(TwinSettings { unseal_takes, differences, ..TwinSettings::default() });
-        Ok(Twin { spec, origins: Some(origins), untested_route })
+        let alert_rules = self.deployment.as_ref().and_then(|deployment| deployment.rules.clone());
+        Ok(Twin { spec, origins: Some(origins), untested_route, alert_rules })
     }
 
     /// For the drills of an assessment. Their files contain the cluster, so this twin only knows where its parts come from.

@@ -1,14 +1,18 @@
 //! Puts a scenario on a twin, or says why it makes no sense there.
 
+use super::alerts::use_rules_of_team;
 use super::copy_limits::refusal;
 use super::entrance::rewriting_error;
 use super::origins::Origins;
 use std::path::Path;
+use vaultquake_intake::Rules;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Placement, Product, Provenance, Scenario, SealKind, Server, SuiteBackend, bail};
 use vaultquake_run::runner::refusal_on;
 use vaultquake_run::site::choose_placement;
-use vaultquake_scenario::{ClusterData, ClusterSpec, RuleSet, fit_config_to_copy, load_scenario_given};
+use vaultquake_scenario::{
+    ClusterData, ClusterSpec, RuleSet, fit_config_to_copy, load_scenario_given, shipped_name,
+};
 
 #[derive(Clone, Default)]
 pub struct Twin {
@@ -17,6 +21,7 @@ pub struct Twin {
     pub(super) origins: Option<Origins>,
     /// Why no load can take the team's route.
     pub(super) untested_route: Option<String>,
+    pub(super) alert_rules: Option<Rules>,
 }
 
 impl Twin {
@@ -43,12 +48,17 @@ impl Twin {
         if !self.is_whole() && self.spec.config.is_none() {
             return Ok(None);
         }
-        load_scenario_given(path, Some(&self.spec), rules).map(Some).map_err(|errors| {
+        let mut scenario = load_scenario_given(path, Some(&self.spec), rules).map_err(|errors| {
             let mut problems = Vec::from_iter(errors.diagnostics.into_iter().map(|error| error.message));
             problems.dedup();
             let own = if self.is_whole() { "cluster" } else { "configuration" };
-            format!("it does not work with your {own}: {}", problems.join("; ")).into()
-        })
+            format!("it does not work with your {own}: {}", problems.join("; "))
+        })?;
+        if self.is_whole() && rules.is_none() && self.spec.blueprint.is_none() && shipped_name(path).is_some()
+        {
+            use_rules_of_team(&mut scenario, self.alert_rules.as_ref())?;
+        }
+        Ok(Some(scenario))
     }
 
     /// Takes out of the scenario what a snapshot decides.
@@ -150,7 +160,7 @@ impl Twin {
         Self {
             spec: ClusterSpec { server, config, data, ..ClusterSpec::default() },
             origins,
-            untested_route: None,
+            ..Self::default()
         }
     }
 }

@@ -8,6 +8,7 @@
 //! Without any source a twin is empty, and a scenario runs on the cluster of its blueprint. `assess` writes the hosts and the
 //! entrance of the same twin into its drills.
 
+pub mod alerts;
 mod copy_limits;
 mod describe;
 mod entrance;

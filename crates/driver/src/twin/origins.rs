@@ -82,6 +82,9 @@ impl Origins {
         if self.is_of_drills {
             add_clients(scenario, &mut own)
         } else {
+            if scenario.alerts.is_some() && !scenario.deployment.rules.files.is_empty() {
+                own.yours(counted(scenario.blueprint.alerts.len() as u64, "alert rule"));
+            }
             add_limits(scenario, &mut own)
         }
         Provenance {

@@ -324,3 +324,19 @@ fn a_plan_has_only_the_names_that_the_files_state() {
         .with("vaultquake.yaml", &format!("{SHEET}nodes: 3\n"));
     assert_eq!(first_node(team), ("NODE_1".into(), None));
 }
+
+#[test]
+fn the_rules_of_the_team_replace_those_of_a_built_in_blueprint() {
+    let refusal = |twin: &Twin, name| planned(twin, name).err().unwrap().to_string();
+    assert!(refusal(&Team::usual("").twin().unwrap(), "node-down").contains("your files have none"));
+    let rules = "groups:\n- name: vault\n  rules:\n  - { alert: Ours, expr: 'vault_core_unsealed{job=\"prod\"} == 0', for: 80s }\n";
+    let twin = Team::usual("").with("alerts.yml", rules).twin().unwrap();
+    for (name, any_may_fire) in [("node-down", true), ("sealed", true), ("silent", false)] {
+        let scenario = planned(&twin, name).unwrap();
+        assert_eq!(Vec::from_iter(scenario.blueprint.alerts.iter().map(|rule| &*rule.name)), ["Ours"]);
+        let extras = &scenario.deployment.rules;
+        assert_eq!((extras.any_may_fire, &*extras.target_labels["job"]), (any_may_fire, "prod"));
+        assert!(scenario.alerts.is_some_and(|watch| watch.scale == 0.1 && watch.fires.is_empty()));
+    }
+    assert!(refusal(&twin, "high-latency").contains("a certain alert"));
+}

@@ -50,6 +50,13 @@ pub(crate) fn of_blueprint(checker: &mut ErrorCollector, raw: &RawBlueprint) -> 
 }
 
 impl RuleSet {
+    /// # Errors
+    /// All errors in the text, as those of a file with this name.
+    pub fn parse(name: &str, text: &str) -> Result<Self, FileErrors> {
+        let mut set = Self::default();
+        set.add_file(&Source::new(name, text)).map(|()| set)
+    }
+
     /// The paths are relative to the file that names them. Returns whether all could be read.
     pub(crate) fn add_files(&mut self, checker: &mut ErrorCollector, names: &[Text]) -> bool {
         checker.no_duplicates(names, "file");
@@ -263,8 +270,7 @@ mod tests {
 ";
 
     fn read(text: &str) -> Result<RuleSet, String> {
-        let mut set = RuleSet::default();
-        set.add_file(&Source::new("rules.yml", text)).map(|()| set).map_err(|errors| errors.to_string())
+        RuleSet::parse("rules.yml", text).map_err(|errors| errors.to_string())
     }
 
     #[test]
