@@ -3,12 +3,14 @@
 //! * **A route to nodes** differs from the cluster only if a surviving node failed one of its writes after the cluster
 //!   was back. Otherwise the failover probe has measured the same moment more precisely.
 //! * **A service** is always measured by its own requests. A balancer can let some writes through before its health
-//!   checks take every node out. So its writes work again after their longest run of failures.
+//!   checks take every node out. So its writes work again after their longest run of failures. If only the heal brings
+//!   that run, the time in which the route worked before it is no outage.
 //! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That time is no outage,
 //!   as far as the route's own writes show it.
 
 use super::{Facts, Part, longest_outage_ms};
 use crate::history::{Request, Requests, Shape};
+use std::ops::Range;
 use vaultquake_model::{Outage, Route};
 
 /// A shorter run of failures between acknowledged writes counts as errors, not as an outage.
@@ -30,6 +32,8 @@ pub struct RouteRecovery {
     pub first_write_ms: Option<f64>,
     /// For how long after the fault the old leader went on acknowledging its writes.
     pub served_ms: f64,
+    /// For how long the new leader acknowledged them before they failed again at the heal.
+    pub interlude_ms: f64,
 }
 
 /// The time after one fault on the leader.
@@ -56,8 +60,16 @@ impl Aftermath<'_> {
     fn route(&self, facts: &Facts, part: &Part, is_to_survivor: &impl Fn(&Shape) -> bool) -> RouteRecovery {
         let (ops, is_service) = (&facts.of_part(part), part.route.is_service());
         let relapse_ms =
-            is_service.then(|| end_of_longest_failure(ops.within(self.applied_ms, self.until_ms))).flatten();
-        let from_ms = relapse_ms.map_or(self.led_ms, |end_ms| end_ms.max(self.led_ms));
+            is_service.then(|| longest_failure(ops.within(self.applied_ms, self.until_ms))).flatten();
+        let from_ms = relapse_ms.map_or(self.led_ms, |(_, end_ms)| end_ms.max(self.led_ms));
+        let heal_ms = facts
+            .faults
+            .iter()
+            .find(|fault| fault.id == self.fault)
+            .and_then(|fault| fault.heal_requested_ms);
+        let interlude = relapse_ms
+            .zip(heal_ms)
+            .filter(|((start_ms, _), heal_ms)| *start_ms > self.led_ms.max(heal_ms - RELAPSE_MS));
         let is_after = |op: &Request| op.due_ms() >= self.applied_ms;
         let last_ms = |is_wanted: fn(&Shape) -> bool| ops.last_ms(is_wanted, |total| total.last_sent_us);
         let first = last_ms(Shape::is_ok)
@@ -81,22 +93,28 @@ impl Aftermath<'_> {
             differs: is_service || self.back_ms.is_some_and(fails_late),
             last_failure_ms: last_failure_ms.map_or(0.0, |sent_ms| (sent_ms - self.applied_ms).max(0.0)),
             first_write_ms: first.map(|op| op.done_ms() - self.applied_ms),
-            served_ms: if self.is_notice { self.served_ms(facts, part, ops) } else { 0.0 },
+            served_ms: if self.is_notice {
+                self.served_ms(facts, part, ops, self.applied_ms..self.led_ms)
+            } else {
+                0.0
+            },
+            interlude_ms: interlude
+                .map_or(0.0, |((start_ms, _), _)| self.served_ms(facts, part, ops, self.led_ms..start_ms)),
         }
     }
 
-    /// The time between consecutive writes that were both acknowledged before another node led. A stall among them does
+    /// The time between consecutive writes that were both acknowledged within this span. A stall among them does
     /// not count if it is long, or the longest, so that the figure is never below the route's longest outage.
-    fn served_ms(&self, facts: &Facts, part: &Part, ops: &Requests) -> f64 {
+    fn served_ms(&self, facts: &Facts, part: &Part, ops: &Requests, span_ms: Range<f64>) -> f64 {
         let route = part.route.to_string();
         let operation = part.operation(facts);
         let is_its = |outage: &&Outage| outage.operation == operation && outage.route == route;
-        let is_in_time = |outage: &&Outage| self.applied_ms < outage.end_ms && outage.start_ms < self.led_ms;
+        let is_in_time = |outage: &&Outage| span_ms.start < outage.end_ms && outage.start_ms < span_ms.end;
         let mut outages: Vec<&Outage> = self.outages.iter().filter(is_its).filter(is_in_time).collect();
         let least_ms = longest_outage_ms(outages.iter().copied()).min(RELAPSE_MS);
         outages.retain(|outage| outage.end_ms - outage.start_ms >= least_ms);
-        let is_acknowledged = |op: &Request| op.is_ok() && op.done_ms() <= self.led_ms;
-        let ops = || ops.within(self.applied_ms, self.led_ms);
+        let is_acknowledged = |op: &Request| op.is_ok() && op.done_ms() <= span_ms.end;
+        let ops = || ops.within(span_ms.start, span_ms.end);
         (ops().zip(ops().skip(1)))
             .filter(|(one, next)| is_acknowledged(one) && is_acknowledged(next))
             .map(|(one, next)| (one.due_ms(), next.due_ms()))
@@ -107,8 +125,8 @@ impl Aftermath<'_> {
     }
 }
 
-/// When the last request of the longest run of failures was sent, if that run was long enough.
-fn end_of_longest_failure<'h>(ops: impl Iterator<Item = Request<'h>>) -> Option<f64> {
+/// When the first and the last request of the longest run of failures were sent, if that run was long enough.
+fn longest_failure<'h>(ops: impl Iterator<Item = Request<'h>>) -> Option<(f64, f64)> {
     let mut ops = ops.peekable();
     let runs = std::iter::from_fn(|| {
         let op = ops.find(|op| !op.is_served)?;
@@ -116,5 +134,5 @@ fn end_of_longest_failure<'h>(ops: impl Iterator<Item = Request<'h>>) -> Option<
         Some((op.sent_ms(), last.sent_ms()))
     });
     let longest = runs.max_by(|a, b| (a.1 - a.0).total_cmp(&(b.1 - b.0)));
-    longest.filter(|(start_ms, end_ms)| end_ms - start_ms >= RELAPSE_MS).map(|(_, end_ms)| end_ms)
+    longest.filter(|(start_ms, end_ms)| end_ms - start_ms >= RELAPSE_MS)
 }

@@ -115,16 +115,24 @@ fn without_served(figure: Measurement, served_ms: f64) -> Measurement {
 }
 
 fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
-    let RouteRecovery { last_failure_ms, first_write_ms, served_ms, .. } = *recovery;
-    let last_failure_ms = (last_failure_ms - served_ms).max(0.0);
-    let Some(first_ms) = first_write_ms.map(|ms| ms - served_ms) else {
+    let RouteRecovery { last_failure_ms, first_write_ms, served_ms, interlude_ms, .. } = *recovery;
+    let last_failure_ms = (last_failure_ms - served_ms - interlude_ms).max(0.0);
+    let Some(first_ms) = first_write_ms.map(|ms| ms - served_ms - interlude_ms) else {
         let verdict = if bound.holds(last_failure_ms * unit) { Verdict::Inconclusive } else { Verdict::Fail };
         let why =
             format!("no write was acknowledged, and they still failed after {:.1} s", last_failure_ms / 1e3);
         return Measurement { samples: 1, verdict, ..Measurement::unknown(why) };
     };
     let doubt = format!("known only to {:.0} ms; write at a higher rate", first_ms - last_failure_ms);
-    without_served(between(bound, first_ms, [last_failure_ms, first_ms], unit, doubt), served_ms)
+    let figure =
+        without_served(between(bound, first_ms, [last_failure_ms, first_ms], unit, doubt), served_ms);
+    if interlude_ms < LISTED_OUTAGE_MS {
+        return figure;
+    }
+    figure.noted(&format!(
+        "writes failed again after the heal; without the {:.1} s in which they worked",
+        interlude_ms / 1e3
+    ))
 }
 
 /// `doubt` is the note if the bound lies between the ends.
