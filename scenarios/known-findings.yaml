@@ -143,6 +143,15 @@ findings:
     match: "the leader was killed as it issued them"
     command: vaultquake run scenarios/systems/voicecore-leader-kill.yaml --server vault=/path/to/vault
     always: false
+  # A new leader revokes overdue leases side by side, and repeats a refused revocation only after 10 to 30 s.
+  - id: revocations-conflict
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: lease-expiry
+    code: database-user-outlived-lease
+    match: "its revocation conflicted in PostgreSQL"
+    command: vaultquake run scenarios/power/power-loss-in-turn.yaml
+    always: false
   # Followers read these three settings only when they start.
   - id: setting-cors-ignored
     server: openbao

@@ -1,5 +1,6 @@
 //! A run folder of any length, as far as it has to be in memory.
 
+use super::logged_errors::{CATALOGUE_CONFLICT, NOT_SERVING};
 use super::polls::{HealthChecks, ShortJournal};
 use super::{Facts, Leadership, roles};
 use crate::history::{Context, History, Sizes};
@@ -38,7 +39,7 @@ impl IndexedRun {
         let mut journal = ShortJournal::default();
         let (damage, logs) = rayon::join(
             || source.journal(|entry| journal.push(entry)),
-            || source.log_lines(&[LEADERSHIP_MESSAGES, super::logged_errors::NOT_SERVING].concat()),
+            || source.log_lines(&[&LEADERSHIP_MESSAGES[..], &NOT_SERVING, &[CATALOGUE_CONFLICT]].concat()),
         );
         let (scratch, file) = (source.scratch(sizes.memory_bytes), source.history);
         let mut run =

@@ -8,6 +8,7 @@ use vaultquake_model::{NodeId, Role};
 pub const TAKEOVER_FAILED: &str = "post-unseal setup failed";
 pub const NOT_SERVING: [&str; 4] =
     [TAKEOVER_FAILED, "failed to unseal core", "failed to acquire lock", "error performing key upgrades"];
+pub const CATALOGUE_CONFLICT: &str = "tuple concurrently updated";
 /// A busy machine can cause these.
 const OF_SLOWNESS: [&str; 7] =
     ["context canceled", "deadline", "timeout", "timed out", "leadership lost", "not the leader", "shutdown"];
@@ -50,7 +51,7 @@ impl Facts<'_> {
     }
 
     /// When the line can have been written, on the run's clock. One without a timestamp continues the line before it.
-    pub(super) fn logged_at_ms(&self, node: &NodeId, line: &str) -> Option<Vec<f64>> {
+    pub(crate) fn logged_at_ms(&self, node: &NodeId, line: &str) -> Option<Vec<f64>> {
         let text = line.split_once(r#""@timestamp":""#).map_or(line.trim_start(), |(_, rest)| rest);
         let time: jiff::Timestamp = text.split([' ', '"']).next()?.parse().ok()?;
         Some(self.clocks.moments_ms(node, time.duration_since(self.run.info.started_at).as_secs_f64() * 1e3))

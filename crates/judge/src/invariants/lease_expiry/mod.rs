@@ -14,6 +14,7 @@
 //!
 //! User names contain a mark of the run, so the roles of others are never counted.
 
+mod conflicts;
 mod database_roles;
 mod grace;
 mod lease_bounds;
@@ -22,6 +23,7 @@ mod tests;
 
 use super::{Checked, line, sentences, violation, when};
 use crate::facts::{Facts, seconds};
+use conflicts::Conflicts;
 use database_roles::{Track, Watch};
 use grace::Grace;
 use lease_bounds::{EndReason, Lease, leases};
@@ -106,10 +108,10 @@ pub fn check(facts: &Facts) -> Checked {
     let by_subject: BySubject = leases.iter().rev().map(|lease| (lease.subject, lease)).collect();
     let ends_ms = Vec::from_iter(leases.iter().map(|lease| lease.must_end_ms(0.0)));
     let grace = Grace::new(facts, &watch, &operations, &ends_ms);
-    let mut tally = Tally::default();
+    let (mut tally, mut conflicts) = (Tally::default(), Conflicts::logged_in(facts));
     let mut violations = Vec::new();
     for lease in &leases {
-        violations.extend(check_lease(facts, lease, &watch, &grace, &mut tally));
+        violations.extend(check_lease(facts, lease, &watch, &grace, &mut conflicts, &mut tally));
     }
     violations.extend(check_refusals(facts, &operations, &by_subject, &watch, &mut tally.by_clock));
     violations.extend(check_credentials(facts, &by_subject, &mut tally.by_clock));
@@ -190,6 +192,7 @@ fn check_lease(
     lease: &Lease,
     watch: &Watch,
     grace: &Grace,
+    conflicts: &mut Conflicts,
     tally: &mut Tally,
 ) -> Vec<Violation> {
     let mut violations = Vec::new();
@@ -229,8 +232,14 @@ fn check_lease(
         tally.undecided += 1;
     } else if is_late {
         let over_ms = alive_ms - end_ms;
+        let cause = match conflicts.take_retry_ms(lease.subject, lease.certain_until_ms(), alive_ms) {
+            Some(retry_ms) if alive_ms <= grace.until_ms(retry_ms) => {
+                ", because its revocation conflicted in PostgreSQL"
+            }
+            _ => "",
+        };
         let summary = format!(
-            "the database user of {} still existed {over_ms:.0} ms after its {}",
+            "the database user of {} still existed {over_ms:.0} ms after its {}{cause}",
             lease.subject,
             lease.end_word()
         );

@@ -387,3 +387,18 @@ fn a_wrong_clock_moves_the_end_by_its_offset_and_no_more() {
         assert!(verdict == expected && found.note.contains(note), "{node} {by_s} {gone:?}: {found:#?}");
     }
 }
+
+#[test]
+fn a_logged_conflict_is_the_cause_of_one_late_user_of_its_role() {
+    let mut fates = fates();
+    (fates[0].gone, fates[1].gone) = (Some(25e3), Some(25e3));
+    for (role, logged_ms, explained) in
+        [("readonly", 7_600.0, 1), ("other", 7_600.0, 0), ("readonly", 3e3, 0)]
+    {
+        let line =
+            format!("failed to revoke lease: lease_id=db/creds/{role}/a error=tuple concurrently updated");
+        let violations = found(&run(&fates, vec![], quiet().log("n1", logged_ms, &line))).1.violations;
+        let with_cause = violations.iter().filter(|it| it.summary.contains("conflicted in PostgreSQL"));
+        assert_eq!((violations.len(), with_cause.count()), (2, explained), "{role} {logged_ms}");
+    }
+}
