@@ -62,8 +62,8 @@ pub(crate) fn disruption(
     causes_ms: &[f64],
     heal_ms: Option<f64>,
 ) -> Disruption {
-    let errors =
-        |it: &Second| (it.failed + it.unknown) as f64 / (it.served + it.failed + it.unknown).max(1) as f64;
+    let requests = |it: &Second| (it.served + it.failed + it.unknown).max(1) as f64;
+    let errors = |it: &Second| (it.failed + it.unknown) as f64 / requests(it);
     let overlap = |it: &Second, pause: &Outage| {
         (pause.end_ms.min(it.start_ms + 1e3) - pause.start_ms.max(it.start_ms)).max(0.0) / 1e3
     };
@@ -83,7 +83,11 @@ pub(crate) fn disruption(
             .map(|pause| overlap(it, pause))
             .sum()
     };
-    let lost = |it: &&Second| errors(it).max(paused(it).min(1.0));
+    // Where a pause begins or ends, the errors are the same time, rounded to whole requests.
+    let lost = |it: &&Second| match paused(it).min(1.0) {
+        paused if paused > 0.0 && errors(it) < paused + 1.0 / requests(it) => paused,
+        _ => errors(it),
+    };
     let lasting = |until_ms: f64| {
         let before = seconds.iter().rev().filter(|it| it.start_ms + 1e3 <= until_ms).take(LAST_SECONDS);
         // A request that hangs until the heal succeeds in the end.
@@ -171,5 +175,13 @@ mod tests {
         assert_eq!(measure(|_| 0, &[(100.0, 6_100.0)]).seconds.round(), 6.0);
         assert_eq!(measure(|_| 0, &[(15_000.0, 20_000.0)]), Disruption::default());
         assert_eq!(measure(|_| 0, &[(15_000.0, 30_000.0)]).lasting_share, 1.0);
+    }
+
+    #[test]
+    fn one_outage_costs_its_length_and_further_errors_cost_more() {
+        for (last_errors, seconds) in [(1, 2.125), (2, 2.5)] {
+            let failed = |at: u32| [4, 4, last_errors].get(at as usize).copied().unwrap_or(0);
+            assert_eq!(measure(failed, &[(0.0, 2_125.0)]).seconds, seconds);
+        }
     }
 }
