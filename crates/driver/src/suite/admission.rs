@@ -6,7 +6,8 @@
 
 use crate::schedule::{BusyShare, Places};
 use vaultquake_cluster::machine;
-use vaultquake_model::{RunResult, Scenario, Verdict, Workload};
+use vaultquake_judge::night::Measured;
+use vaultquake_model::{ObjectiveId, Scenario, Verdict, Workload};
 
 /// A scenario has more load than a drill, and weighs as much as this many of a drill's servers.
 const WEIGHT: u32 = 8;
@@ -20,6 +21,7 @@ const READS_PER_NODE: f64 = 8.0;
 /// For what a run sends as fast as it can: many secrets or leases, the revocations that a new leader
 /// catches up on, or the walks through the API of an upgrade.
 const BULK_CORES: f64 = 0.4;
+const HEADROOM_CORES: f64 = 0.3;
 
 /// What one request costs, in reads.
 fn reads_per_request(workload: Workload) -> f64 {
@@ -35,9 +37,10 @@ pub struct Admission {
     cores: f64,
     busy_share: BusyShare,
     busy_cores: f64,
-    /// What other programs and the hypervisor took during the last runs.
+    /// What other programs and the hypervisor took during the last runs. Work at idle priority gives way.
     foreign_cores: f64,
-    /// The CPU time of the servers in the runs that have passed, and their work in reads.
+    /// The CPU time of the servers in the runs that have passed, and their work in reads. Older runs weigh less, because the
+    /// speed of a virtual core can halve within a night.
     spent_s: f64,
     reads: f64,
 }
@@ -61,8 +64,8 @@ impl Admission {
         self.busy_cores += SHARE_OF_LATEST * (self.busy_share.take() * self.cores - self.busy_cores);
     }
 
-    pub fn learn(&mut self, scenario: &Scenario, result: &RunResult) {
-        let foreign_s = result.control.cpu_s.other + result.control.cpu_s.steal;
+    pub fn learn(&mut self, scenario: &Scenario, Measured { result, idle_work_s, .. }: &Measured) {
+        let foreign_s = result.control.cpu_s.other - idle_work_s + result.control.cpu_s.steal;
         self.foreign_cores +=
             SHARE_OF_LATEST * (foreign_s / result.control.windows.max(1) as f64 - self.foreign_cores);
         if result.verdict != Verdict::Pass || has_bulk(scenario) {
@@ -71,13 +74,15 @@ impl Admission {
         let whole = || result.load.iter().filter(|row| row.phase == "all");
         let served_share = whole().map(|row| row.ok).sum::<u64>() as f64
             / whole().map(|row| row.planned).sum::<u64>().max(1) as f64;
-        self.spent_s += result.control.cpu_s.servers;
-        self.reads += reads_per_second(scenario, served_share) * result.control.windows as f64;
+        self.spent_s = (1.0 - SHARE_OF_LATEST) * self.spent_s + result.control.cpu_s.servers;
+        self.reads = (1.0 - SHARE_OF_LATEST) * self.reads
+            + reads_per_second(scenario, served_share) * result.control.windows as f64;
     }
 
     pub fn cores_for(&self, scenario: &Scenario) -> f64 {
         reads_per_second(scenario, 1.0) * self.spent_s / self.reads
             + if has_bulk(scenario) { BULK_CORES } else { 0.0 }
+            + if needs_headroom(scenario) { HEADROOM_CORES } else { 0.0 }
     }
 
     /// `reserved` has the cores of each run that is going on.
@@ -95,6 +100,12 @@ fn reads_per_second(scenario: &Scenario, served_share: f64) -> f64 {
     of_load * served_share + READS_PER_NODE * f64::from(scenario.blueprint.nodes)
 }
 
+/// On a machine that is nearly full, alerts on latency fire, and the polls of expiring credentials fall behind.
+fn needs_headroom(scenario: &Scenario) -> bool {
+    scenario.expects(ObjectiveId::Alerts.name())
+        || scenario.timeline.iter().any(|step| step.fault.is_of_credentials())
+}
+
 fn has_bulk(scenario: &Scenario) -> bool {
     scenario.keys.is_some_and(|keys| keys > 1_000)
         || scenario.deployment.fill.is_some()
@@ -107,6 +118,7 @@ fn has_bulk(scenario: &Scenario) -> bool {
 mod tests {
     use super::*;
     use crate::suite::plan::tests::shipped;
+    use vaultquake_model::{Entry, Event};
 
     #[test]
     fn a_quiet_moment_gives_no_room_that_is_reserved_and_one_run_always_has_room() {
@@ -116,5 +128,20 @@ mod tests {
         assert!(admission.has_room(light, &reserved) && !admission.has_room(heavy, &reserved));
         admission.foreign_cores = 1.0;
         assert!(!admission.has_room(light, &reserved) && admission.has_room(heavy, &[]));
+    }
+
+    #[test]
+    fn work_at_idle_priority_takes_no_room() {
+        let run = vaultquake_model::testing::kill_run().build();
+        let (scenario, (mut result, charts)) =
+            (&run.info.scenario, vaultquake_judge::verdict::judge_and_picture(&run));
+        (result.control.cpu_s.other, result.control.cpu_s.steal) = (60.0, 0.0);
+        let foreign_cores = |seconds| {
+            let journal = [Entry { t_ms: 0.0, event: Event::IdleCpu { seconds } }];
+            let mut admission = Admission::new(None);
+            admission.learn(scenario, &Measured::new(scenario, &journal, result.clone(), &charts, false));
+            admission.foreign_cores
+        };
+        assert!(foreign_cores(0.0) > 0.0 && foreign_cores(60.0) == 0.0);
     }
 }

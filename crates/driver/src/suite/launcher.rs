@@ -21,6 +21,7 @@ use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{LeftOutFor, SuiteBackend, SuiteRun, UpgradePair, Version, bail};
 use vaultquake_report as report;
 use vaultquake_run::runner::{ParallelRuns, Stop};
+use vaultquake_scenario::estimated_duration;
 
 /// What an entry runs against: the backend, the version, or the pair of versions, and whether the scenario needs a pair.
 type ServerKey = (SuiteBackend, Option<String>, Option<UpgradePair>, bool);
@@ -108,9 +109,16 @@ impl Launcher {
             | RunOutcome::WrongKeys(why) => (Err(why), None),
             RunOutcome::Judged { harness_failed: Some(why), folder, .. } => (Err(why), Some(folder)),
             RunOutcome::Judged { result, details, folder, .. } => {
-                let is_overloaded = details.judge.validity().1.is_some();
+                let (journal, is_overloaded) =
+                    (&details.judge.run().journal, details.judge.validity().1.is_some());
                 (
-                    Ok(Measured::new(&entry.planned.scenario, *result, &details.charts, is_overloaded)),
+                    Ok(Measured::new(
+                        &entry.planned.scenario,
+                        journal,
+                        *result,
+                        &details.charts,
+                        is_overloaded,
+                    )),
                     Some(folder),
                 )
             }
@@ -140,7 +148,10 @@ impl Launcher {
     }
 }
 
-pub fn put_on_twin(SuiteEntry { item, planned, .. }: &mut SuiteEntry, twin: &Arc<Twin>) -> Result<()> {
+pub fn put_on_twin(
+    SuiteEntry { item, planned, estimate, .. }: &mut SuiteEntry,
+    twin: &Arc<Twin>,
+) -> Result<()> {
     if let Some(own) = twin.spec.server.as_ref().filter(|_| twin.is_whole()) {
         let named = item.upgrade.as_ref().map(|pair| &pair.from).or(item.server.as_ref());
         if let Some(named) = named.filter(|named| *named != own) {
@@ -151,6 +162,8 @@ pub fn put_on_twin(SuiteEntry { item, planned, .. }: &mut SuiteEntry, twin: &Arc
         }
     }
     planned.use_twin(twin)?;
+    // Behind a balancer, faults last longer.
+    *estimate = estimated_duration(&planned.scenario, item.backend).0;
     twin.fit(&mut planned.scenario, item.backend)
 }
 

@@ -205,7 +205,7 @@ impl SuiteRunner {
             self.queue.record_duration(&entry, Duration::from_secs_f64(run.listed.took_ms / 1e3));
             self.past_runs.extend(find_past_runs(&self.launcher.cluster.options.out.join(folder)).0);
         }
-        run.measured.iter().for_each(|run| self.admission.learn(&entry.planned.scenario, &run.result));
+        run.measured.iter().for_each(|run| self.admission.learn(&entry.planned.scenario, run));
         // What did not pass is repeated with its seed, which decides its random faults.
         let seed = entry.seed.saturating_add((run.listed.verdict == Some(Verdict::Pass)).into());
         self.report.runs.push(run.listed.clone());

@@ -102,11 +102,11 @@ fn compare_with(
         };
         (BenchmarkOutcome::NoBaseline, why)
     } else if !exceeds(metric, &tonight_ms, &baseline_ms) {
-        let is_noisy = metric == ReadLatency && may_hide_slower_reads(&tonight_ms, &baseline_ms);
-        (
-            BenchmarkOutcome::NotWorse,
-            if is_noisy { "the runs vary so much that 30 % more could hide in them" } else { "" },
-        )
+        if metric == ReadLatency && may_hide_slower_reads(&tonight_ms, &baseline_ms) {
+            (BenchmarkOutcome::Undecided, "the runs vary so much that 30 % more could hide in them")
+        } else {
+            (BenchmarkOutcome::NotWorse, "")
+        }
     } else if calm_ms.len() >= CONFIRMING_RUNS_MIN
         && exceeds(metric, &calm_ms, &baseline_ms)
         && chance(&calm_ms, &baseline_ms) < CHANCE_MAX
@@ -147,9 +147,6 @@ pub(super) fn wants_repeat(night: &Night, item: &ItemRuns) -> bool {
         BenchmarkOutcome::Undecided => item.runs.len() < CONFIRMING_RUNS_MAX,
         BenchmarkOutcome::NoBaseline => {
             night.evidence.against.is_some() && item.runs.len() < BASELINE_RUNS_MIN
-        }
-        BenchmarkOutcome::NotWorse if row.metric == BenchmarkMetric::ReadLatency => {
-            item.runs.len() < CONFIRMING_RUNS_MAX && may_hide_slower_reads(&row.tonight_ms, &row.baseline_ms)
         }
         BenchmarkOutcome::Worse | BenchmarkOutcome::NotWorse => false,
     })

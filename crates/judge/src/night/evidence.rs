@@ -3,8 +3,9 @@
 use crate::compare::experiment::{Settings, settings};
 use crate::disruption::{Disruption, Meter};
 use vaultquake_model::{
-    AcceptedCheck, ChartData, FailOn, FindingKey, FindingKind, LoadRow, NightHistory, Objective, ObjectiveId,
-    Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict, needs_the_whole_machine,
+    AcceptedCheck, ChartData, Entry, Event, FailOn, FindingKey, FindingKind, LoadRow, NightHistory,
+    Objective, ObjectiveId, Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
+    needs_the_whole_machine,
 };
 
 /// The words of a balancer's file that are followed by a number that times its health checks. No other part is recorded.
@@ -53,12 +54,21 @@ pub struct Measured {
     /// The clients' route, and what the faults cost it. `None` unless the scenario expects the service to go on.
     pub cost: Option<(String, Disruption)>,
     pub is_overloaded: bool,
+    /// The part of the other processes' CPU time that they took at idle priority.
+    pub idle_work_s: f64,
 }
 
 impl Measured {
-    pub fn new(scenario: &Scenario, result: RunResult, charts: &ChartData, is_overloaded: bool) -> Self {
+    pub fn new(
+        scenario: &Scenario,
+        journal: &[Entry],
+        result: RunResult,
+        charts: &ChartData,
+        is_overloaded: bool,
+    ) -> Self {
+        let idle_s = |entry: &Entry| if let Event::IdleCpu { seconds } = entry.event { seconds } else { 0.0 };
         let (cost, settings) = (cost(scenario, &result, charts), cluster_settings(scenario, &result));
-        Self { result, settings, cost, is_overloaded }
+        Self { result, settings, cost, is_overloaded, idle_work_s: journal.iter().map(idle_s).sum() }
     }
 
     fn steady_loads(&self) -> impl Iterator<Item = &LoadRow> {

@@ -11,6 +11,10 @@ use vaultquake_model::{
     Unit, Verdict, counted, needs_the_whole_machine,
 };
 
+/// These are about an event that a benchmark need not have. Every run that has it and expects the service to go on decides them.
+const OF_ONE_EVENT: [ObjectiveId; 3] =
+    [ObjectiveId::UpgradeRolling, ObjectiveId::Quorum, ObjectiveId::BackupEncrypted];
+
 pub(super) struct JudgedPromise {
     pub row: PromiseRow,
     /// Whether a miss is a finding by itself, because no scenario fails for it.
@@ -104,6 +108,7 @@ impl Reading<'_> {
 }
 
 fn readings<'n>(night: &'n Night, promise: &PromiseRow) -> Vec<Reading<'n>> {
+    let is_of_one_event = ObjectiveId::from_id(&promise.id).is_some_and(|id| OF_ONE_EVENT.contains(&id));
     let mut readings = Vec::new();
     for item in &night.items {
         for run in item.runs.iter().filter_map(|run| run.measured.as_ref()) {
@@ -113,12 +118,13 @@ fn readings<'n>(night: &'n Night, promise: &PromiseRow) -> Vec<Reading<'n>> {
             let has_value = |row: &ObjectiveRow| {
                 row.exercised && (row.measured.is_some() || row.verdict == Verdict::Fail)
             };
+            let counts = item.is_benchmark || is_of_one_event && run.cost.is_some();
             let row = run
                 .result
                 .objectives
                 .iter()
                 .find(is_its)
-                .filter(|row| row.gating || item.is_benchmark && has_value(row));
+                .filter(|row| row.gating || counts && has_value(row));
             readings.extend(row.map(|row| Reading { item, run, row }));
         }
     }

@@ -30,7 +30,7 @@ fn run(name: &str, seconds: f64) -> NightRun {
     static JUDGED: LazyLock<Measured> = LazyLock::new(|| {
         let run = kill_run().promise(MTTR, "< 60 s").build();
         let (result, charts) = judge_and_picture(&run);
-        Measured::new(&run.info.scenario, result, &charts, false)
+        Measured::new(&run.info.scenario, &run.journal, result, &charts, false)
     });
     let (mut measured, verdict) = (JUDGED.clone(), if seconds < 60.0 { Pass } else { Fail });
     measured.result.objectives.retain(|row| row.id == MTTR);
@@ -230,7 +230,10 @@ fn latency_is_compared_only_with_runs_that_took_turns() {
         (evidence.against, evidence.runs) =
             (Some(reads(1_000)), medians_us.map(|us| reads(us).remove(0)).into());
         assert_eq!(evidence.wants_repeat(&suite, &item(BENCHMARK)), is_noisy);
-        assert_eq!(evidence.judge(&suite).benchmarks[0].summary.contains("could hide"), is_noisy);
+        evidence.commit = Some("tonight".into());
+        let report = evidence.judge(&suite);
+        assert_eq!(report.benchmarks[0].outcome == BenchmarkOutcome::Undecided, is_noisy);
+        assert_eq!(evidence.remember(&suite, &report).baseline_commit.is_none(), is_noisy);
     }
 }
 
@@ -373,4 +376,19 @@ fn a_lost_write_outlasts_the_versions_in_the_name_of_its_run() {
     nights.expect(night("1", edited(runs(OTHER, &[9.0]), lose_a_write)), Fail, &[New]);
     nights.expect(night("2", Vec::new()), Fail, &[Known]);
     nights.expect(night("2", runs(OTHER, &[9.0, 9.0])), Pass, &[Gone]);
+}
+
+#[test]
+fn an_upgrade_decides_its_own_promise_outside_the_benchmark() {
+    for (id, status) in
+        [("upgrade.rolling", PromiseStatus::Missed), ("failover.rto", PromiseStatus::Untested)]
+    {
+        let mut nights = Nights::new();
+        nights.evidence.promises[0].id = id.into();
+        let upgrade = edited(runs(OTHER, &[9.0]), |run| {
+            let row = &mut run.result.objectives[0];
+            (row.id, row.gating, row.verdict) = (id.into(), false, Fail);
+        });
+        assert_eq!(nights.expect(upgrade, Pass, &[]).promises[0].status, status);
+    }
 }
