@@ -1,12 +1,14 @@
 //! The user's alert rules and scrape jobs in the drills.
 
 use serde_json::json;
-use vaultquake_driver::twin::alerts::scale;
+use vaultquake_driver::twin::alerts::SCALE_MIN;
 use vaultquake_intake::Rules;
 use vaultquake_scenario::{Node, map};
 
 pub const SCRAPE_FILE: &str = "files/scrape.yml";
 const RULE_FILE: &str = "files/rules.yml";
+/// The rules are sped up until the slowest waits this long.
+const WAIT_S: f64 = 8.0;
 
 pub fn files(rules: &Rules) -> impl Iterator<Item = (String, String)> {
     let scrape = rules.scrape.iter().map(|scrape| (SCRAPE_FILE.to_owned(), scrape.for_drills.clone()));
@@ -18,4 +20,9 @@ pub fn key(rules: &Rules) -> Node {
     let (scale, scrape) = (scale(rules), rules.scrape.as_ref().map(|_| SCRAPE_FILE));
     let key = map! { "rule_files" => [RULE_FILE], "scale" => scale, "scrape" => scrape };
     key.with("labels", Node::quoted(&json!(Some(&rules.labels).filter(|labels| !labels.is_empty()))))
+}
+
+pub fn scale(rules: &Rules) -> f64 {
+    let longest_s = rules.alerts.iter().map(|alert| alert.value.1.0.as_secs_f64()).fold(0.0, f64::max);
+    ((WAIT_S / longest_s).clamp(SCALE_MIN, 1.0) * 100.0).round() / 100.0
 }

@@ -162,7 +162,9 @@ impl Plan {
                 of_upkeep,
                 deployment.running.as_ref().map(running::differences).unwrap_or_default(),
                 typos::differences(&given),
-                rules.map(vaultquake_driver::twin::alerts::differences).unwrap_or_default(),
+                rules
+                    .map(|rules| vaultquake_driver::twin::alerts::differences(rules, alerts::scale(rules)))
+                    .unwrap_or_default(),
             ]
             .concat(),
             given,

@@ -2,12 +2,15 @@
 
 use vaultquake_intake::Rules;
 use vaultquake_model::error::Result;
-use vaultquake_model::{AlertWatch, ConfigFile, FaultKind, FileDifference, RuleExtras, Scenario, Span, bail};
+use vaultquake_model::{
+    AlertWatch, ConfigFile, FaultKind, FileDifference, RuleExtras, Scenario, Span, Step, Target, bail,
+};
 use vaultquake_scenario::RuleSet;
 
-/// The rules are sped up until the slowest waits this long.
-const WAIT_S: f64 = 8.0;
-const SCALE_MIN: f64 = 0.05;
+/// The rules are sped up until the fastest waits this long. The team's `prometheus_retention_time` is not shortened, and with its
+/// usual value a node reports for so long after the setup that it is sealed.
+const WAIT: Span = Span::from_secs(30);
+pub const SCALE_MIN: f64 = 0.05;
 
 /// Puts the team's rules in the place of a built-in blueprint's, which say nothing about the team's monitoring. Their names are not
 /// known, so any of them may page for a lost node.
@@ -17,35 +20,43 @@ const SCALE_MIN: f64 = 0.05;
 pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) -> Result<()> {
     let Some(watch) = scenario.alerts.take() else { return Ok(()) };
     let Some(rules) = rules else { bail!("it tests alert rules, and your files have none") };
-    if !scenario.timeline.iter().all(|step| matches!(step.fault, FaultKind::Kill | FaultKind::Seal)) {
+    let loses_a_follower = |step: &Step| {
+        matches!(step.fault, FaultKind::Kill | FaultKind::Seal) && step.target == Target::Follower
+    };
+    if !scenario.timeline.iter().all(loses_a_follower) {
         bail!("it expects a certain alert; name yours under `alerts` in a copy of the scenario");
     }
-    let RuleSet { alerts, extras, .. } = RuleSet::parse("rules.yml", &rules.for_drills)?;
+    let RuleSet { alerts, extras, .. } = RuleSet::parse("your alert rules", &rules.for_drills)?;
     let scrape = rules
         .scrape
         .as_ref()
         .map(|jobs| ConfigFile { path: jobs.place.file.clone(), text: jobs.for_drills.clone() });
     let files = rules.sources.iter().map(|source| source.file.display().to_string()).collect();
-    let (target_labels, any_may_fire, scale) = (rules.labels.clone(), !watch.fires.is_empty(), scale(rules));
+    let (target_labels, any_may_fire) = (rules.labels.clone(), !watch.fires.is_empty());
+    let fastest =
+        alerts.iter().map(|rule| rule.wait.0).filter(|wait| !wait.is_zero()).min().unwrap_or(WAIT.0);
+    let scale = WAIT.0.div_duration_f64(fastest).clamp(SCALE_MIN, 1.0);
     scenario.blueprint.alerts = alerts;
     scenario.deployment.rules = RuleExtras { files, target_labels, scrape, any_may_fire, ..extras };
     scenario.alerts = Some(AlertWatch { scale, fires: Vec::new() });
-    let retention = &mut scenario.server.metrics_retention;
-    *retention = retention.map(|span| Span(span.0.mul_f64(scale / watch.scale)));
-    scenario.deployment.twin.iter_mut().for_each(|twin| twin.differences.extend(differences(rules)));
+    scenario.summary = match any_may_fire {
+        true => "A follower stops serving, and one of your alert rules notices it.".into(),
+        false => "None of your alert rules fires for a healthy cluster.".into(),
+    };
+    scenario.steady = scenario.steady.max(WAIT);
+    // A fault that is too short for every rule would pass without any alert.
+    for step in &mut scenario.timeline {
+        step.heal_after = step.heal_after.max(Some(Span(fastest.mul_f64(scale) + WAIT.0)));
+    }
+    scenario.deployment.twin.iter_mut().for_each(|twin| twin.differences.extend(differences(rules, scale)));
     Ok(())
 }
 
-pub fn scale(rules: &Rules) -> f64 {
-    let longest_s = rules.alerts.iter().map(|alert| alert.value.1.0.as_secs_f64()).fold(0.0, f64::max);
-    ((WAIT_S / longest_s).clamp(SCALE_MIN, 1.0) * 100.0).round() / 100.0
-}
-
-pub fn differences(rules: &Rules) -> Vec<FileDifference> {
+pub fn differences(rules: &Rules, scale: f64) -> Vec<FileDifference> {
     let done = format!(
         "The rules were evaluated once a second, with {:.0} % of their times, without annotations and \
          without the labels that route alerts.",
-        scale(rules) * 100.0
+        scale * 100.0
     );
     let scaled = FileDifference::minor(done, "who is notified, and with what text");
     let mut all = Vec::from_iter(rules.sources.iter().map(|source| scaled.clone().in_file(&source.file)));

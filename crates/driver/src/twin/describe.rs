@@ -73,6 +73,7 @@ impl Sources {
             untested_route = twin.route(deployment, &equipment());
             twin.operations(deployment);
             twin.remarks(deployment);
+            twin.origins.has_guessed_audit = twin.spec.audit.is_none() && self.blueprint.is_none();
         }
         twin.short_forms();
         twin.data(traffic);

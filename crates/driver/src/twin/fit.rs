@@ -54,8 +54,8 @@ impl Twin {
             let own = if self.is_whole() { "cluster" } else { "configuration" };
             format!("it does not work with your {own}: {}", problems.join("; "))
         })?;
-        if self.is_whole() && rules.is_none() && self.spec.blueprint.is_none() && shipped_name(path).is_some()
-        {
+        let has_named_rules = rules.is_some() || self.spec.blueprint.is_some() && self.alert_rules.is_none();
+        if self.is_whole() && !has_named_rules && shipped_name(path).is_some() {
             use_rules_of_team(&mut scenario, self.alert_rules.as_ref())?;
         }
         Ok(Some(scenario))

@@ -34,6 +34,8 @@ pub struct Origins {
     pub voters: Option<String>,
     /// Whether the team's servers run in an image, and the twin's do not.
     pub has_image: bool,
+    /// Whether the audit devices are those of the scenario. Each makes every request slower.
+    pub has_guessed_audit: bool,
     pub dead_voters: Vec<String>,
     /// Drills have the balancer and the clients of the user in their own files, and their limits decide nothing.
     pub is_of_drills: bool,
@@ -79,6 +81,9 @@ impl Origins {
         own.settled.yours.extend(self.settled.yours.clone());
         own.settled.stand_ins.extend(self.settled.stand_ins.clone());
         add_unsealing(scenario, &mut own);
+        if self.has_guessed_audit && !scenario.blueprint.audit.is_empty() {
+            own.stand_in(counted(scenario.blueprint.audit.len() as u64, "audit device") + " (`audit`)");
+        }
         if self.is_of_drills {
             add_clients(scenario, &mut own)
         } else {

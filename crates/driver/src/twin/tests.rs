@@ -329,14 +329,26 @@ fn a_plan_has_only_the_names_that_the_files_state() {
 fn the_rules_of_the_team_replace_those_of_a_built_in_blueprint() {
     let refusal = |twin: &Twin, name| planned(twin, name).err().unwrap().to_string();
     assert!(refusal(&Team::usual("").twin().unwrap(), "node-down").contains("your files have none"));
-    let rules = "groups:\n- name: vault\n  rules:\n  - { alert: Ours, expr: 'vault_core_unsealed{job=\"prod\"} == 0', for: 80s }\n";
+    let rules = "groups:\n- name: vault\n  rules:\n  - { alert: Ours, expr: 'vault_core_unsealed{job=\"prod\"} == 0', for: 30m }\n";
     let twin = Team::usual("").with("alerts.yml", rules).twin().unwrap();
     for (name, any_may_fire) in [("node-down", true), ("sealed", true), ("silent", false)] {
         let scenario = planned(&twin, name).unwrap();
         assert_eq!(Vec::from_iter(scenario.blueprint.alerts.iter().map(|rule| &*rule.name)), ["Ours"]);
         let extras = &scenario.deployment.rules;
         assert_eq!((extras.any_may_fire, &*extras.target_labels["job"]), (any_may_fire, "prod"));
-        assert!(scenario.alerts.is_some_and(|watch| watch.scale == 0.1 && watch.fires.is_empty()));
+        assert!(scenario.alerts.is_some_and(|watch| watch.scale == 0.05 && watch.fires.is_empty()));
+        assert!(scenario.timeline.iter().all(|step| step.heal_after > Some(Span::from_secs(100))));
     }
-    assert!(refusal(&twin, "high-latency").contains("a certain alert"));
+    assert!(refusal(&twin, "leader-election").contains("a certain alert"));
+}
+
+#[test]
+fn an_audit_device_that_no_file_names_is_a_stand_in() {
+    for (sheet, is_named) in [("", true), ("audit: none\n", false)] {
+        let scenario = planned(&Team::usual(sheet).twin().unwrap(), "light-load").unwrap();
+        assert_eq!(
+            scenario.deployment.provenance.unwrap().stand_ins.concat().contains("1 audit device"),
+            is_named
+        );
+    }
 }
