@@ -8,12 +8,14 @@ use crate::interrupts::Interrupts;
 use crate::options::RunOptions;
 use crate::progress_output::Console;
 use crate::twin_of_run::TwinOfRun;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use tempfile::TempDir;
 use vaultquake_model::error::Result;
 use vaultquake_model::{BenchmarkMetric, NightHistory, bail};
+use vaultquake_scenario::ClusterSpec;
 
 pub struct Baseline {
     pub launcher: Launcher,
@@ -34,6 +36,11 @@ impl Baseline {
         let cluster = TwinOfRun::read(&options, terminal, interrupts)
             .map_err(|error| CommandError { why: error.why.replacen("--like", "--against", 1), ..error })?;
         Ok(Self { launcher: Launcher::new(cluster, terminal.clone()), edits: Vec::new(), _checkout: None })
+    }
+
+    /// For the files of `--against`, which need not be in Git.
+    pub fn with_edits_of(self, tonight: &TwinOfRun) -> Self {
+        Self { edits: edits(&self.launcher.cluster.twin.spec, &tonight.twin.spec), ..self }
     }
 
     /// # Errors
@@ -62,6 +69,20 @@ impl Baseline {
         })?;
         Ok(Self { edits, _checkout: Some(checkout), ..read })
     }
+}
+
+/// Each file of the servers and the balancer that differs from the earlier one in its place, with its first changed line.
+fn edits(earlier: &ClusterSpec, tonight: &ClusterSpec) -> Vec<String> {
+    let [earlier, tonight] = [earlier, tonight].map(|spec| {
+        let balancer = spec.balancer.iter().filter_map(|kind| Some(kind.file()?.0));
+        Vec::from_iter(balancer.chain(spec.hosts.iter().flat_map(|host| &host.config)))
+    });
+    let changed = earlier.iter().zip(tonight).filter(|(old, new)| old.text.lines().ne(new.text.lines()));
+    let places = changed.map(|(old, new)| {
+        let same = old.text.lines().zip(new.text.lines()).take_while(|(old, new)| old == new).count();
+        format!("{}:{}", new.path.file_name().unwrap_or_default().display(), same + 1)
+    });
+    BTreeSet::from_iter(places).into_iter().collect()
 }
 
 /// The paths of `--like`, if they are all in one repository.
@@ -148,6 +169,7 @@ fn output(command: &mut Command) -> Option<String> {
 mod tests {
     use super::*;
     use std::fs;
+    use vaultquake_model::{ConfigFile, NodeHost};
 
     #[test]
     fn the_earlier_files_come_from_git_and_the_present_ones_stay() {
@@ -171,5 +193,18 @@ mod tests {
         );
         assert_eq!(files.edits_since(&commit).unwrap(), ["my files/a.hcl:1"]);
         assert!(files.edits_since("0123abcd").is_err() && files.edits_since("--cached").is_err());
+    }
+
+    #[test]
+    fn files_outside_git_differ_at_their_first_changed_line() {
+        let spec = |text: &str| {
+            let config = vec![ConfigFile { path: "infra/a.hcl".into(), text: text.into() }];
+            ClusterSpec {
+                hosts: vec![NodeHost { config, ..NodeHost::default() }; 3],
+                ..ClusterSpec::default()
+            }
+        };
+        assert_eq!(edits(&spec("a\nb\n"), &spec("a\nc\n")), ["a.hcl:2"]);
+        assert!(edits(&spec("a\nb\n"), &spec("a\r\nb")).is_empty());
     }
 }

@@ -88,7 +88,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let cluster = TwinOfRun::read(typed, &terminal, &interrupts)?;
     let against = (!typed.against.is_empty())
         .then(|| Baseline::read(typed.against.clone(), typed, &terminal, &interrupts));
-    let mut baseline = against.transpose()?;
+    let mut baseline = against.transpose()?.map(|earlier| earlier.with_edits_of(&cluster));
     let mut plan = plan_for(&cluster, suite, is_built_in, &terminal).map_err(usage)?;
     plan.suite.within = within.unwrap_or(plan.suite.within);
     // Copies can be large, and their sandboxes do not know of each other.

@@ -67,8 +67,10 @@ pub fn settings(scenario: &Scenario) -> Settings {
     let (mut settings, deployment) = (Settings::new(), &scenario.deployment);
     if let Some(config) = &deployment.config {
         add_options(&mut settings, "", &config.options);
+        // On hosts, the files run with the options that a rewritten one lacks.
+        let value = if deployment.hosts.are_used() { "set" } else { "set but not tested" };
         for change in config.changes.iter().filter(|change| change.kind == ConfigChangeKind::LeftOut) {
-            settings.entry(change.option.clone()).or_insert_with(|| "set but not tested".to_owned());
+            settings.entry(change.option.clone()).or_insert_with(|| value.to_owned());
         }
         let (tested, written) = (scenario.blueprint.seal.kind.name(), config.seal.as_deref());
         let stand_in =
