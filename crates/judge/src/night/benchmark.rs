@@ -58,7 +58,7 @@ fn value_ms(metric: Measure, run: &Measured) -> Option<f64> {
                 run.result.failovers.iter().map(|it| it.phases_ms.first_write).sum();
             Route::named(route)?.is_service().then_some((cost.seconds * 1e3 - of_cluster_ms?).max(0.0))
         }
-        ReadLatency => run.median_read_ms(),
+        ReadLatency => run.calm_read_ms,
     }
 }
 
@@ -134,7 +134,7 @@ fn describe(metric: Measure, tonight_ms: &[f64], baseline_ms: &[f64]) -> String 
     let subject = match metric {
         Outage => "clients lose",
         Rerouting => "the balancer finds the new leader after",
-        ReadLatency => "a read takes",
+        ReadLatency => "in calm seconds, a read takes",
     };
     match baseline_ms {
         [] => format!("{subject} {}", median(tonight_ms)),

@@ -53,6 +53,8 @@ pub struct Measured {
     pub settings: Settings,
     /// The clients' route, and what the faults cost it. `None` unless the scenario expects the service to go on.
     pub cost: Option<(String, Disruption)>,
+    /// The median read of a calm second on the slowest route. `None` for a run with faults.
+    pub calm_read_ms: Option<f64>,
     pub is_overloaded: bool,
     /// The part of the other processes' CPU time that they took at idle priority.
     pub idle_work_s: f64,
@@ -68,19 +70,18 @@ impl Measured {
     ) -> Self {
         let idle_s = |entry: &Entry| if let Event::IdleCpu { seconds } = entry.event { seconds } else { 0.0 };
         let (cost, settings) = (cost(scenario, &result, charts), cluster_settings(scenario, &result));
-        Self { result, settings, cost, is_overloaded, idle_work_s: journal.iter().map(idle_s).sum() }
+        Self {
+            calm_read_ms: calm_read_ms(&result, charts),
+            result,
+            settings,
+            cost,
+            is_overloaded,
+            idle_work_s: journal.iter().map(idle_s).sum(),
+        }
     }
 
     fn steady_loads(&self) -> impl Iterator<Item = &LoadRow> {
         self.result.load.iter().filter(|row| row.phase == Phase::Steady.name() && row.ok > 0)
-    }
-
-    /// On the slowest route of a run without faults.
-    pub(super) fn median_read_ms(&self) -> Option<f64> {
-        let reads = self
-            .steady_loads()
-            .filter(|row| self.result.faults.is_empty() && row.operation.ends_with(".read"));
-        reads.map(|row| row.latency_us.p50 as f64 / 1e3).reduce(f64::max)
     }
 
     pub(super) fn requests_per_second(&self) -> f64 {
@@ -88,6 +89,25 @@ impl Measured {
         let planned: u64 = self.steady_loads().map(|row| row.planned).sum();
         steady.map_or(0.0, |steady| planned as f64 * 1e3 / (steady.end_ms - steady.start_ms))
     }
+}
+
+/// Other work only adds time, and comes in bursts. So the second that nine in ten are slower than varies less between runs than
+/// the whole phase does.
+fn calm_read_ms(result: &RunResult, charts: &ChartData) -> Option<f64> {
+    let steady =
+        result.phases.iter().find(|row| row.phase == Phase::Steady.name() && result.faults.is_empty())?;
+    let reads =
+        result.load.iter().filter(|row| row.phase == steady.phase && row.operation.ends_with(".read"));
+    let of_route = |row: &LoadRow| {
+        let seconds = charts.series.iter().find(|series| series.name == row.name)?.seconds.iter();
+        let served = seconds.filter(|it| {
+            it.served > it.failed + it.unknown && (steady.start_ms..steady.end_ms).contains(&it.start_ms)
+        });
+        let mut medians_us = Vec::from_iter(served.map(|second| second.p50_us));
+        medians_us.sort_unstable();
+        Some(*medians_us.get(medians_us.len() / 10)? as f64 / 1e3)
+    };
+    reads.filter_map(of_route).reduce(f64::max)
 }
 
 fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(String, Disruption)> {

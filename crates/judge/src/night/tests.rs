@@ -6,7 +6,7 @@ use crate::verdict::judge_and_picture;
 use std::sync::LazyLock;
 use vaultquake_model::FindingStatus::{Flaky, Gone, Known, New};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::testing::kill_run;
+use vaultquake_model::testing::{Response, RunBuilder, kill_run};
 use vaultquake_model::{
     AcceptedCheck, LeftOut, LeftOutFor, Objective, Span, SuiteBackend, SuiteRun, Violation,
 };
@@ -214,7 +214,7 @@ fn latency_is_compared_only_with_runs_that_took_turns() {
     let reads = |mut median_us: u64| {
         edited(runs(BENCHMARK, &[0.0; 5]), |run| {
             (run.cost, run.result.faults, median_us) = (None, Vec::new(), median_us + 10);
-            run.result.load.iter_mut().for_each(|row| row.latency_us.p50 = median_us);
+            run.calm_read_ms = Some(median_us as f64 / 1e3);
         })
     };
     let mut nights = Nights::new();
@@ -391,4 +391,19 @@ fn an_upgrade_decides_its_own_promise_outside_the_benchmark() {
         });
         assert_eq!(nights.expect(upgrade, Pass, &[]).promises[0].status, status);
     }
+}
+
+#[test]
+fn a_burst_of_other_work_does_not_change_the_read_that_is_compared() {
+    let compared_ms = |slow_from_ms: f64| {
+        let response = |t_ms| Response::ok(if t_ms < slow_from_ms { 2.0 } else { 6.0 });
+        let run = RunBuilder::new()
+            .load("kv2.read", "leader", 20.0)
+            .phases(2e3, 22e3, 22e3, 25e3)
+            .traffic(0, 0.0, 25e3, response)
+            .build();
+        let (result, charts) = judge_and_picture(&run);
+        Measured::new(&run.info.scenario, &run.journal, result, &charts, false).calm_read_ms.map(f64::round)
+    };
+    assert_eq!([8e3, 2e3].map(compared_ms), [Some(2.0), Some(6.0)]);
 }
