@@ -118,7 +118,8 @@ fn has_bulk(scenario: &Scenario) -> bool {
 mod tests {
     use super::*;
     use crate::suite::plan::tests::shipped;
-    use vaultquake_model::{Entry, Event};
+    use vaultquake_model::Event;
+    use vaultquake_model::testing::kill_run;
 
     #[test]
     fn a_quiet_moment_gives_no_room_that_is_reserved_and_one_run_always_has_room() {
@@ -132,14 +133,14 @@ mod tests {
 
     #[test]
     fn work_at_idle_priority_takes_no_room() {
-        let run = vaultquake_model::testing::kill_run().build();
+        let run = kill_run().build();
         let (scenario, (mut result, charts)) =
             (&run.info.scenario, vaultquake_judge::verdict::judge_and_picture(&run));
         (result.control.cpu_s.other, result.control.cpu_s.steal) = (60.0, 0.0);
         let foreign_cores = |seconds| {
-            let journal = [Entry { t_ms: 0.0, event: Event::IdleCpu { seconds } }];
+            let saved = kill_run().event(0.0, Event::IdleCpu { seconds }).build();
             let mut admission = Admission::new(None);
-            admission.learn(scenario, &Measured::new(scenario, &journal, result.clone(), &charts, false));
+            admission.learn(scenario, &Measured::new(scenario, &saved, result.clone(), &charts, false));
             admission.foreign_cores
         };
         assert!(foreign_cores(0.0) > 0.0 && foreign_cores(60.0) == 0.0);

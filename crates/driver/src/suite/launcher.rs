@@ -109,12 +109,11 @@ impl Launcher {
             | RunOutcome::WrongKeys(why) => (Err(why), None),
             RunOutcome::Judged { harness_failed: Some(why), folder, .. } => (Err(why), Some(folder)),
             RunOutcome::Judged { result, details, folder, .. } => {
-                let (journal, is_overloaded) =
-                    (&details.judge.run().journal, details.judge.validity().1.is_some());
+                let (saved, is_overloaded) = (details.judge.run(), details.judge.validity().1.is_some());
                 (
                     Ok(Measured::new(
                         &entry.planned.scenario,
-                        journal,
+                        saved,
                         *result,
                         &details.charts,
                         is_overloaded,

@@ -2,6 +2,7 @@
 
 use crate::compare::experiment::{Settings, settings};
 use crate::disruption::{Disruption, Meter};
+use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
     AcceptedCheck, ChartData, Entry, Event, FailOn, FindingKey, FindingKind, LoadRow, NightHistory,
     Objective, ObjectiveId, Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
@@ -61,22 +62,23 @@ pub struct Measured {
 }
 
 impl Measured {
+    /// `scenario` has the text of the balancers' files, which the run has not saved.
     pub fn new(
         scenario: &Scenario,
-        journal: &[Entry],
+        run: &SavedRun,
         result: RunResult,
         charts: &ChartData,
         is_overloaded: bool,
     ) -> Self {
         let idle_s = |entry: &Entry| if let Event::IdleCpu { seconds } = entry.event { seconds } else { 0.0 };
-        let (cost, settings) = (cost(scenario, &result, charts), cluster_settings(scenario, &result));
+        let (cost, settings) = (cost(scenario, &result, charts), cluster_settings(scenario, run, &result));
         Self {
             calm_read_ms: calm_read_ms(&result, charts),
             result,
             settings,
             cost,
             is_overloaded,
-            idle_work_s: journal.iter().map(idle_s).sum(),
+            idle_work_s: run.journal.iter().map(idle_s).sum(),
         }
     }
 
@@ -126,8 +128,8 @@ fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(
     routes.iter().map(ToString::to_string).find_map(|route| meter.route(&route).map(|cost| (route, cost)))
 }
 
-fn cluster_settings(scenario: &Scenario, result: &RunResult) -> Settings {
-    let mut all = settings(scenario);
+fn cluster_settings(scenario: &Scenario, run: &SavedRun, result: &RunResult) -> Settings {
+    let mut all = settings(&run.info.scenario);
     all.retain(|name, _| !name.ends_with("config.path"));
     all.extend(result.server.all().first().map(|server| (VERSION.into(), server.version.clone())));
     all.insert("nodes".into(), scenario.blueprint.nodes.to_string());

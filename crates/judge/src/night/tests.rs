@@ -30,7 +30,7 @@ fn run(name: &str, seconds: f64) -> NightRun {
     static JUDGED: LazyLock<Measured> = LazyLock::new(|| {
         let run = kill_run().promise(MTTR, "< 60 s").build();
         let (result, charts) = judge_and_picture(&run);
-        Measured::new(&run.info.scenario, &run.journal, result, &charts, false)
+        Measured::new(&run.info.scenario, &run, result, &charts, false)
     });
     let (mut measured, verdict) = (JUDGED.clone(), if seconds < 60.0 { Pass } else { Fail });
     measured.result.objectives.retain(|row| row.id == MTTR);
@@ -403,7 +403,7 @@ fn a_burst_of_other_work_does_not_change_the_read_that_is_compared() {
             .traffic(0, 0.0, 25e3, response)
             .build();
         let (result, charts) = judge_and_picture(&run);
-        Measured::new(&run.info.scenario, &run.journal, result, &charts, false).calm_read_ms.map(f64::round)
+        Measured::new(&run.info.scenario, &run, result, &charts, false).calm_read_ms.map(f64::round)
     };
     assert_eq!([8e3, 2e3].map(compared_ms), [Some(2.0), Some(6.0)]);
 }
