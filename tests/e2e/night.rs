@@ -61,6 +61,10 @@ fn red_only_for_news() -> Result<(), Failed> {
     let read = |name| fs::read_to_string(place.join(name));
     assert!(read("2026-03-02/index.html")?.contains("Promises: 1 missed"));
     assert!(
+        read("2026-03-02/summary.md")?.contains("A miss is no news")
+            && !read("2026-03-01/summary.md")?.contains("no news")
+    );
+    assert!(
         read("2026-03-01/junit.xml")?.contains("<failure")
             && !read("2026-03-02/junit.xml")?.contains("<failure")
     );

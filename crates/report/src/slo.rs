@@ -11,8 +11,8 @@ use crate::styled_labels::badge_style;
 use crate::twin::twin_lines;
 use crate::{number_format, slo_labels};
 use vaultquake_model::{
-    BenchmarkOutcome, Change, Direction, FigureTrend, FindingKind, FindingStatus, NightFinding, ObjectiveId,
-    PromiseRow, PromiseStatus, SloReport, TrendPoint, Verdict, counted,
+    BenchmarkOutcome, Change, Direction, FailOn, FigureTrend, FindingKind, FindingStatus, NightFinding,
+    ObjectiveId, PromiseRow, PromiseStatus, SloReport, TrendPoint, Verdict, counted,
 };
 
 const FINDINGS_MAX: usize = 20;
@@ -57,8 +57,21 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
         news,
         Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")),
         Lead.text(promises),
+        reason_for_colour(slo).map(|reason| Normal.text(reason)),
         first_night
     ]
+}
+
+/// For a verdict that the promises seem to contradict.
+fn reason_for_colour(slo: &SloReport) -> Option<&'static str> {
+    let is_missed = slo.promises.iter().any(|row| row.status == PromiseStatus::Missed);
+    let has_regressed = slo.findings.iter().any(|it| it.decides && it.key.kind == FindingKind::Regression);
+    if has_regressed {
+        Some("A regression fails the night even within your promises. If it is intended, use --accept.")
+    } else {
+        (is_missed && slo.verdict == Some(Verdict::Pass) && slo.fail_on == FailOn::News)
+            .then_some("A miss is no news if it is known, accepted, or of a built-in blueprint's promise.")
+    }
 }
 
 pub(crate) fn body(slo: &SloReport, format: Format) -> Block {
