@@ -232,6 +232,7 @@ fn latency_is_compared_only_with_runs_that_took_turns() {
         assert_eq!(evidence.wants_repeat(&suite, &item(BENCHMARK)), is_noisy);
         evidence.commit = Some("tonight".into());
         let report = evidence.judge(&suite);
+        assert_eq!(report.benchmarks[0].summary.contains("could hide"), is_noisy);
         assert_eq!(report.benchmarks[0].outcome == BenchmarkOutcome::Undecided, is_noisy);
         assert_eq!(evidence.remember(&suite, &report).baseline_commit.is_none(), is_noisy);
     }

@@ -51,13 +51,9 @@ fn a_balancer_that_waits_for_the_old_leader_does_not_pass() {
     check(run(balanced(27e3)), MTTR, Inconclusive, Some(15.001), note);
     check(run(balanced(25e3)), MTTR, Pass, Some(13.001), THROUGH);
     let relapses = |t_ms| (12e3..23e3).contains(&t_ms) || (27e3..39e3).contains(&t_ms);
-    check(
-        run(with_route("service:haproxy", 10.0, relapses)),
-        MTTR,
-        Pass,
-        Some(23.201),
-        "without the 3.8 s in which they worked",
-    );
+    for note in [THROUGH, "without the 3.8 s in which they worked"] {
+        check(run(with_route("service:haproxy", 10.0, relapses)), MTTR, Pass, Some(23.201), note);
+    }
     // Each of the two outages alone would keep the promise.
     check(healed_at(26e3, with_route("service:haproxy", 10.0, relapses)), MTTR, Fail, Some(23.201), THROUGH);
 }
