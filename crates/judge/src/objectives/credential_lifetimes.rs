@@ -75,10 +75,10 @@ pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
     }
     let given = facts.read_operations(|kind| kind == Workload::DatabaseCreds).filter(|op| op.is_ok());
     let granted = |op: &Operation| {
-        // The time to live counts down while a slow request is still being answered.
+        // The time to live counts down while a slow request is still being answered, and is then rounded.
         let left_ms = op.ttl_s? as f64 * 1e3;
         let left = ms_in(bound.unit, left_ms)?;
-        let at_most = ms_in(bound.unit, left_ms + op.done_ms() - op.sent_ms())?;
+        let at_most = ms_in(bound.unit, left_ms + WHOLE_SECOND_MS / 2.0 + op.done_ms() - op.sent_ms())?;
         let is_as_promised = bound.comparison == Comparison::Equal && (left..=at_most).contains(&bound.value);
         Some(if is_as_promised { bound.value } else { left })
     };
@@ -163,6 +163,10 @@ mod tests {
         assert_eq!(judged(&run).verdict, Verdict::Inconclusive, "no answer names a time");
         run.history.iter_mut().for_each(|op| op.ttl_s = Some(3_600));
         assert_eq!((judged(&run).samples, judged(&run).verdict), (3, Verdict::Pass));
+        run.history[0].ttl_s = Some(3_599);
+        assert_eq!(judged(&run).verdict, Verdict::Fail);
+        run.history[0].done_us += 600_000;
+        assert_eq!(judged(&run).verdict, Verdict::Pass, "the server rounds 3,599.4 s down");
         run.history[1].ttl_s = Some(3_598);
         assert_eq!(judged(&run).verdict, Verdict::Fail, "a quick response explains no two seconds");
         run.history[1].done_us += 2_500_000;
