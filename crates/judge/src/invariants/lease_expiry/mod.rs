@@ -44,6 +44,9 @@ const COMMITS_WITHIN_MS: f64 = 200.0;
 const STORED_WITHIN_MS: f64 = 2_000.0;
 /// Fewer leases with an observed end show little.
 const LEASES_MIN: usize = 10;
+/// One user in so many may be this much overdue, if a busy machine or database explains it. A slow server delays more of them.
+const LEASES_PER_STRAGGLER: usize = 20;
+const STRAGGLER_MS: f64 = 2_000.0;
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.has_operation(|kind| kind == Workload::DatabaseCreds)
@@ -64,6 +67,10 @@ struct Tally {
     late_after_disruption_ms: f64,
     /// Late, but perhaps only because the machine was busy or the database slow.
     undecided: usize,
+    /// Those of them that were seen to go soon.
+    stragglers: usize,
+    /// Their revocation conflicted, and the run ended before the server had to repeat it.
+    awaiting_retry: usize,
     by_clock: ByClock,
 }
 
@@ -114,18 +121,25 @@ pub fn check(facts: &Facts) -> Checked {
         violations.extend(check_lease(facts, lease, &watch, &grace, &mut conflicts, &mut tally));
     }
     violations.extend(check_refusals(facts, &operations, &by_subject, &watch, &mut tally.by_clock));
-    violations.extend(check_credentials(facts, &by_subject, &mut tally.by_clock));
+    violations.extend(check_credentials(facts, &by_subject, &watch, &mut tally.by_clock));
     let (orphans, orphan_note) =
         check_orphans(facts, &operations, &leases, &watch, &grace, &mut tally.by_clock);
     violations.extend(orphans);
 
     let ended = tally.ran_out + tally.revoked + tally.ended_somehow;
     let mut missing = Vec::new();
-    if tally.undecided > 0 {
+    if tally.undecided > tally.stragglers.min(ended / LEASES_PER_STRAGGLER) {
         let late = tally.undecided;
         missing.push(format!(
             "{late} database users were removed late, but a busy machine or slow database requests can \
              explain the delay"
+        ));
+    }
+    if tally.awaiting_retry > 0 {
+        missing.push(format!(
+            "the run ended before the server had to repeat the revocation of {} database users; a \
+             `recovery.hold` of 30s shows whether they are removed",
+            tally.awaiting_retry
         ));
     }
     if tally.by_clock.remaining > 0 {
@@ -186,6 +200,14 @@ fn removed_early(facts: &Facts, lease: &Lease, gone_ms: f64, entry: &Entry) -> O
     (early_ms > EARLY_MARGIN_MS).then(|| violation(code, summary, lease.evidence([line(entry)])))
 }
 
+/// Whether the lease has ended by then despite a late renewal. That is one violation, however many requests fail for it.
+fn has_run_out(facts: &Facts, lease: &Lease, watch: &Watch, t_ms: f64) -> bool {
+    let gone = watch.tracks.get(lease.user).and_then(|track| track.gone.as_ref());
+    gone.zip(lease.renewed_at_the_end_of_ms()).is_some_and(|(gone, end_ms)| {
+        end_ms <= t_ms.min(gone.t_ms) && removed_early(facts, lease, gone.t_ms, gone.entry).is_some()
+    })
+}
+
 /// Compares one lease with what the database showed of its role.
 fn check_lease(
     facts: &Facts,
@@ -230,10 +252,13 @@ fn check_lease(
         tally.by_clock.add_late(track, alive_ms - end_ms);
     } else if is_late && alive_ms <= grace.until_in_doubt_ms(delayed_ms, alive_ms) {
         tally.undecided += 1;
+        let soon_ms = grace.until_ms(delayed_ms) + STRAGGLER_MS;
+        tally.stragglers += usize::from(track.gone.as_ref().is_some_and(|gone| gone.t_ms <= soon_ms));
     } else if is_late {
         let over_ms = alive_ms - end_ms;
         let cause = match conflicts.take_retry_ms(lease.subject, lease.certain_until_ms(), alive_ms) {
             Some(retry_ms) if alive_ms <= grace.until_ms(retry_ms) => {
+                tally.awaiting_retry += usize::from(track.gone.is_none());
                 ", because its revocation conflicted in PostgreSQL"
             }
             _ => "",
@@ -292,6 +317,7 @@ fn check_refusals(
             continue;
         }
         let was_alive = match of_lease {
+            Some(lease) if has_run_out(facts, lease, watch, done_ms) => false,
             Some(lease) => done_ms < lease.certain_until_as_of_ms(op, 0.0) - EARLY_MARGIN_MS,
             // A revocation by prefix must succeed even if no lease has this prefix.
             None => op.op == Workload::DatabaseRevokePrefix,
@@ -323,12 +349,18 @@ fn is_refused(op: &Operation) -> bool {
 }
 
 /// Credentials that the database rejected although their lease was certainly alive.
-fn check_credentials(facts: &Facts, leases: &BySubject, by_clock: &mut ByClock) -> Vec<Violation> {
+fn check_credentials(
+    facts: &Facts,
+    leases: &BySubject,
+    watch: &Watch,
+    by_clock: &mut ByClock,
+) -> Vec<Violation> {
     let mut violations = Vec::new();
     for entry in &facts.run.journal {
         if let Event::CredentialsTried { subject, worked: Some(false), .. } = &entry.event
             && let Some(lease) = leases.get(subject.as_str())
             && entry.t_ms < lease.certain_until_ms() - EARLY_MARGIN_MS
+            && !has_run_out(facts, lease, watch, entry.t_ms)
         {
             // The database compares the leader's `VALID UNTIL` with its own clock, which is right.
             let stamped_ms = lease.stamped_ms(entry.t_ms);
@@ -471,6 +503,13 @@ fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tall
             tally.ended_somehow,
             "ended, but it is unknown whether by expiry or by a revocation, because the revocation got no \
              clear answer",
+        ),
+        (
+            tally.stragglers,
+            &format!(
+                "were overdue for at most {} while the machine or the database was busy",
+                seconds(STRAGGLER_MS)
+            ),
         ),
         (tally.unfinished, "had not ended when the run ended"),
         (tally.unseen, "could not be observed"),

@@ -157,6 +157,23 @@ fn late_by_what_a_request_took_at_that_moment_is_undecided() {
 }
 
 #[test]
+fn a_slow_request_excuses_only_a_rare_and_short_delay() {
+    use Verdict::{Fail, Inconclusive, Pass};
+    for (late, gone_ms, took_ms, verdict) in
+        [(1, 9e3, 4e3, Pass), (2, 9e3, 4e3, Inconclusive), (1, 11e3, 4e3, Inconclusive), (1, 9e3, 10.0, Fail)]
+    {
+        let asked = (0..24).map(|n| 2_000.0 + f64::from(n) * 300.0);
+        let mut fates = Vec::from_iter(asked.map(|asked| Fate { asked, gone: Some(asked + 5_060.0) }));
+        fates[..late].iter_mut().for_each(|fate| fate.gone = Some(gone_ms));
+        fates[15].gone = Some(12_100.0);
+        let mut renewal = op(Workload::DatabaseRenew, &subject(15), 7_000.0, Some(5));
+        renewal.done_us = renewal.sent_us + (took_ms * 1e3) as u64;
+        let (seen, checked) = found(&run(&fates, vec![renewal], quiet()));
+        assert!(seen == verdict && (seen != Pass || checked.note.contains("1 were overdue")), "{checked:#?}");
+    }
+}
+
+#[test]
 fn a_renewal_moves_the_end_both_ways() {
     let renewed = || vec![op(Workload::DatabaseRenew, &subject(3), 7_000.0, Some(5))];
     let mut prolonged = fates();
@@ -182,6 +199,14 @@ fn a_renewal_that_comes_with_the_end_is_told_apart_and_counts() {
     assert!(
         with(renewal(8_400.0)).ends_with("before its time, after a renewal that was granted as it ran out")
     );
+    for (sent_ms, violations) in [(9_500.0, 1), (5_000.0, 2)] {
+        let next = op(Workload::DatabaseRenew, &subject(3), sent_ms, None);
+        let refused = Operation { outcome: Outcome::Failed, status: Some(400), ..next };
+        assert_eq!(
+            found(&run(&dropped, vec![renewal(8_400.0), refused], quiet())).1.violations.len(),
+            violations
+        );
+    }
     // Long before.
     let early = Operation { done_us: 7_100_000, ..renewal(7_000.0) };
     assert!(with(early).ends_with("before its time"));
@@ -400,5 +425,15 @@ fn a_logged_conflict_is_the_cause_of_one_late_user_of_its_role() {
         let violations = found(&run(&fates, vec![], quiet().log("n1", logged_ms, &line))).1.violations;
         let with_cause = violations.iter().filter(|it| it.summary.contains("conflicted in PostgreSQL"));
         assert_eq!((violations.len(), with_cause.count()), (2, explained), "{role} {logged_ms}");
+    }
+}
+
+#[test]
+fn a_conflict_does_not_clear_a_user_that_was_never_seen_to_go() {
+    let line = "failed to revoke lease: lease_id=db/creds/readonly/a error=tuple concurrently updated";
+    for (gone, coverage) in [(Some(25e3), Verdict::Pass), (None, Verdict::Inconclusive)] {
+        let mut fates = fates();
+        fates[0].gone = gone;
+        assert_eq!(found(&run(&fates, vec![], quiet().log("n1", 7_600.0, line))).1.coverage, coverage);
     }
 }
