@@ -1,8 +1,8 @@
 //! The user's alert rules and scrape jobs in the drills.
 
 use serde_json::json;
-use vaultquake_driver::twin::alerts::SCALE_MIN;
 use vaultquake_intake::Rules;
+use vaultquake_model::AlertWatch;
 use vaultquake_scenario::{Node, map};
 
 pub const SCRAPE_FILE: &str = "files/scrape.yml";
@@ -24,5 +24,5 @@ pub fn key(rules: &Rules) -> Node {
 
 pub fn scale(rules: &Rules) -> f64 {
     let longest_s = rules.alerts.iter().map(|alert| alert.value.1.0.as_secs_f64()).fold(0.0, f64::max);
-    ((WAIT_S / longest_s).clamp(SCALE_MIN, 1.0) * 100.0).round() / 100.0
+    ((WAIT_S / longest_s).clamp(AlertWatch::SCALE_MIN, 1.0) * 100.0).round() / 100.0
 }

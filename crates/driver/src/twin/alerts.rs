@@ -10,7 +10,8 @@ use vaultquake_scenario::RuleSet;
 /// The rules are sped up until the fastest waits this long. The team's `prometheus_retention_time` is not shortened, and with its
 /// usual value a node reports for so long after the setup that it is sealed.
 const WAIT: Span = Span::from_secs(30);
-pub const SCALE_MIN: f64 = 0.05;
+/// The run does not wait for a rule that is slower than this even then.
+const WAIT_MAX: Span = Span::from_secs(150);
 
 /// Puts the team's rules in the place of a built-in blueprint's, which say nothing about the team's monitoring. Their names are not
 /// known, so any of them may page for a lost node.
@@ -35,7 +36,21 @@ pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) 
     let (target_labels, any_may_fire) = (rules.labels.clone(), !watch.fires.is_empty());
     let fastest =
         alerts.iter().map(|rule| rule.wait.0).filter(|wait| !wait.is_zero()).min().unwrap_or(WAIT.0);
-    let scale = WAIT.0.div_duration_f64(fastest).clamp(SCALE_MIN, 1.0);
+    let scale = WAIT.0.div_duration_f64(fastest).clamp(AlertWatch::SCALE_MIN, 1.0);
+    let (awaited, too_slow): (Vec<_>, Vec<_>) =
+        alerts.iter().partition(|rule| rule.wait.0.mul_f64(scale) <= WAIT_MAX.0);
+    let slowest = awaited
+        .iter()
+        .map(|rule| rule.wait.0)
+        .max()
+        .ok_or("each of your alert rules waits too long for a run")?;
+    let mut differences = differences(rules, scale);
+    differences.extend(too_slow.iter().map(|rule| {
+        FileDifference::minor(
+            format!("The run was too short for the rule {}.", rule.name),
+            "whether it fires",
+        )
+    }));
     scenario.blueprint.alerts = alerts;
     scenario.deployment.rules = RuleExtras { files, target_labels, scrape, any_may_fire, ..extras };
     scenario.alerts = Some(AlertWatch { scale, fires: Vec::new() });
@@ -43,12 +58,13 @@ pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) 
         true => "A follower stops serving, and one of your alert rules notices it.".into(),
         false => "None of your alert rules fires for a healthy cluster.".into(),
     };
-    scenario.steady = scenario.steady.max(WAIT);
-    // A fault that is too short for every rule would pass without any alert.
+    // A run that is too short for a rule would pass, whatever that rule does.
+    let watched = Span(slowest.mul_f64(scale) + WAIT.0);
+    scenario.steady = scenario.steady.max(if any_may_fire { WAIT } else { watched });
     for step in &mut scenario.timeline {
-        step.heal_after = step.heal_after.max(Some(Span(fastest.mul_f64(scale) + WAIT.0)));
+        step.heal_after = step.heal_after.max(Some(watched));
     }
-    scenario.deployment.twin.iter_mut().for_each(|twin| twin.differences.extend(differences(rules, scale)));
+    scenario.deployment.twin.iter_mut().for_each(|twin| twin.differences.append(&mut differences));
     Ok(())
 }
 
@@ -64,7 +80,7 @@ pub fn differences(rules: &Rules, scale: f64) -> Vec<FileDifference> {
         let mut labels = rules.labels.clone();
         labels.entry("job".to_owned()).or_insert_with(|| "vault".to_owned());
         let labels =
-            Vec::from_iter(labels.iter().map(|(name, value)| format!("`{name}={value}`"))).join(" and ");
+            Vec::from_iter(labels.iter().map(|(name, value)| format!("`{name}={value}`"))).join(", ");
         let done =
             format!("Each node was scraped with {labels}, and without a token if a listener allows it.");
         all.push(FileDifference::minor(done, "the jobs of your prometheus.yml"));

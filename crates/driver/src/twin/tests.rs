@@ -343,6 +343,21 @@ fn the_rules_of_the_team_replace_those_of_a_built_in_blueprint() {
 }
 
 #[test]
+fn a_run_outlasts_the_slowest_rule_or_names_it() {
+    let rule =
+        |(name, wait)| format!("  - {{ alert: {name}, expr: vault_core_unsealed == 0, for: {wait} }}\n");
+    let rules = [("Fast", "1m"), ("Slow", "5m"), ("Hourly", "1h")].map(rule).concat();
+    let team = Team::usual("").with("alerts.yml", &format!("groups:\n- name: vault\n  rules:\n{rules}"));
+    let [sealed, silent] = ["sealed", "silent"].map(|name| planned(&team.twin().unwrap(), name).unwrap());
+    assert_eq!([sealed.timeline[0].heal_after, Some(silent.steady)], [Some(Span::from_secs(180)); 2]);
+    let done = silent.deployment.twin.unwrap().differences.into_iter().map(|difference| difference.done);
+    assert_eq!(
+        Vec::from_iter(done.filter(|text| text.contains("too short"))),
+        ["The run was too short for the rule Hourly."]
+    );
+}
+
+#[test]
 fn an_audit_device_that_no_file_names_is_a_stand_in() {
     for (sheet, is_named) in [("", true), ("audit: none\n", false)] {
         let scenario = planned(&Team::usual(sheet).twin().unwrap(), "light-load").unwrap();

@@ -67,6 +67,11 @@ pub struct AlertWatch {
     pub fires: Vec<ExpectedAlert>,
 }
 
+impl AlertWatch {
+    /// With a smaller scale, the windows of the expressions would contain too few samples.
+    pub const SCALE_MIN: f64 = 0.05;
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ExpectedAlert {
     pub alert: String,

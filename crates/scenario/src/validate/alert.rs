@@ -9,9 +9,6 @@ use vaultquake_model::{
     Unit,
 };
 
-/// With a smaller scale, the windows of the expressions would contain too few samples.
-const SCALE_MIN: f64 = 0.05;
-
 /// The rules of the command line replace those of the scenario's files, which replace those of the blueprint. `extras` are
 /// the blueprint's at first. Outer `None`: an error was found.
 pub(crate) fn of_scenario(
@@ -31,7 +28,8 @@ pub(crate) fn of_scenario(
     extras.any_may_fire = raw.map_or(given.is_some(), |line| line.value.fires.is_none());
     let Some(line) = raw else { return Some(given.map(|_| AlertWatch { scale: 1.0, fires: Vec::new() })) };
     let raw = &line.value;
-    let scale = raw.scale.as_ref().map_or(Some(1.0), |text| checker.decimal(text, SCALE_MIN..=1.0));
+    let scale =
+        raw.scale.as_ref().map_or(Some(1.0), |text| checker.decimal(text, AlertWatch::SCALE_MIN..=1.0));
     if let Some(name) = &raw.scrape {
         extras.scrape = Some(super::client_path::read(checker, name)?);
     }
