@@ -14,7 +14,7 @@ use std::process::Command;
 use std::sync::Arc;
 use tempfile::TempDir;
 use vaultquake_model::error::Result;
-use vaultquake_model::{BenchmarkMetric, NightHistory, bail};
+use vaultquake_model::{BenchmarkMetric, ConfigFile, NightHistory, bail};
 use vaultquake_scenario::ClusterSpec;
 
 pub struct Baseline {
@@ -71,18 +71,27 @@ impl Baseline {
     }
 }
 
-/// Each file of the servers and the balancer that differs from the earlier one in its place, with its first changed line.
+/// Each file of the servers and the balancer whose text only one side has, with its first changed line.
 fn edits(earlier: &ClusterSpec, tonight: &ClusterSpec) -> Vec<String> {
     let [earlier, tonight] = [earlier, tonight].map(|spec| {
         let balancer = spec.balancer.iter().filter_map(|kind| Some(kind.file()?.0));
         Vec::from_iter(balancer.chain(spec.hosts.iter().flat_map(|host| &host.config)))
     });
-    let changed = earlier.iter().zip(tonight).filter(|(old, new)| old.text.lines().ne(new.text.lines()));
-    let places = changed.map(|(old, new)| {
-        let same = old.text.lines().zip(new.text.lines()).take_while(|(old, new)| old == new).count();
-        format!("{}:{}", new.path.file_name().unwrap_or_default().display(), same + 1)
+    let name = |file: &ConfigFile| file.path.file_name().unwrap_or_default().display().to_string();
+    let is_among =
+        |file: &ConfigFile, all: &[&ConfigFile]| all.iter().any(|it| it.text.lines().eq(file.text.lines()));
+    let changed = tonight.iter().filter(|new| !is_among(new, &earlier)).map(|new| {
+        // Each node can have a file of this name.
+        let same_lines = earlier
+            .iter()
+            .filter(|old| name(old) == name(new))
+            .map(|old| old.text.lines().zip(new.text.lines()).take_while(|(old, new)| old == new).count());
+        name(new) + &same_lines.max().map_or(" (added)".into(), |same| format!(":{}", same + 1))
     });
-    BTreeSet::from_iter(places).into_iter().collect()
+    let removed = earlier
+        .iter()
+        .filter(|old| !is_among(old, &tonight) && tonight.iter().all(|new| name(new) != name(old)));
+    BTreeSet::from_iter(changed.chain(removed.map(|old| name(old) + " (removed)"))).into_iter().collect()
 }
 
 /// The paths of `--like`, if they are all in one repository.
@@ -169,7 +178,7 @@ fn output(command: &mut Command) -> Option<String> {
 mod tests {
     use super::*;
     use std::fs;
-    use vaultquake_model::{ConfigFile, NodeHost};
+    use vaultquake_model::NodeHost;
 
     #[test]
     fn the_earlier_files_come_from_git_and_the_present_ones_stay() {
@@ -206,5 +215,9 @@ mod tests {
         };
         assert_eq!(edits(&spec("a\nb\n"), &spec("a\nc\n")), ["a.hcl:2"]);
         assert!(edits(&spec("a\nb\n"), &spec("a\r\nb")).is_empty());
+        let mut with_more = spec("a\n");
+        with_more.hosts[0].config.insert(0, ConfigFile { path: "0.hcl".into(), text: "z".into() });
+        assert_eq!(edits(&spec("a\n"), &with_more), ["0.hcl (added)"]);
+        assert_eq!(edits(&with_more, &spec("a\n")), ["0.hcl (removed)"]);
     }
 }
