@@ -40,6 +40,7 @@ pub struct RouteRecovery {
 pub(super) struct Aftermath<'f> {
     pub fault: &'f str,
     pub applied_ms: f64,
+    pub heal_ms: Option<f64>,
     /// Writes that were sent earlier may have been served by the old leader.
     pub led_ms: f64,
     /// The first acknowledged write through a surviving node.
@@ -62,13 +63,8 @@ impl Aftermath<'_> {
         let relapse_ms =
             is_service.then(|| longest_failure(ops.within(self.applied_ms, self.until_ms))).flatten();
         let from_ms = relapse_ms.map_or(self.led_ms, |(_, end_ms)| end_ms.max(self.led_ms));
-        let heal_ms = facts
-            .faults
-            .iter()
-            .find(|fault| fault.id == self.fault)
-            .and_then(|fault| fault.heal_requested_ms);
         let interlude = relapse_ms
-            .zip(heal_ms)
+            .zip(self.heal_ms)
             .filter(|((start_ms, _), heal_ms)| *start_ms > self.led_ms.max(heal_ms - RELAPSE_MS));
         let is_after = |op: &Request| op.due_ms() >= self.applied_ms;
         let last_ms = |is_wanted: fn(&Shape) -> bool| ops.last_ms(is_wanted, |total| total.last_sent_us);

@@ -131,19 +131,13 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "a token's lease cannot be renewed through `sys/leases/renew`";
     cases.add("sys/leases/token-is-renewed-elsewhere", source, meaning, |ctx| async move {
-        let quiet = ctx.quietly();
         // The leases below `auth/token` include those of other people.
-        let mount = format!("auth/{}", ctx.auth("approle", "approle", json!({})).await?);
-        let role = format!("{mount}/role/app");
-        quiet.post(&role, json!({ "role_id": "app", "token_ttl": "1h" })).await?.succeeds()?;
-        let secret_id = quiet.post(&format!("{role}/secret-id"), json!({})).await?.text("/data/secret_id")?;
-        let login = json!({ "role_id": "app", "secret_id": secret_id });
-        let token =
-            quiet.anonymous().post(&format!("{mount}/login"), login).await?.text("/auth/client_token")?;
-        let listed = quiet.list(&format!("sys/leases/lookup/{mount}/login")).await?.text("/data/keys/0")?;
-        let body = json!({ "lease_id": format!("{mount}/login/{listed}"), "increment": 3600 });
+        let approle = ctx.approle(json!({})).await?;
+        let (client, login) = (approle.logged_in().await?, format!("auth/{}/login", approle.path));
+        let listed = ctx.quietly().list(&format!("sys/leases/lookup/{login}")).await?.text("/data/keys/0")?;
+        let body = json!({ "lease_id": format!("{login}/{listed}"), "increment": 3600 });
         ctx.put("sys/leases/renew", body).await?.is(400)?.lacks("/auth")?;
-        ctx.post("auth/token/lookup", json!({ "token": token })).await?.is(200)?;
+        client.get("auth/token/lookup-self").await?.is(200)?;
         Ok(())
     });
 }
