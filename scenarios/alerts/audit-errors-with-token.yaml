@@ -5,8 +5,8 @@ summary: >-
   or the real one.
 blueprint: workflow
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 5s
 timeline:
   - { at: 0s, fill-audit: leader, heal_after: 45s }

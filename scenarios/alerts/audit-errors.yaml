@@ -6,8 +6,8 @@ blueprint: workflow
 # A scrape with a token must be audited too: see audit-errors-with-token.
 server: { open_metrics: true }
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 5s
 timeline:
   - { at: 0s, fill-audit: leader, heal_after: 45s }

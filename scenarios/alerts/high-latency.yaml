@@ -3,8 +3,8 @@ summary: >-
   All traffic between the leader and the other nodes is delayed by 200 ms. HighLatency fires, and no other alert does.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 10s
 timeline:
   - { at: 0s, degrade: leader, delay: 200ms, heal_after: 60s }

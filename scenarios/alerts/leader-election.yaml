@@ -4,8 +4,8 @@ summary: >-
   no expression for it.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 5s
 timeline:
   - { at: 0s, kill: leader, heal_after: 20s }

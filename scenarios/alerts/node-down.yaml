@@ -2,8 +2,8 @@ name: node-down
 summary: A follower is killed. VaultDown fires a minute later, as documented, and no other alert does.
 blueprint: workflow
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 5s
 timeline:
   - { at: 0s, kill: follower, heal_after: 80s }

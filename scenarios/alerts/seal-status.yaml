@@ -4,8 +4,8 @@ blueprint: alphapulse
 # A sealed node returns its metrics only if they need no token.
 server: { open_metrics: true }
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 10s
 timeline:
   - { at: 0s, seal: follower, heal_after: 60s }

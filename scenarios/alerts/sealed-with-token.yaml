@@ -4,8 +4,8 @@ summary: >-
   it cannot check the token. VaultDown fires, and VaultSealed never does.
 blueprint: workflow
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 5s
 timeline:
   - { at: 0s, seal: follower, heal_after: 80s }

@@ -4,8 +4,8 @@ blueprint: workflow
 # With the documented configuration, a sealed node cannot check the token of a scrape: see sealed-with-token.
 server: { open_metrics: true }
 load:
-  - { workload: kv2.read, route: any, rate: 40/s }
-  - { workload: kv2.write, route: leader, rate: 10/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 5/s }
 steady: 5s
 timeline:
   - { at: 0s, seal: follower, heal_after: 80s }

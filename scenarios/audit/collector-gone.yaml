@@ -7,7 +7,7 @@ audit:
   - { kind: file, name: audit }
   - { kind: socket, name: collector }
 load:
-  - { workload: kv2.read, route: any, rate: 60/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

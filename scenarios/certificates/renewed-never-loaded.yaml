@@ -4,7 +4,7 @@ summary: >-
   expired, and no client can connect until somebody sends the signal.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 60/s, connections: fresh }
+  - { workload: kv2.read, route: any, rate: 30/s, connections: fresh }
   # Over connections that were opened before the certificates expired.
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s

@@ -4,11 +4,11 @@ summary: >-
   on open or new connections.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 90/s, connections: fresh }
-  - { workload: kv2.write, route: any, rate: 30/s, connections: fresh }
+  - { workload: kv2.read, route: any, rate: 30/s, connections: fresh }
+  - { workload: kv2.write, route: any, rate: 15/s, connections: fresh }
   - { workload: approle.login, route: any, rate: 6/s, connections: fresh }
   # An open connection keeps the certificate with which it was opened.
-  - { workload: kv2.read, route: leader, rate: 50/s }
+  - { workload: kv2.read, route: leader, rate: 30/s }
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:

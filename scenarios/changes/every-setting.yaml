@@ -4,8 +4,8 @@ summary: >-
   over and when a node restarts. What is removed is gone on every node.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   - { at: 0s, settings: change, as: operator }

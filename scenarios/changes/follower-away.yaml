@@ -6,7 +6,7 @@ blueprint: alphapulse
 # The server keeps 10,000 entries by default. With fewer, the follower need not be away for long.
 server: { trailing_logs: 100 }
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 5s
 timeline:

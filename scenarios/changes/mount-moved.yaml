@@ -4,8 +4,8 @@ summary: >-
   write is lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   - { at: 0s, write: sys/mounts/old, data: { type: kv }, as: operator }

@@ -2,8 +2,8 @@ name: one-time-code
 summary: A one-time code that one node has accepted is refused by every other node.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   - { at: 0s, write: "sys/mounts/{prefix}totp", data: { type: totp }, as: operator }

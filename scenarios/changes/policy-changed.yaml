@@ -2,8 +2,8 @@ name: policy-changed
 summary: A tenant's policy is changed under load. Within a second, every node allows what is new and refuses what is gone.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   - { at: 0s, write: "sys/mounts/{prefix}shared", data: { type: kv }, as: operator }

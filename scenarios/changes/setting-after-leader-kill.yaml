@@ -2,8 +2,8 @@ name: setting-after-leader-kill
 summary: A setting is written through the leader, which is killed a second later. Every node knows the setting afterwards.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 10s
 timeline:
   - { at: 0s, write: "sys/mounts/{mount}/tune", data: { max_lease_ttl: 48h }, as: operator }

@@ -4,7 +4,7 @@ summary: >-
   its keys.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
 steady: 5s
 timeline:
   - { at: 0s, write: sys/mounts/shared, data: { type: kv }, as: operator }

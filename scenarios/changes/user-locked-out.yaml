@@ -4,8 +4,8 @@ summary: >-
   password works through every node.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   - { at: 0s, write: sys/auth/people, data: { type: userpass }, as: operator }

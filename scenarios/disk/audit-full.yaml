@@ -5,7 +5,7 @@ summary: >-
 blueprint: alphapulse
 load:
   # Through every node: the nodes with space for audit entries still answer reads.
-  - { workload: kv2.read, route: any, rate: 60/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

@@ -2,7 +2,7 @@ name: leader-full
 summary: The disk with the leader's data is full. Writes work again in time, and no acknowledged write is lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 60/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

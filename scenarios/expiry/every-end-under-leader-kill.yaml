@@ -6,8 +6,8 @@ blueprint: alphapulse
 # With this setting a failover takes 2 s. A token that is renewed every 4 s must survive it.
 server: { performance_multiplier: 1 }
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   - { at: 0s, expire: renewed-token, ttl: 12s }

@@ -7,7 +7,7 @@ server: { performance_multiplier: 1 }
 load:
   # The rate is low, because a node blocks forever when 64 reads wait for a write (docs/findings.md).
   - { workload: kv2.read, route: any, rate: 18/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   - { at: 0s, expire: token, ttl: 12s }

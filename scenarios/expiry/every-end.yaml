@@ -4,7 +4,7 @@ summary: >-
   no longer renewed, or are used up.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:

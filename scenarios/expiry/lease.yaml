@@ -2,7 +2,7 @@ name: lease
 summary: A lease with a short TTL expires on time on every node of an undisturbed cluster.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:

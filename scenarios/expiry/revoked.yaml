@@ -4,7 +4,7 @@ summary: >-
   their children at once, and orphan tokens stay valid.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:

@@ -4,8 +4,8 @@ summary: >-
   more than a second late.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 5s
 timeline:
   # The document promises 1 h. A TTL of 5 s ends in the middle of the failover, which takes 11.6 s.

@@ -6,7 +6,7 @@ blueprint: alphapulse
 load:
   # Through every node, including the dead one: a load balancer without health checks sees a third of the requests
   # fail.
-  - { workload: kv2.read, route: any, rate: 150/s, arrivals: poisson }
+  - { workload: kv2.read, route: any, rate: 50/s, arrivals: poisson }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

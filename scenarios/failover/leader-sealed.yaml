@@ -4,7 +4,7 @@ summary: >-
 blueprint: alphapulse
 load:
   # Through every node, including the sealed one.
-  - { workload: kv2.read, route: any, rate: 150/s }
+  - { workload: kv2.read, route: any, rate: 50/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

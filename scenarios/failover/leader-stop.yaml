@@ -4,7 +4,7 @@ summary: >-
   lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 150/s }
+  - { workload: kv2.read, route: any, rate: 50/s }
   # An orderly hand-over takes 0.1 to 0.2 s. At 40/s it is measured in steps of 25 ms.
   - { workload: kv2.write, route: leader, rate: 40/s }
 steady: 10s

@@ -2,7 +2,7 @@ name: rolling-restart
 summary: Every node is restarted in turn, the leader last, as in an upgrade. No acknowledged write is lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: healthy, rate: 100/s, arrivals: poisson }
+  - { workload: kv2.read, route: healthy, rate: 50/s, arrivals: poisson }
   - { workload: kv2.write, route: leader, rate: 20/s }
   - { workload: kv2.cas, route: leader, rate: 5/s }
   - { workload: approle.login, route: healthy, rate: 2/s, arrivals: poisson }

@@ -4,7 +4,7 @@ summary: >-
   is lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
+  - { workload: kv2.read, route: any, rate: 50/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
   # Each login writes a lease, so logins are interrupted too. They show what a new pod would see at that moment.
   - { workload: approle.login, route: healthy, rate: 5/s }

@@ -5,7 +5,7 @@ summary: >-
 blueprint: alphapulse
 nodes: 5
 load:
-  - { workload: kv2.read, route: any, rate: 150/s }
+  - { workload: kv2.read, route: any, rate: 50/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

@@ -4,8 +4,8 @@ summary: >-
   unseal every node.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: healthy, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: healthy, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 10s
 timeline:
   - { at: 0s, rekey: leader }

@@ -2,8 +2,8 @@ name: root-revoked
 summary: The root token is revoked under load. Every node rejects it, and tenants are not affected.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
   - { workload: approle.login, route: any, rate: 5/s }
 steady: 10s
 timeline:

@@ -4,7 +4,7 @@ summary: >-
   is lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

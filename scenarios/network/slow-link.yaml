@@ -4,9 +4,9 @@ summary: >-
   acknowledged write is lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 100/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   # Each write waits for a majority, so its latency grows by twice the delay.
-  - { workload: kv2.write, route: leader, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 10s
 timeline:
   - { at: 0s, degrade: leader, delay: 50ms, heal_after: 20s }

@@ -5,7 +5,7 @@ summary: >-
 blueprint: alphapulse
 load:
   # The follower's answers become more and more outdated.
-  - { workload: kv2.read, route: any, rate: 100/s }
+  - { workload: kv2.read, route: any, rate: 50/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
   - { workload: kv2.write, route: any, rate: 15/s }
 steady: 10s

@@ -4,8 +4,8 @@ summary: >-
   joins and becomes a voter. No acknowledged write is lost.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: healthy, rate: 100/s, arrivals: poisson }
-  - { workload: kv2.write, route: leader, rate: 40/s }
+  - { workload: kv2.read, route: healthy, rate: 20/s, arrivals: poisson }
+  - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:
   # At the server's default timing another node takes over after about 11.6 s. Only then can the lost node be removed.

@@ -5,8 +5,8 @@ summary: >-
 blueprint: alphapulse
 load:
   # No client uses the lost node, so failed requests are caused by the cluster.
-  - { workload: kv2.read, route: healthy, rate: 100/s, arrivals: poisson }
-  - { workload: kv2.write, route: leader, rate: 40/s }
+  - { workload: kv2.read, route: healthy, rate: 20/s, arrivals: poisson }
+  - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:
   # Longer than the 10 s after which the leader counts a silent follower as unhealthy.

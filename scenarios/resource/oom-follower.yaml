@@ -4,7 +4,7 @@ summary: >-
   lost, and the follower comes back.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 60/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:

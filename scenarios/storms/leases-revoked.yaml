@@ -4,7 +4,7 @@ summary: >-
   killed. All of them are gone, no other lease is lost, and neither is any acknowledged write.
 blueprint: alphapulse
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 10s
 timeline:

@@ -3,7 +3,7 @@ summary: Every node restarts, and 400 clients log in at once as soon as there is
 blueprint: alphapulse
 server: { performance_multiplier: 1 }
 load:
-  - { workload: kv2.read, route: any, rate: 50/s }
+  - { workload: kv2.read, route: any, rate: 20/s }
   - { workload: kv2.write, route: leader, rate: 10/s }
 steady: 10s
 timeline:

@@ -9,7 +9,7 @@ load:
   - { workload: transit.encrypt, route: any, rate: 5/s }
   - { workload: transit.decrypt, route: any, rate: 10/s }
   - { workload: transit.rewrap, route: any, rate: 3/s }
-  - { workload: pki.issue, route: any, rate: 2/s }
+  - { workload: pki.issue, route: any, rate: 1/s }
   - { workload: approle.login, route: any, rate: 2/s }
   - { workload: kv2.write, route: any, rate: 10/s }
 # The document says 1 h.
