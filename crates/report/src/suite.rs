@@ -102,7 +102,7 @@ fn about(report: &SuiteReport, shards: &Shards) -> String {
         (number_format::duration(report.elapsed_ms), number_format::duration(within.as_ms()));
     let started = report.started_at.strftime("%Y-%m-%d %H:%M UTC");
     let suite = if shards.label.is_empty() { suite.clone() } else { format!("{suite}, {}", shards.label) };
-    format!("suite {suite}, night {night}, {server}, began {started}, took {took} of {within}")
+    format!("suite {suite}, rotation {night}, {server}, began {started}, took {took} of {within}")
 }
 
 /// The most serious results first.

@@ -180,7 +180,7 @@ fn service(result: &RunResult) -> String {
                 if gap_ms > shown_ms + SAME_FIGURE_MS {
                     format!("{noun} stopped for {up_to}{length} and {rest} more via {}", outage.route)
                 } else if shown_ms > gap_ms + SAME_FIGURE_MS {
-                    format!("{noun} were back after {up_to}{length}")
+                    format!("{noun} were disrupted for {up_to}{length}")
                 } else {
                     format!("{noun} stopped for {up_to}{length}{routes}")
                 }

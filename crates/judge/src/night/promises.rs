@@ -188,7 +188,7 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
     let allowed = budget.allows(cost_s).map_or("any number".into(), |count| count.floor().to_string());
     promise.measured = Some(ErrorBudget::availability_percent(cost_s * failures));
     promise.note = format!(
-        "the median {} costs {cost_s:.1} s; {} % allows {allowed} a month, and the month assumes {failures}",
+        "the median {} costs {cost_s:.1} s; {} % allows {allowed} a month, and this figure assumes {failures}",
         item.item.scenario, budget.target_percent
     );
     let is_spent = cost_s * failures > budget.month_s();
