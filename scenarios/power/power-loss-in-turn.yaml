@@ -14,7 +14,8 @@ timeline:
   # Between two requests for credentials. During one, a leader leaves its database user behind (docs/findings.md).
   - { at: 150ms, power-loss: leader, heal_after: 6s }
   - { at: 15150ms, power-loss: majority, heal_after: 3s, when: whole }
-recovery: { within: 60s, hold: 10s }
+# A revocation that conflicts in PostgreSQL is repeated up to 30 s later.
+recovery: { within: 60s, hold: 30s }
 abort_when: { outage: 90s }
 expect: [lease-expiry, no-lost-writes, single-leader, recovery.redundancy, audit-complete]
 tags: [power]

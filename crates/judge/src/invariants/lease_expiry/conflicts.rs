@@ -5,6 +5,8 @@ use crate::facts::logged_errors::CATALOGUE_CONFLICT;
 
 /// The server tries again after 10 to 30 s.
 const RETRY_MAX_MS: f64 = 30_000.0;
+/// With a margin for the time between two looks at the database.
+pub(super) const RETRY_MIN_MS: f64 = 9_000.0;
 
 /// The lines of the servers' logs with their times, the earliest first.
 pub(super) struct Conflicts<'f>(Vec<(f64, &'f str)>);
@@ -20,14 +22,14 @@ impl<'f> Conflicts<'f> {
         Self(all)
     }
 
-    /// Takes a conflict of the lease's role between its end and the last sight of its user, and returns when the retry is due. The
+    /// Takes a conflict of the lease's role between its end and `until_ms`, and returns when the retry is due. The
     /// history has no ids of leases, so each conflict is used only once.
-    pub fn take_retry_ms(&mut self, subject: &str, end_ms: f64, alive_ms: f64) -> Option<f64> {
+    pub fn take_retry_ms(&mut self, subject: &str, end_ms: f64, until_ms: f64) -> Option<f64> {
         let path = format!("/creds/{}/", subject.split_once('/')?.0);
         let place = self
             .0
             .iter()
-            .position(|(t_ms, line)| (end_ms..alive_ms).contains(t_ms) && line.contains(&path))?;
+            .position(|(t_ms, line)| (end_ms..until_ms).contains(t_ms) && line.contains(&path))?;
         Some(self.0.remove(place).0 + RETRY_MAX_MS)
     }
 }

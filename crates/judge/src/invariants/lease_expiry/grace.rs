@@ -1,13 +1,13 @@
 //! How much time the server has to end a lease after it expired.
 //!
 //! Normally this is one second. Without a leader no lease can end, so the second starts when a node leads again.
-//! A leader that works off the leases that ended meanwhile gets a tenth of a second more for each one that it removes in time.
+//! A leader that works off the leases that ended meanwhile gets a tenth of a second more for each one that it has removed by then.
 //! A lease that ends just after the takeover waits behind them, so it gets that time too.
 //! While the database is down, the server cannot drop the role and tries again. Its delay doubles with each attempt
 //! (20 s, 40 s, …) and varies by up to half. After the database is back, the server may finish the current delay.
 //!
 //! A role can also be late only because other requests kept the database busy, or because the machine was busy. Such
-//! a role is undecided: neither late nor in time.
+//! a role is undecided: neither late nor in time. The check tolerates a few that go soon.
 
 use super::database_roles::Watch;
 use crate::facts::{Clocks, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts, Spans};
@@ -16,6 +16,8 @@ use vaultquake_model::{Operation, Role, Span, Workload};
 
 const GRACE_MS: f64 = 1_000.0;
 const BACKLOG_GRACE_MS: f64 = 100.0;
+/// A leader that removes nothing for so long is not working off a backlog.
+const STALL_MS: f64 = 3_000.0;
 /// The first delay of the server between two attempts to revoke.
 const RETRY_BASE_MS: f64 = 10_000.0;
 
@@ -46,10 +48,7 @@ impl<'f> Grace<'f> {
             let backlog = ends_ms.iter().filter(|end_ms| (from_ms..to_ms).contains(*end_ms)).count();
             let later_ms =
                 removals_ms[removals_ms.partition_point(|t_ms| *t_ms < to_ms)..].iter().take(backlog);
-            let extend = |granted_ms: f64, t_ms: &f64| {
-                if *t_ms <= to_ms + granted_ms { granted_ms + BACKLOG_GRACE_MS } else { granted_ms }
-            };
-            (from_ms, to_ms, later_ms.fold(GRACE_MS, extend))
+            (from_ms, to_ms, granted_for_backlog_ms(later_ms.map(|t_ms| t_ms - to_ms)))
         };
         let mut disruptions: Vec<_> = leaderless.iter().map(with_backlog).collect();
         let backlogs = disruptions.iter().map(|(_, to_ms, granted_ms)| *to_ms..=to_ms + granted_ms).collect();
@@ -139,6 +138,15 @@ impl<'f> Grace<'f> {
     }
 }
 
+/// `removals_ms` count from the takeover. The revocations run side by side, so the first can end almost as late as the last.
+fn granted_for_backlog_ms(removals_ms: impl Iterator<Item = f64>) -> f64 {
+    let limits_ms = (0..).map(|earlier| GRACE_MS + f64::from(earlier) * BACKLOG_GRACE_MS);
+    let until_stall_ms = removals_ms
+        .scan(0.0, |last_ms, t_ms| (t_ms - std::mem::replace(last_ms, t_ms) <= STALL_MS).then_some(t_ms));
+    let last_in_time = until_stall_ms.zip(limits_ms).filter(|(t_ms, limit_ms)| t_ms <= limit_ms).last();
+    last_in_time.map_or(GRACE_MS, |(_, limit_ms)| limit_ms + BACKLOG_GRACE_MS)
+}
+
 /// Leaves out revocations by prefix, which take long because they cover many leases.
 fn requests(operations: &[&Operation]) -> Spans<f64> {
     let counted = operations.iter().filter(|op| op.is_ok() && op.op != Workload::DatabaseRevokePrefix);
@@ -200,5 +208,16 @@ mod tests {
         for (away_s, longest_s) in [(0.0, 30.0), (9.9, 30.0), (10.0, 60.0), (29.9, 60.0), (30.0, 120.0)] {
             assert_eq!(next_attempt_within_ms(away_s * 1e3), longest_s * 1e3, "{away_s} s");
         }
+    }
+
+    #[test]
+    fn a_backlog_may_end_at_once_but_not_slowly() {
+        let granted_ms = |first_ms, every_ms: f64| {
+            granted_for_backlog_ms((0..50).map(|n| first_ms + f64::from(n) * every_ms))
+        };
+        assert_eq!(
+            [granted_ms(1_100.0, 35.0), granted_ms(1_100.0, 200.0), granted_ms(4e3, 0.0)],
+            [6e3, 1e3, 1e3]
+        );
     }
 }

@@ -204,7 +204,9 @@ fn removed_early(facts: &Facts, lease: &Lease, gone_ms: f64, entry: &Entry) -> O
 fn has_run_out(facts: &Facts, lease: &Lease, watch: &Watch, t_ms: f64) -> bool {
     let gone = watch.tracks.get(lease.user).and_then(|track| track.gone.as_ref());
     gone.zip(lease.renewed_at_the_end_of_ms()).is_some_and(|(gone, end_ms)| {
-        end_ms <= t_ms.min(gone.t_ms) && removed_early(facts, lease, gone.t_ms, gone.entry).is_some()
+        end_ms <= t_ms.min(gone.t_ms)
+            && gone.t_ms <= t_ms + SEEN_WITHIN_MS
+            && removed_early(facts, lease, gone.t_ms, gone.entry).is_some()
     })
 }
 
@@ -248,21 +250,22 @@ fn check_lease(
     let end_ms = lease.must_end_ms(0.0);
     let delayed_ms = lease.must_end_ms(grace.delay_by_clock_ms(lease.stamped_ms(alive_ms), end_ms));
     let is_late = alive_ms > grace.until_ms(end_ms);
+    // A user that went sooner after a conflict was not removed by the retry.
+    let refused_until_ms = alive_ms - if track.gone.is_some() { conflicts::RETRY_MIN_MS } else { 0.0 };
+    let has_conflicted = is_late
+        && conflicts
+            .take_retry_ms(lease.subject, lease.certain_until_ms(), refused_until_ms)
+            .is_some_and(|retry_ms| alive_ms <= grace.until_ms(retry_ms));
     if is_late && alive_ms <= grace.until_ms(delayed_ms) {
         tally.by_clock.add_late(track, alive_ms - end_ms);
-    } else if is_late && alive_ms <= grace.until_in_doubt_ms(delayed_ms, alive_ms) {
+    } else if is_late && !has_conflicted && alive_ms <= grace.until_in_doubt_ms(delayed_ms, alive_ms) {
         tally.undecided += 1;
         let soon_ms = grace.until_ms(delayed_ms) + STRAGGLER_MS;
         tally.stragglers += usize::from(track.gone.as_ref().is_some_and(|gone| gone.t_ms <= soon_ms));
     } else if is_late {
         let over_ms = alive_ms - end_ms;
-        let cause = match conflicts.take_retry_ms(lease.subject, lease.certain_until_ms(), alive_ms) {
-            Some(retry_ms) if alive_ms <= grace.until_ms(retry_ms) => {
-                tally.awaiting_retry += usize::from(track.gone.is_none());
-                ", because its revocation conflicted in PostgreSQL"
-            }
-            _ => "",
-        };
+        tally.awaiting_retry += usize::from(has_conflicted && track.gone.is_none());
+        let cause = if has_conflicted { ", because its revocation conflicted in PostgreSQL" } else { "" };
         let summary = format!(
             "the database user of {} still existed {over_ms:.0} ms after its {}{cause}",
             lease.subject,

@@ -319,7 +319,9 @@ fn without_a_leader_the_grace_counts_from_the_next_one() {
     let (verdict, report) = found(&run(&until(14_900.0), vec![], outage()));
     assert_eq!(verdict, Verdict::Pass, "{report:#?}");
     assert!(report.note.contains("counted from when a new leader is active"), "{}", report.note);
-    assert_eq!(found(&run(&until(15_300.0), vec![], outage())).0, Verdict::Fail);
+    // A backlog of twelve has 2.1 s.
+    assert_eq!(found(&run(&until(15_300.0), vec![], outage())).0, Verdict::Pass);
+    assert_eq!(found(&run(&until(16_300.0), vec![], outage())).0, Verdict::Fail);
     for (each_ms, verdict) in [(80.0, Verdict::Pass), (400.0, Verdict::Fail)] {
         let mut queued = until(14_800.0);
         for (fate, place) in queued.iter_mut().zip(0..) {
@@ -418,7 +420,7 @@ fn a_logged_conflict_is_the_cause_of_one_late_user_of_its_role() {
     let mut fates = fates();
     (fates[0].gone, fates[1].gone) = (Some(25e3), Some(25e3));
     for (role, logged_ms, explained) in
-        [("readonly", 7_600.0, 1), ("other", 7_600.0, 0), ("readonly", 3e3, 0)]
+        [("readonly", 7_600.0, 1), ("other", 7_600.0, 0), ("readonly", 3e3, 0), ("readonly", 20e3, 0)]
     {
         let line =
             format!("failed to revoke lease: lease_id=db/creds/{role}/a error=tuple concurrently updated");
