@@ -8,6 +8,8 @@ use vaultquake_model::{Entry, Event};
 /// Autopilot can report a healthy follower as behind for a moment. If it takes this back within this time, it does not
 /// decide how a run ended. By default it looks again after 2 s, and observers learn of it a little later.
 const MOMENT_MS: f64 = 2_500.0;
+/// The run goes on as soon as it sees every voter healthy. The observer records that up to two of its polls later.
+const OBSERVER_LAG_MS: f64 = 400.0;
 
 /// The time of each change, and whether every voter was healthy after it.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -111,7 +113,7 @@ impl Redundancy {
         self.changes.iter().find(within).map(|change| change.0)
     }
 
-    /// `until_ms`, or the start of a momentary loss of redundancy that `until_ms` falls into.
+    /// `until_ms`, or the start of a momentary loss of redundancy that `until_ms` falls into, or the end of one that was just over.
     fn before_a_moment(&self, until_ms: f64) -> f64 {
         let (before, after) =
             self.changes.split_at(self.changes.partition_point(|change| change.0 < until_ms));
@@ -119,6 +121,7 @@ impl Redundancy {
         let regained = after.iter().find(|change| change.1);
         match (lost, regained) {
             (Some(lost), Some(regained)) if regained.0 - lost.0 < MOMENT_MS => lost.0,
+            (Some(_), Some(regained)) if regained.0 - until_ms < OBSERVER_LAG_MS => regained.0.next_up(),
             _ => until_ms,
         }
     }
@@ -168,5 +171,15 @@ mod tests {
         run.info.backend = "process".into();
         let redundancy = Redundancy::from_run(&run);
         assert_eq!((redundancy.full_at(1e3), redundancy.full_at(3e3)), (Some(false), Some(true)));
+    }
+
+    #[test]
+    fn a_recovery_counts_if_the_observer_records_it_just_after_the_end() {
+        let changes = vec![(32_400.0, true), (34_600.0, false), (37_420.0, true)];
+        let redundancy = Redundancy { heard_ms: changes.iter().map(|change| change.0).collect(), changes };
+        assert_eq!(
+            [37_380.0, 36_500.0].map(|end_ms| redundancy.full_from(32e3, end_ms)),
+            [Some(37_420.0), None]
+        );
     }
 }
