@@ -16,7 +16,7 @@ timeline:
   - { at: 2s, expire: limited-secret-id, ttl: 20s }
   # Both end while the killed node is down.
   - { at: 3s, expire: secret-id, ttl: 6s }
-  # Created one after the other, and revoked around the time of the kill.
+  # Revoked just after the kill.
   - { at: 4s, revoke: token }
   - { at: 7s, kill: leader, heal_after: 10s }
 recovery: { within: 60s }

@@ -15,8 +15,7 @@ timeline:
   - { at: 0s, expire: renewed-token, ttl: 24s }
   - { at: 2s, expire: limited-token, ttl: 20s }
   - { at: 3s, expire: secret-id, ttl: 10s }
-  # Created one after the other, and revoked while the old leader is cut off; the last ones are revoked through it
-  # after the heal.
+  # Revoked while the old leader is cut off. The revocation through that node succeeds after the heal.
   - { at: 4s, revoke: token }
   - { at: 7s, isolate: leader, heal_after: 20s }
 recovery: { within: 60s }

@@ -33,31 +33,38 @@ struct Token {
 }
 
 impl Revoke {
-    /// Creates one family for each node, one after the other, and starts to watch and revoke each.
+    /// Creates one family for each node, and starts to watch and revoke each.
     pub(super) async fn create_families(
         &self,
         context: &FaultContext,
         id: &str,
     ) -> Result<Applied, FaultError> {
         let mint = Issuer::new(context, id)?;
+        let mut families = Vec::new();
         for (index, node) in context.running_nodes().into_iter().enumerate() {
             let family = format!("{id}-{}", node.id);
             match self.credential {
                 Credential::Lease => self.lease(&mint, &format!("{family}-lease"), index).await?,
-                _ => self.tokens(&mint, &family, index).await?,
+                _ => families.push((family, token_family(&mint).await?)),
             }
+        }
+        // The polls would slow the creation of the later families down, until it runs into the next fault.
+        for (index, (family, tokens)) in families.into_iter().enumerate() {
+            self.watch_and_revoke(&mint, &family, tokens, index)?;
         }
         let evidence =
             format!("one created per node, to be revoked through that node after {REVOKE_AFTER:?}");
         Ok(Applied { at_ms: context.journal.now_ms(), evidence })
     }
 
-    async fn tokens(&self, mint: &Issuer<'_>, family: &str, index: usize) -> Result<(), FaultError> {
+    fn watch_and_revoke(
+        &self,
+        mint: &Issuer<'_>,
+        family: &str,
+        [parent, child, orphan]: [Token; 3],
+        index: usize,
+    ) -> Result<(), FaultError> {
         let Issuer { context, fault, .. } = *mint;
-        // Only a token with root rights can create an orphan. These tokens live for a few seconds.
-        let parent = token(&mint.operator, false).await?;
-        let of_parent = mint.client.with_token(&parent.value);
-        let (child, orphan) = (token(&of_parent, false).await?, token(&of_parent, true).await?);
         let parent_name = format!("{family}-token");
         let with_parent = || EndRule::RevokedWith(parent_name.clone());
         let control = WatchControl::awaiting_revocation();
@@ -128,6 +135,13 @@ impl Revoke {
         let (at_least, at_most, control) = (REVOKE_AFTER, WATCH_AT_MOST, control.clone());
         Watch { fault, subject, question, every: ASK_EVERY, at_least, at_most, control }.start(context)
     }
+}
+
+/// A parent, its child and its orphan. Only a token with root rights can create an orphan. They live for a few seconds.
+async fn token_family(mint: &Issuer<'_>) -> Result<[Token; 3], FaultError> {
+    let parent = token(&mint.operator, false).await?;
+    let of_parent = mint.client.with_token(&parent.value);
+    Ok([parent, token(&of_parent, false).await?, token(&of_parent, true).await?])
 }
 
 /// A new token. It is a child of the client's token unless `is_orphan` is true.
