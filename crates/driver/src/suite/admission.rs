@@ -10,7 +10,7 @@ use vaultquake_judge::night::Measured;
 use vaultquake_model::{ObjectiveId, Scenario, Verdict, Workload};
 
 /// A scenario has more load than a drill, and weighs as much as this many of a drill's servers.
-const WEIGHT: u32 = 8;
+const WEIGHT: u32 = 6;
 const USABLE_SHARE: f64 = 0.95;
 /// In a moving average.
 const SHARE_OF_LATEST: f64 = 0.3;
@@ -18,6 +18,8 @@ const SHARE_OF_LATEST: f64 = 0.3;
 const ASSUMED_READ_S: f64 = 0.005;
 /// What an idle node and its observers cost each second, in reads.
 const READS_PER_NODE: f64 = 8.0;
+/// The same for the polls of a credential that expires or is revoked.
+const READS_PER_WATCH: f64 = 20.0;
 /// For what a run sends as fast as it can: many secrets or leases, the revocations that a new leader
 /// catches up on, or the walks through the API of an upgrade.
 const BULK_CORES: f64 = 0.4;
@@ -27,9 +29,19 @@ const HEADROOM_CORES: f64 = 0.3;
 fn reads_per_request(workload: Workload) -> f64 {
     match workload {
         Workload::Program => 100.0,
+        // The server creates an RSA key, or hashes a password with bcrypt.
+        Workload::PkiIssue | Workload::UserpassLogin => 40.0,
         _ if workload.reads_a_secret() => 1.0,
         _ => 3.0,
     }
+}
+
+/// What a run needs of the machine.
+#[derive(Clone, Copy)]
+pub struct Reservation {
+    cores: f64,
+    /// Free cores serve all runs that need them, so they are reserved only once.
+    needs_headroom: bool,
 }
 
 pub struct Admission {
@@ -79,18 +91,22 @@ impl Admission {
             + reads_per_second(scenario, served_share) * result.control.windows as f64;
     }
 
-    pub fn cores_for(&self, scenario: &Scenario) -> f64 {
-        reads_per_second(scenario, 1.0) * self.spent_s / self.reads
-            + if has_bulk(scenario) { BULK_CORES } else { 0.0 }
-            + if needs_headroom(scenario) { HEADROOM_CORES } else { 0.0 }
+    pub fn reserve(&self, scenario: &Scenario) -> Reservation {
+        let watches = scenario.timeline.iter().filter(|step| step.fault.is_of_credentials()).count();
+        let cores = (reads_per_second(scenario, 1.0) + READS_PER_WATCH * watches as f64) * self.spent_s
+            / self.reads
+            + if has_bulk(scenario) { BULK_CORES } else { 0.0 };
+        Reservation { cores, needs_headroom: needs_headroom(scenario) }
     }
 
-    /// `reserved` has the cores of each run that is going on.
-    pub fn has_room(&self, scenario: &Scenario, reserved: &[f64]) -> bool {
-        let taken = self.busy_cores.max(self.foreign_cores + reserved.iter().sum::<f64>());
-        reserved.is_empty()
-            || reserved.len() < self.runs_max.into()
-                && taken + self.cores_for(scenario) <= USABLE_SHARE * self.cores
+    /// `reserved` has each run that is going on.
+    pub fn has_room(&self, scenario: &Scenario, reserved: &[Reservation]) -> bool {
+        let own = self.reserve(scenario);
+        let taken =
+            self.busy_cores.max(self.foreign_cores + reserved.iter().map(|run| run.cores).sum::<f64>());
+        let needs_headroom = reserved.iter().chain([&own]).any(|run| run.needs_headroom);
+        let usable = USABLE_SHARE * self.cores - if needs_headroom { HEADROOM_CORES } else { 0.0 };
+        reserved.is_empty() || reserved.len() < self.runs_max.into() && taken + own.cores <= usable
     }
 }
 
@@ -125,7 +141,7 @@ mod tests {
     fn a_quiet_moment_gives_no_room_that_is_reserved_and_one_run_always_has_room() {
         let (plan, mut admission) = (shipped(0), Admission { cores: 2.0, ..Admission::new(Some(4)) });
         let [heavy, light] = [0, 3].map(|place| &plan.tonight[place].planned.scenario);
-        let reserved = [admission.cores_for(heavy)];
+        let reserved = [admission.reserve(heavy)];
         assert!(admission.has_room(light, &reserved) && !admission.has_room(heavy, &reserved));
         admission.foreign_cores = 1.0;
         assert!(!admission.has_room(light, &reserved) && admission.has_room(heavy, &[]));
@@ -144,5 +160,14 @@ mod tests {
             admission.foreign_cores
         };
         assert!(foreign_cores(0.0) > 0.0 && foreign_cores(60.0) == 0.0);
+    }
+
+    #[test]
+    fn runs_share_their_headroom() {
+        let (plan, admission) = (shipped(0), Admission { cores: 2.0, ..Admission::new(Some(4)) });
+        let has_room = |cores, needs_headroom| {
+            admission.has_room(&plan.tonight[3].planned.scenario, &[Reservation { cores, needs_headroom }; 3])
+        };
+        assert!(has_room(0.4, true) && !has_room(0.5, true) && has_room(0.5, false));
     }
 }

@@ -1,6 +1,6 @@
 //! Runs the entries of a night until the time is over, and saves the results on the way.
 
-use super::admission::Admission;
+use super::admission::{Admission, Reservation};
 use super::baseline::Baseline;
 use super::history::HistoryFile;
 use super::launcher::{Launched, Launcher, put_on_twin};
@@ -103,9 +103,9 @@ impl SuiteRunner {
         let mut written = Instant::now();
         self.write()?;
         std::thread::scope(|scope| {
-            let mut running: Vec<(f64, _)> = Vec::new();
+            let mut running: Vec<(Reservation, _)> = Vec::new();
             loop {
-                let reserved = Vec::from_iter(running.iter().map(|(cores, _)| *cores));
+                let reserved = Vec::from_iter(running.iter().map(|(reservation, _)| *reservation));
                 match if interrupts.caught() { Next::Nothing } else { self.next(&reserved) } {
                     Next::Alone(entry) => {
                         self.run_alone(entry, interrupts);
@@ -123,10 +123,10 @@ impl SuiteRunner {
                         continue;
                     }
                     Next::Parallel(entry) => {
-                        let cores = self.admission.cores_for(&entry.planned.scenario);
+                        let reservation = self.admission.reserve(&entry.planned.scenario);
                         self.started.push(entry.item.clone());
                         let run = move || (launch(launcher, &entry, siblings, interrupts), entry);
-                        running.push((cores, scope.spawn(run)));
+                        running.push((reservation, scope.spawn(run)));
                     }
                     Next::Nothing if running.is_empty() => return Ok(()),
                     Next::Nothing => {}
@@ -153,7 +153,7 @@ impl SuiteRunner {
     }
 
     /// Announces a run that is to start.
-    fn next(&mut self, reserved: &[f64]) -> Next {
+    fn next(&mut self, reserved: &[Reservation]) -> Next {
         let (within, elapsed) = (self.report.within, self.began.elapsed());
         let has_room = |entry: &SuiteEntry| self.admission.has_room(&entry.planned.scenario, reserved);
         let next = self.queue.next(elapsed, reserved.len(), &has_room);
