@@ -6,6 +6,7 @@ use crate::hosts::has_namespaces;
 use crate::live::copied::FROM;
 use libtest_mimic::Failed;
 use std::fs;
+use std::process::Command;
 use vaultquake_model::record::find_past_runs;
 use vaultquake_model::{FindingStatus, PromiseStatus, SloReport};
 
@@ -17,6 +18,11 @@ pub fn run_all(group: &mut Group) {
         group.trial("is_red_only_for_news", has_namespaces, |()| red_only_for_news()),
         group.trial("stops_a_run_whose_reads_fail", has_namespaces, |()| stops_on_errors()),
         group.trial("repeats_a_parallel_failure_alone", has_namespaces, |()| repeats_alone()),
+        group.trial(
+            "watches_the_alert_rules_of_the_team",
+            || has_namespaces().and(crate::prometheus::installed()),
+            |_| watches_rules_of_team(),
+        ),
     ];
     group.share_machine(trials);
 }
@@ -30,14 +36,18 @@ fn red_only_for_news() -> Result<(), Failed> {
             "{HEAD}objectives: [{{ id: token.ttl, target: = 2 h, source: a test }}]\nexpect: [token.ttl]\n"
         ),
     )?;
-    fs::write(
-        place.join("vaultquake.yaml"),
-        format!(
-            "kind: deployment\nserver: {FROM}\nnodes: 1\nstorage: raft\nconfig: defaults\nroute: direct\n"
-        ),
-    )?;
+    fs::write(place.join("vaultquake.yaml"), one_node())?;
     let suite = "kind: suite\nname: ours\nsummary: A test.\nwithin: 20m\nfail_on: news\ngroups: [{ name: all, scenarios: [short.yaml] }]\n";
     fs::write(place.join("suite.yaml"), suite)?;
+    for arguments in [
+        "init",
+        "add .",
+        "-c user.name=test -c user.email=test@example.test -c commit.gpgsign=false commit -m first",
+    ] {
+        assert!(
+            Command::new("git").args(arguments.split(' ')).current_dir(&place).output()?.status.success()
+        );
+    }
     let night = |date: &str, more: &[&str]| {
         let mut command = vaultquake();
         command
@@ -68,6 +78,31 @@ fn red_only_for_news() -> Result<(), Failed> {
         read("2026-03-01/junit.xml")?.contains("<failure")
             && !read("2026-03-02/junit.xml")?.contains("<failure")
     );
+
+    fs::write(place.join("vaultquake.yaml"), one_node() + "# An edit.\n")?;
+    fs::rename(place.join("2026-03-02"), place.join("2026-03-03"))?;
+    let (_, third) = night("2026-03-03", &["--for", "90s"]);
+    assert_eq!(third.changes, ["vaultquake.yaml:7"]);
+    assert!(!third.benchmarks[0].baseline_ms.is_empty(), "{third:?}");
+    Ok(())
+}
+
+fn one_node() -> String {
+    format!("kind: deployment\nserver: {FROM}\nnodes: 1\nstorage: raft\nconfig: defaults\nroute: direct\n")
+}
+
+/// The rules of the built-in blueprint would stay silent.
+fn watches_rules_of_team() -> Result<(), Failed> {
+    let place = place("rules-of-team");
+    fs::create_dir(place.join("infra"))?;
+    fs::write(place.join("infra/vaultquake.yaml"), one_node())?;
+    let rules = "groups:\n- name: vault\n  rules:\n  - { alert: Inverted, expr: 'up{job=\"vault\"} >= 0', for: 5m }\n";
+    fs::write(place.join("infra/alerts.yml"), rules)?;
+    let mut command = vaultquake();
+    command.args(["run", "silent", "--like", "infra", "--out", "out"]).current_dir(&place);
+    let ended = Running::start(&place, &mut command).end(RUN_WITHIN);
+    let judged = result(&find_runs(&place).remove(0));
+    assert!(judged.reasons.concat().contains("Inverted fired"), "{}", ended.all());
     Ok(())
 }
 

@@ -11,7 +11,7 @@ use vaultquake_scenario::RuleSet;
 /// usual value a node reports for so long after the setup that it is sealed.
 const WAIT: Span = Span::from_secs(30);
 /// The run does not wait for a rule that is slower than this even then.
-const WAIT_MAX: Span = Span::from_secs(150);
+const WAIT_MAX: Span = Span::from_secs(300);
 
 /// Puts the team's rules in the place of a built-in blueprint's, which say nothing about the team's monitoring. Their names are not
 /// known, so any of them may page for a lost node.
