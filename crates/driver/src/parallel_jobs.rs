@@ -41,7 +41,7 @@ pub fn rounds(jobs: Vec<Job<'_>>, at_once: u16) -> Vec<Round<'_>> {
         return vec![Round { at_once: 1, jobs }];
     }
     let (alone, together): (Vec<_>, Vec<_>) =
-        jobs.into_iter().partition(|job| job.planned.scenario.asks_for_exclusive_use());
+        jobs.into_iter().partition(|job| job.planned.scenario.must_run_alone());
     let at_once = at_once.min(u16::try_from(together.len()).unwrap_or(u16::MAX)).max(1);
     let rounds = [Round { at_once, jobs: together }, Round { at_once: 1, jobs: alone }];
     rounds.into_iter().filter(|round| !round.jobs.is_empty()).collect()

@@ -116,7 +116,7 @@ fn reads_per_second(scenario: &Scenario, served_share: f64) -> f64 {
     of_load * served_share + READS_PER_NODE * f64::from(scenario.blueprint.nodes)
 }
 
-/// On a machine that is nearly full, alerts on latency fire, and the polls of expiring credentials fall behind.
+/// On a machine that is nearly full, scrapes time out, and the polls of expiring credentials fall behind.
 fn needs_headroom(scenario: &Scenario) -> bool {
     scenario.expects(ObjectiveId::Alerts.name())
         || scenario.timeline.iter().any(|step| step.fault.is_of_credentials())

@@ -99,7 +99,7 @@ impl Queue {
         let free = left.saturating_sub(self.deferred.iter().map(|entry| self.time_for(entry)).sum());
         // Each run that is going on may need a repeat too.
         let can_be_repeated = |entry: &SuiteEntry| (2 + running as u32) * self.time_for(entry) <= free;
-        let is_exclusive = |entry: &SuiteEntry| entry.planned.scenario.asks_for_exclusive_use();
+        let is_exclusive = |entry: &SuiteEntry| entry.planned.scenario.must_run_alone();
         let can_start = |entry: &SuiteEntry| is_exclusive(entry) || has_room(entry);
         // If no run has got as far as its load, more would fail in the same way.
         if self.waiting.is_empty() && !self.took.is_zero() {
@@ -203,6 +203,16 @@ mod tests {
         assert_eq!(
             [true, true, false, false, false].map(|runs| next(&mut queue, 0, runs)),
             ["b", "nothing", "a alone", "read.p99 alone", "nothing"]
+        );
+    }
+
+    #[test]
+    fn only_alerts_on_latency_need_the_machine() {
+        let mut queue = queue(&["alerts", "alerts"]);
+        queue.waiting[1].planned.scenario.blueprint.alerts.retain(|rule| rule.name != "HighLatency");
+        assert_eq!(
+            [true, true, false].map(|runs| next(&mut queue, 0, runs)),
+            ["alerts", "nothing", "alerts alone"]
         );
     }
 

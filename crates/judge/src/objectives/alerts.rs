@@ -7,7 +7,7 @@ use crate::facts::{
 };
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use vaultquake_model::{Account, AlertRow, Bound, IncidentRow, Unit, Verdict};
+use vaultquake_model::{Account, AlertRow, AlertRule, Bound, IncidentRow, Unit, Verdict};
 
 /// The note names so many findings. The parts of the row have all.
 const NOTES_MAX: usize = 6;
@@ -108,8 +108,7 @@ fn the_machines(facts: &Facts, row: &AlertRow) -> Option<String> {
     if was_busy(facts) {
         return Some("the machine was too busy to tell the cause".to_owned());
     }
-    // All quantiles that the server exports are durations.
-    let cores = facts.too_few_cores().filter(|_| row.expr.contains("quantile"));
+    let cores = facts.too_few_cores().filter(|_| AlertRule::reads_latency(&row.expr));
     let cramped = cores.map(|cores| {
         format!("{} nodes and the load shared {cores} cores, which may be the reason", facts.nodes())
     });

@@ -17,8 +17,8 @@ pub use scenario_requirements::Precondition;
 pub use storage_conflicts::{StorageConflict, only_with_raft};
 
 use crate::{
-    ActionKind, BackendKind, Blueprint, Bound, KvEffect, Load, Objective, Phase, Scenario, ServiceLevel,
-    Unit, Workload,
+    ActionKind, AlertRule, BackendKind, Blueprint, Bound, KvEffect, Load, Objective, Phase, Scenario,
+    ServiceLevel, Unit, Workload,
 };
 
 /// The ids and meanings of the first entries of an enum.
@@ -86,6 +86,14 @@ impl Scenario {
     /// Whether the verdict depends on metrics that another run on this machine would disturb.
     pub fn asks_for_exclusive_use(&self) -> bool {
         self.expect.iter().any(|id| needs_the_whole_machine(id))
+    }
+
+    /// Whether parallel runs would disturb a metric or an alert on which the verdict depends.
+    pub fn must_run_alone(&self) -> bool {
+        let mut expressions = self.blueprint.alerts.iter().flat_map(AlertRule::forms);
+        self.asks_for_exclusive_use()
+            || self.expects(ObjectiveId::Alerts.name())
+                && expressions.any(|(_, expr)| AlertRule::reads_latency(expr))
     }
 }
 

@@ -50,6 +50,11 @@ impl AlertRule {
         documented.into_iter().chain(working)
     }
 
+    /// All quantiles that the server exports are durations.
+    pub fn reads_latency(expression: &str) -> bool {
+        expression.contains("quantile")
+    }
+
     /// The form by which the alert is judged.
     pub fn judged_form(&self) -> AlertForm {
         match self.working {
