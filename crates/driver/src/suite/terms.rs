@@ -5,7 +5,7 @@ use crate::accept_file::AcceptFile;
 use crate::load_scenarios::LoadedScenario;
 use crate::twin_of_run::TwinOfRun;
 use vaultquake_judge::night::NightEvidence;
-use vaultquake_model::{AcceptedCheck, Objective, ObjectiveId};
+use vaultquake_model::{AcceptedCheck, Objective, ObjectiveId, ServiceLevel};
 use vaultquake_scenario::shipped_name;
 
 /// The promises are those of the first scenario, and all that the user has written. Other built-in scenarios have the
@@ -41,12 +41,16 @@ pub fn terms(
         accepted
             .extend(AcceptFile::parse(include_str!("known-failures.yaml")).expect("a test reads it").checks);
     }
+    let are_promises_own =
+        twin.is_whole() || scenarios.first().is_some_and(|scenario| scenario.blueprint_file.is_some());
+    if is_built_in {
+        accepted.extend(unpromised_latencies(plan, if are_promises_own { &promises } else { &[] }));
+    }
     accepted.retain(|entry| entry.product.is_none_or(|product| product == options.server.product()));
     NightEvidence {
         fail_on: plan.policy.fail_on,
         promises,
-        are_promises_own: twin.is_whole()
-            || scenarios.first().is_some_and(|scenario| scenario.blueprint_file.is_some()),
+        are_promises_own,
         failures_per_month: scenarios
             .first()
             .map_or(1.0, |scenario| scenario.blueprint.assumed_failures_per_month),
@@ -54,6 +58,23 @@ pub fn terms(
         accepted,
         ..NightEvidence::default()
     }
+}
+
+/// A team can do nothing about a CI runner that is slower than the servers of a built-in blueprint.
+fn unpromised_latencies(plan: &Plan, own: &[Objective]) -> Vec<AcceptedCheck> {
+    let is_unpromised = |id: &&String| {
+        ServiceLevel::of(id).is_some_and(|level| level.is_latency())
+            && own.iter().all(|promise| promise.id != **id)
+    };
+    let checks = plan.tonight.iter().chain(&plan.spare).flat_map(|entry| {
+        entry.planned.scenario.expect.iter().filter(is_unpromised).map(|id| AcceptedCheck {
+            check: id.clone(),
+            scenario: Some(entry.item.scenario.clone()),
+            product: None,
+            reason: "you have not promised this limit, and latency depends on the machine".into(),
+        })
+    });
+    checks.collect()
 }
 
 #[cfg(test)]
@@ -72,7 +93,19 @@ mod tests {
             cluster.options.server.server = server.into();
             let night = terms(&plan, &cluster, Vec::new(), true);
             assert_eq!(night.promises, plan.tonight[0].planned.scenario.blueprint.objectives);
-            assert_eq!(!night.accepted.is_empty(), has_known_failures);
+            let accepts = |check: &str| night.accepted.iter().any(|entry| entry.check == check);
+            assert_eq!((accepts("alerts"), accepts("read.p99")), (has_known_failures, true));
+            assert!(terms(&plan, &cluster, Vec::new(), false).accepted.is_empty());
         }
+    }
+
+    #[test]
+    fn a_latency_that_the_team_promises_is_not_accepted() {
+        let plan = crate::suite::plan::tests::shipped(0);
+        let promise = plan.tonight[0].planned.scenario.blueprint.objective(ObjectiveId::ReadP99).cloned();
+        let accepted = unpromised_latencies(&plan, promise.as_slice());
+        let accepted =
+            Vec::from_iter(accepted.iter().map(|entry| (&*entry.check, entry.scenario.as_deref())));
+        assert_eq!(accepted, [("write.p99", Some("read-latency"))]);
     }
 }
