@@ -34,8 +34,16 @@ pub(super) fn excuse_for_busy_machine(
     let Some(why) = facts.host_overload().map(|why| format!("missed, but {why}")) else { return };
     let (promises, faults) = (promises(facts), felt_faults(facts));
     let elections = unprovoked_elections(facts, &faults);
-    let is_certain_miss =
-        |id: &str| ObjectiveId::from_id(id) == Some(ObjectiveId::FailoverMttr) && had_no_failover(facts);
+    let is_certain_miss = |id: &str| match ObjectiveId::from_id(id) {
+        Some(ObjectiveId::FailoverMttr) => had_no_failover(facts),
+        Some(ObjectiveId::FailoverRto) => {
+            promises
+                .iter()
+                .any(|promise| promise.id == id && promise.target.is_some_and(|bound| bound.value == 0.0))
+                && has_outage_of_killed_leader(facts)
+        }
+        _ => false,
+    };
     let is_missed = |row: &ObjectiveRow| {
         row.verdict == Verdict::Fail || row.breakdown.iter().any(|it| it.verdict == Verdict::Fail)
     };
@@ -62,6 +70,16 @@ pub(super) fn excuse_for_busy_machine(
             excuse(&mut row.verdict, &mut row.note, &why);
         }
     }
+}
+
+/// An election takes time on any machine.
+fn has_outage_of_killed_leader(facts: &Facts) -> bool {
+    facts.faults.iter().filter(|fault| fault.kind == FaultKind::Kill).any(|fault| {
+        facts
+            .failovers
+            .iter()
+            .any(|failover| failover.fault == fault.id && failover.phases_ms.first_error.is_some())
+    })
 }
 
 /// Whether a slow machine can cause it.

@@ -207,6 +207,13 @@ fn a_promise_of_time_is_inconclusive_on_a_busy_machine() {
     };
     assert_eq!(judge(&used(0.8)).verdict, Verdict::Fail);
     inconclusive(&used(1.3), "other processes used the machine");
+    let outage_within = |limit: &str| {
+        let mut run = used(1.3);
+        let promises = run.info.scenario.blueprint.objectives.iter_mut();
+        promises.filter(|it| it.id == "failover.rto").for_each(|it| it.target = limit.parse().unwrap());
+        judge(&run).objectives.iter().find(|row| row.id == "failover.rto").unwrap().verdict
+    };
+    assert_eq!(["= 0 s", "< 1 s"].map(outage_within), [Verdict::Fail, Verdict::Inconclusive]);
     let failed = |id: &str| vaultquake_model::InvariantRow {
         id: id.into(),
         gating: true,
