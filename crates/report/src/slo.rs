@@ -41,7 +41,7 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
     ];
     let counts = statuses.iter().filter_map(|(status, word)| {
         let names = Vec::from_iter(
-            slo.promises.iter().filter(|row| row.status == *status).map(|row| name(row, format)),
+            slo.promises.iter().filter(|row| row.status == *status).map(|row| unique_name(slo, row, format)),
         );
         let named =
             if *status == PromiseStatus::Missed { format!(" ({})", names.join("; ")) } else { String::new() };
@@ -131,7 +131,8 @@ fn promises(slo: &SloReport, format: Format) -> Block {
         });
         Table::new(&columns[..count], rows).layout(Layout::Slo)
     };
-    let untested = Vec::from_iter(untested.iter().map(|row| &*row.id)).join(", ");
+    let untested =
+        Vec::from_iter(untested.iter().map(|row| unique_name(slo, row, Format::Terminal))).join(", ");
     group![
         table(&shown),
         (!folded.is_empty() && format != Format::Terminal).then(
@@ -151,6 +152,13 @@ fn name(promise: &PromiseRow, format: Format) -> String {
         _ if promise.id == ObjectiveId::Availability.name() => "Availability in a month".into(),
         _ => slo_labels::title(&promise.id),
     }
+}
+
+/// Several documents can promise the same metric.
+fn unique_name(slo: &SloReport, promise: &PromiseRow, format: Format) -> String {
+    let is_shared = slo.promises.iter().any(|other| other.id == promise.id && other.source != promise.source);
+    let author = promise.source.split(": ").next().filter(|_| is_shared);
+    name(promise, format) + &author.map_or(String::new(), |author| format!(" of {author}"))
 }
 
 fn promise_row(number: usize, promise: &PromiseRow, has_one_source: bool, format: Format) -> Row {

@@ -50,6 +50,9 @@ use vaultquake_model::{
     Scenario, ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine, only_with_raft,
 };
 
+/// The knee of a ramp has no limit. It only has to be found.
+pub(crate) const KNEE_TARGET: &str = "found";
+
 /// What one row judges: an objective of the blueprint, or a metric that only the scenario expects.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Promise {
@@ -99,7 +102,7 @@ pub fn promises(facts: &Facts) -> Vec<Promise> {
     }
     if expected(ObjectiveId::ThroughputKnee.name()) || !facts.stages.is_empty() {
         let bound = Bound { comparison: Comparison::More, value: 0.0, unit: Unit::PerSecond };
-        add(ObjectiveId::ThroughputKnee.name(), Some(bound), "found".into());
+        add(ObjectiveId::ThroughputKnee.name(), Some(bound), KNEE_TARGET.into());
     }
     for id in &scenario.expect {
         if InvariantId::from_name(id).is_none() {

@@ -331,7 +331,9 @@ fn reasons(objectives: &[ObjectiveRow], invariants: &[InvariantRow], validity: V
             }
         });
         let note = if row.note.is_empty() { String::new() } else { format!(": {}", row.note) };
-        reasons.push(format!("{} {}: promised {}, {measured}{note}", row.id, row.verdict, row.target));
+        let has_limit = row.target != crate::objectives::KNEE_TARGET;
+        let promised = if has_limit { format!("promised {}, ", row.target) } else { String::new() };
+        reasons.push(format!("{} {}: {promised}{measured}{note}", row.id, row.verdict));
     }
     reasons.extend(others.into_iter().map(reason));
     if !objectives.iter().any(|row| row.gating) && !invariants.iter().any(|row| row.gating) {
