@@ -5,7 +5,7 @@ use super::{excuse, excuse_the_server};
 use crate::facts::leadership_from_logs::{Mark, marks};
 use crate::facts::{ELECTION_MS, Facts, FaultFact, OverloadCause, Spans};
 use crate::history::{Request, Shape};
-use crate::objectives::{Measurement, had_no_failover, informative_row, promises};
+use crate::objectives::{Measurement, Promise, had_no_failover, informative_row, promises};
 use vaultquake_model::{
     Assertion, Credential, Criterion, EndRule, Entry, ErrorKind, Event, FaultKind, InvariantRow,
     OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, ObjectiveRow, Operation, Phase, Role,
@@ -34,26 +34,19 @@ pub(super) fn excuse_for_busy_machine(
     let Some(why) = facts.host_overload().map(|why| format!("missed, but {why}")) else { return };
     let (promises, faults) = (promises(facts), felt_faults(facts));
     let elections = unprovoked_elections(facts, &faults);
-    let is_certain_miss = |id: &str| match ObjectiveId::from_id(id) {
+    let is_certain_miss = |promise: &Promise| match ObjectiveId::from_id(&promise.id) {
         Some(ObjectiveId::FailoverMttr) => had_no_failover(facts),
         Some(ObjectiveId::FailoverRto) => {
-            promises
-                .iter()
-                .any(|promise| promise.id == id && promise.target.is_some_and(|bound| bound.value == 0.0))
-                && has_outage_of_killed_leader(facts)
+            promise.target.is_some_and(|bound| bound.value == 0.0) && has_outage_of_killed_leader(facts)
         }
-        _ => false,
+        _ => is_missed_without(facts, promise, |op| is_excused(&faults, &elections, op)) == Some(true),
     };
     let is_missed = |row: &ObjectiveRow| {
         row.verdict == Verdict::Fail || row.breakdown.iter().any(|it| it.verdict == Verdict::Fail)
     };
     let missed = objectives.iter_mut().filter(|row| is_missed(row));
-    for row in missed.filter(|row| depends_on_host_speed(&row.id) && !is_certain_miss(&row.id)) {
-        let promise = promises.iter().find(|promise| promise.id == row.id);
-        if promise
-            .and_then(|promise| is_missed_without(facts, promise, |op| is_excused(&faults, &elections, op)))
-            != Some(true)
-        {
+    for row in missed.filter(|row| depends_on_host_speed(&row.id)) {
+        if !promises.iter().find(|promise| promise.id == row.id).is_some_and(is_certain_miss) {
             excuse_the_server(row, &why);
         }
     }
