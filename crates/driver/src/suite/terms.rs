@@ -43,9 +43,8 @@ pub fn terms(
     }
     let are_promises_own =
         twin.is_whole() || scenarios.first().is_some_and(|scenario| scenario.blueprint_file.is_some());
-    if is_built_in {
-        accepted.extend(unpromised_latencies(plan, if are_promises_own { &promises } else { &[] }));
-    }
+    let own = if are_promises_own { &promises[..] } else { &[] };
+    let unpromised_latencies = if is_built_in { unpromised_latencies(plan, own) } else { Vec::new() };
     accepted.retain(|entry| entry.product.is_none_or(|product| product == options.server.product()));
     NightEvidence {
         fail_on: plan.policy.fail_on,
@@ -56,25 +55,21 @@ pub fn terms(
             .map_or(1.0, |scenario| scenario.blueprint.assumed_failures_per_month),
         benchmark: plan.suite.groups.first().map(|group| group.name.clone()).unwrap_or_default(),
         accepted,
+        unpromised_latencies,
         ..NightEvidence::default()
     }
 }
 
-/// A team can do nothing about a CI runner that is slower than the servers of a built-in blueprint.
-fn unpromised_latencies(plan: &Plan, own: &[Objective]) -> Vec<AcceptedCheck> {
-    let is_unpromised = |id: &&String| {
-        ServiceLevel::of(id).is_some_and(|level| level.is_latency())
-            && own.iter().all(|promise| promise.id != **id)
-    };
-    let checks = plan.tonight.iter().chain(&plan.spare).flat_map(|entry| {
-        entry.planned.scenario.expect.iter().filter(is_unpromised).map(|id| AcceptedCheck {
-            check: id.clone(),
-            scenario: Some(entry.item.scenario.clone()),
-            product: None,
-            reason: "you have not promised this limit, and latency depends on the machine".into(),
+fn unpromised_latencies(plan: &Plan, own: &[Objective]) -> Vec<Objective> {
+    let scenarios = plan.tonight.iter().chain(&plan.spare).map(|entry| &entry.planned.scenario);
+    scenarios
+        .flat_map(|scenario| {
+            scenario.blueprint.objectives.iter().filter(|limit| scenario.expect.contains(&limit.id))
         })
-    });
-    checks.collect()
+        .filter(|limit| ServiceLevel::of(&limit.id).is_some_and(|level| level.is_latency()))
+        .filter(|limit| own.iter().all(|promise| promise.id != limit.id))
+        .cloned()
+        .collect()
 }
 
 #[cfg(test)]
@@ -93,9 +88,10 @@ mod tests {
             cluster.options.server.server = server.into();
             let night = terms(&plan, &cluster, Vec::new(), true);
             assert_eq!(night.promises, plan.tonight[0].planned.scenario.blueprint.objectives);
-            let accepts = |check: &str| night.accepted.iter().any(|entry| entry.check == check);
-            assert_eq!((accepts("alerts"), accepts("read.p99")), (has_known_failures, true));
-            assert!(terms(&plan, &cluster, Vec::new(), false).accepted.is_empty());
+            assert_eq!(!night.accepted.is_empty(), has_known_failures);
+            assert!(!night.unpromised_latencies.is_empty());
+            let own_suite = terms(&plan, &cluster, Vec::new(), false);
+            assert!(own_suite.accepted.is_empty() && own_suite.unpromised_latencies.is_empty());
         }
     }
 
@@ -103,9 +99,7 @@ mod tests {
     fn a_latency_that_the_team_promises_is_not_accepted() {
         let plan = crate::suite::plan::tests::shipped(0);
         let promise = plan.tonight[0].planned.scenario.blueprint.objective(ObjectiveId::ReadP99).cloned();
-        let accepted = unpromised_latencies(&plan, promise.as_slice());
-        let accepted =
-            Vec::from_iter(accepted.iter().map(|entry| (&*entry.check, entry.scenario.as_deref())));
-        assert_eq!(accepted, [("write.p99", Some("read-latency"))]);
+        let limits = unpromised_latencies(&plan, promise.as_slice());
+        assert_eq!(Vec::from_iter(limits.iter().map(|limit| &limit.id)), ["write.p99"]);
     }
 }

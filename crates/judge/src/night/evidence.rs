@@ -36,6 +36,8 @@ pub struct NightEvidence {
     /// That of the twin's files, unless they have changes that are not committed.
     pub commit: Option<String>,
     pub accepted: Vec<AcceptedCheck>,
+    /// The limits on latency that built-in scenarios expect, and the team has not promised.
+    pub unpromised_latencies: Vec<Objective>,
     pub history: NightHistory,
 }
 

@@ -20,6 +20,9 @@ use vaultquake_model::{
 
 pub(super) const RUNS_TO_CONFIRM: usize = 2;
 const GROWTH_THAT_IS_NEWS: f64 = 1.5;
+/// A slow runner explains so many times a limit on latency.
+const TOLERATED_MULTIPLE: f64 = 10.0;
+const WHY_TOLERATED: &str = "you have not promised this limit, and latency depends on the machine";
 
 /// Since the last night.
 #[derive(Clone, Copy)]
@@ -113,7 +116,8 @@ fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> BTreeMap<Finding
 }
 
 fn classify(night: &Night, key: FindingKey, tally: &Tally, change: ClusterChange) -> Option<NightFinding> {
-    let (shown, refuted, accepted) = (tally.sightings.len(), tally.refuted, acceptance(night, &key));
+    let (shown, refuted) = (tally.sightings.len(), tally.refuted);
+    let accepted = acceptance(night, &key).or(is_tolerated(night, &key, tally).then(|| WHY_TOLERATED.into()));
     let (is_violation, item) = (key.kind == Violation, night.item(&key.item));
     let status_since = |number| if number == night.suite.night && accepted.is_none() { New } else { Known };
     let Some(first) = tally.sightings.first() else {
@@ -147,7 +151,10 @@ fn classify(night: &Night, key: FindingKey, tally: &Tally, change: ClusterChange
     let has_grown = |before: f64| {
         tally.sightings.iter().all(|seen| seen.size.is_none_or(|size| size > GROWTH_THAT_IS_NEWS * before))
     };
-    let earlier = tally.earlier.filter(|earlier| refuted > 0 || !earlier.size.is_some_and(has_grown));
+    let earlier = tally
+        .earlier
+        .filter(|earlier| refuted > 0 || !earlier.size.is_some_and(has_grown))
+        .filter(|earlier| accepted.is_some() || !was_tolerated(earlier));
     let (since, since_night, size) = match earlier {
         Some(earlier) => (earlier.since, earlier.since_night, earlier.size),
         None => (
@@ -215,6 +222,24 @@ fn acceptance(night: &Night, key: &FindingKey) -> Option<String> {
     let entry = entries
         .find(|entry| entry.scenario.as_ref().map_or(key.kind != Violation, |name| *name == key.scenario));
     entry.map(|entry| entry.reason.clone())
+}
+
+/// A team can do nothing about a CI runner that is slower than the servers of a built-in blueprint.
+fn is_tolerated(night: &Night, key: &FindingKey, tally: &Tally) -> bool {
+    let mut limits = night.evidence.unpromised_latencies.iter();
+    let Some(limit) = limits.find(|limit| limit.id == key.check) else { return false };
+    if tally.sightings.is_empty() {
+        return tally.earlier.is_some_and(was_tolerated);
+    }
+    tally
+        .sightings
+        .iter()
+        .filter_map(|seen| seen.size)
+        .any(|size| size <= TOLERATED_MULTIPLE * limit.target.value)
+}
+
+fn was_tolerated(finding: &NightFinding) -> bool {
+    finding.accepted.as_deref() == Some(WHY_TOLERATED)
 }
 
 fn decides(night: &Night, finding: &NightFinding) -> bool {

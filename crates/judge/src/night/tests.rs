@@ -154,6 +154,17 @@ fn a_failure_is_flaky_new_known_worse_and_gone() {
 }
 
 #[test]
+fn a_limit_that_nobody_promised_is_news_only_beyond_ten_times_its_value() {
+    let mut nights = Nights::new();
+    nights.evidence.unpromised_latencies = nights.evidence.promises[..1].into();
+    assert!(nights.wants_repeat(OTHER, &[610.0]) && !nights.wants_repeat(OTHER, &[590.0]));
+    nights.expect(runs(OTHER, &[610.0, 590.0]), Pass, &[Known]);
+    assert!(nights.expect(runs(BENCHMARK, &[9.0]), Pass, &[Known]).promises[0].accepted.is_some());
+    nights.expect(runs(OTHER, &[610.0, 620.0]), Fail, &[New]);
+    assert!(nights.expect(runs(BENCHMARK, &[9.0]), Pass, &[Known]).promises[0].accepted.is_none());
+}
+
+#[test]
 fn neither_a_killed_night_nor_a_retried_job_makes_a_failure_known() {
     let mut nights = Nights::new();
     nights.suite.end = SuiteEnd::UnderWay;
