@@ -146,7 +146,9 @@ pub(super) fn wants_repeat(night: &Night, item: &ItemRuns) -> bool {
     compare(night, item).is_some_and(|row| match row.outcome {
         BenchmarkOutcome::Undecided => item.runs.len() < CONFIRMING_RUNS_MAX,
         BenchmarkOutcome::NoBaseline => {
-            night.evidence.against.is_some() && item.runs.len() < BASELINE_RUNS_MIN
+            // Earlier files that never gave a result are not worth more turns.
+            let runs_max = if row.baseline_ms.is_empty() { BASELINE_RUNS_MIN } else { CONFIRMING_RUNS_MAX };
+            night.evidence.against.is_some() && item.runs.len() < runs_max
         }
         BenchmarkOutcome::Worse | BenchmarkOutcome::NotWorse => false,
     })

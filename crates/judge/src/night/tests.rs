@@ -250,6 +250,16 @@ fn latency_is_compared_only_with_runs_that_took_turns() {
 }
 
 #[test]
+fn a_turn_of_the_earlier_files_without_a_verdict_is_made_up_for() {
+    let mut nights = Nights::new();
+    let blank = |count| edited(runs(BENCHMARK, &vec![9.0; count]), |run| run.result.verdict = Inconclusive);
+    for (decided, undecided, is_repeated) in [(2, 1, true), (3, 1, false), (2, 5, false), (0, 3, false)] {
+        nights.evidence.against = Some([runs(BENCHMARK, &vec![9.0; decided]), blank(undecided)].concat());
+        assert_eq!(nights.wants_repeat(BENCHMARK, &vec![9.0; decided + undecided]), is_repeated, "{decided}");
+    }
+}
+
+#[test]
 fn availability_is_what_the_faults_leave_of_the_budget() {
     let (mut nights, kill) = (Nights::new(), || runs(BENCHMARK, &[11.0]));
     nights.evidence.failures_per_month = 23.0;
