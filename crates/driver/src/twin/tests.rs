@@ -367,3 +367,28 @@ fn an_audit_device_that_no_file_names_is_a_stand_in() {
         );
     }
 }
+
+#[test]
+fn a_one_way_cut_lasts_until_the_balancer_has_switched() {
+    let twin = Team::usual("").twin().unwrap();
+    let hold = |name| planned(&twin, name).unwrap().timeline[0].heal_after;
+    assert!(hold("leader-isolated") > Some(Span::from_secs(35)));
+    assert_eq!(["leader-cannot-hear", "leader-cannot-speak"].map(hold), [hold("leader-isolated"); 2]);
+}
+
+#[test]
+fn random_faults_seal_only_nodes_that_key_shares_unseal() {
+    for (seal, is_drawn) in [("shamir", true), ("transit", false)] {
+        let twin = Team::new("raft", seal).with("vaultquake.yaml", SHEET).twin().unwrap();
+        let scenario = planned(&twin, "random-nodes").unwrap();
+        assert_eq!(scenario.possible_steps().any(|step| step.fault == FaultKind::Seal), is_drawn);
+    }
+}
+
+#[test]
+fn a_twin_is_not_held_to_the_tls_version_of_a_built_in_blueprint() {
+    let team = Team::usual("");
+    let path = find_named(&["workflow-steady".into()]).unwrap().remove(0);
+    let on_twin = team.twin().unwrap().load(&path, None).unwrap().unwrap();
+    assert!(load_scenario(&path).unwrap().expects("tls.min") && !on_twin.expects("tls.min"));
+}

@@ -5,8 +5,8 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Autopilot, Blueprint, FaultKind, InvariantId, NodeId, Objective, ObjectiveId, Placement, Route, Scenario,
-    Span, Step, Target, bail,
+    Autopilot, Blueprint, FaultKind, FileDifference, InvariantId, NodeId, Objective, ObjectiveId, Placement,
+    Route, Scenario, Span, Step, Target, bail,
 };
 
 /// Between the end of the dead voters and the scenario's first step.
@@ -110,9 +110,29 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     if let Some(balancer) = &cluster.balancer {
         route::send_load_through(balancer, scenario);
     }
+    if cluster.config.as_ref().is_some_and(|config| config.seal_kind().opens_itself()) {
+        draw_no_seal(scenario, is_built_in)?;
+    }
     promise(cluster, scenario, is_built_in);
     allow_time(cluster, twin.unseal_takes.unwrap_or_default(), scenario, is_built_in);
     cluster.voters.map_or(Ok(()), |voters| end_dead_voters(voters, scenario))
+}
+
+/// A node with auto-unseal that was sealed through its API stays sealed until it restarts.
+fn draw_no_seal(scenario: &mut Scenario, is_built_in: bool) -> Result<()> {
+    let Some(random) = &mut scenario.random else { return Ok(()) };
+    let Some(place) = random.faults.iter().position(|(kind, _)| *kind == FaultKind::Seal) else {
+        return Ok(());
+    };
+    if !is_built_in {
+        bail!("a node with auto-unseal cannot be unsealed by hand; remove `seal` from `random.faults`");
+    }
+    random.faults.remove(place);
+    if let Some(twin) = &mut scenario.deployment.twin {
+        let done = "The fault `seal` was not drawn, because your nodes have auto-unseal.";
+        twin.differences.push(FileDifference::minor(done, "a node that is sealed by hand"));
+    }
+    Ok(())
 }
 
 /// Whether the scenario expects the cluster to serve again while its fault lasts.
@@ -154,6 +174,12 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
             scenario.blueprint.objectives.push(promise);
         }
     }
+    // The team's listeners set the version of TLS, so another deployment's promise does not apply.
+    scenario.note_own_files();
+    let tls = scenario.blueprint.objective(ObjectiveId::TlsMin);
+    if is_built_in && tls.is_some_and(|limit| scenario.source_of_limit(limit) == Objective::DEFAULT_SOURCE) {
+        scenario.expect.retain(|id| id != ObjectiveId::TlsMin.name());
+    }
 }
 
 /// A built-in scenario is timed for its own cluster, which may elect and route faster.
@@ -174,7 +200,15 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
     if let [
         Step {
             times: 1,
-            fault: FaultKind::Kill | FaultKind::Stop | FaultKind::Pause | FaultKind::Isolate | FaultKind::Seal,
+            fault:
+                FaultKind::Kill
+                | FaultKind::Stop
+                | FaultKind::Pause
+                | FaultKind::Isolate
+                | FaultKind::CannotHear
+                | FaultKind::CannotSpeak
+                | FaultKind::Disconnect
+                | FaultKind::Seal,
             heal_after: Some(hold),
             ..
         },
