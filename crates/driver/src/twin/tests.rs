@@ -392,3 +392,10 @@ fn a_twin_is_not_held_to_the_tls_version_of_a_built_in_blueprint() {
     let on_twin = team.twin().unwrap().load(&path, None).unwrap().unwrap();
     assert!(load_scenario(&path).unwrap().expects("tls.min") && !on_twin.expects("tls.min"));
 }
+
+#[test]
+fn a_partition_behind_a_balancer_outlasts_the_promised_failover() {
+    let twin = Team::usual("").with("vaultquake.yaml", &SHEET.replace("20s", "120s")).twin().unwrap();
+    let outlasts = |name| planned(&twin, name).unwrap().timeline[0].heal_after > Some(Span::from_secs(120));
+    assert_eq!(["leader-isolated", "leader-kill"].map(outlasts), [true, false]);
+}

@@ -3,6 +3,7 @@
 use super::{ClusterData, ClusterSpec, Voters, route};
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
+use std::time::Duration;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     Autopilot, Blueprint, FaultKind, FileDifference, InvariantId, NodeId, Objective, ObjectiveId, Placement,
@@ -13,6 +14,8 @@ use vaultquake_model::{
 const AFTER_DEAD_VOTERS: Span = Span::from_secs(5);
 /// For a new leader to read its store, and for requests to show that it serves.
 const AFTER_A_FAILOVER: Span = Span::from_secs(5);
+/// No fault is held just to outlast a longer limit on the failover.
+const OUTLASTED_LIMIT_MAX: Span = Span::from_secs(120);
 
 /// Changes the file and its blueprint before anything is checked against them.
 pub(crate) fn fit_blueprint(
@@ -197,26 +200,26 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
         // Nodes that have just started wait longer for an election than those of a cluster in production.
         scenario.steady = scenario.steady.max(timing.election);
     }
-    if let [
-        Step {
-            times: 1,
-            fault:
-                FaultKind::Kill
-                | FaultKind::Stop
-                | FaultKind::Pause
-                | FaultKind::Isolate
-                | FaultKind::CannotHear
-                | FaultKind::CannotSpeak
-                | FaultKind::Disconnect
-                | FaultKind::Seal,
-            heal_after: Some(hold),
-            ..
-        },
-    ] = &mut scenario.timeline[..]
-        && scenario.actions.is_empty()
-    {
-        hold.0 = hold.0.max(timing.election.0 + timing.switch.0 + AFTER_A_FAILOVER.0);
-    }
+    let [Step { times: 1, fault, heal_after: Some(hold), .. }] = &mut scenario.timeline[..] else { return };
+    let needed = match fault {
+        _ if !scenario.actions.is_empty() => return,
+        FaultKind::Kill | FaultKind::Stop | FaultKind::Pause | FaultKind::Seal | FaultKind::Disconnect => {
+            None
+        }
+        // A balancer can keep its connections to the old leader until the heal. Only a later heal shows the miss.
+        FaultKind::Isolate | FaultKind::CannotHear | FaultKind::CannotSpeak => {
+            failover_limit(&scenario.blueprint)
+                .filter(|limit| cluster.balancer.is_some() && *limit <= OUTLASTED_LIMIT_MAX.0)
+        }
+        _ => return,
+    };
+    hold.0 =
+        hold.0.max(needed.unwrap_or_default().max(timing.election.0 + timing.switch.0) + AFTER_A_FAILOVER.0);
+}
+
+fn failover_limit(blueprint: &Blueprint) -> Option<Duration> {
+    let limit = blueprint.objective(ObjectiveId::FailoverMttr)?.target;
+    Duration::try_from_secs_f64(limit.value * limit.unit.as_ms()? / 1e3).ok()
 }
 
 /// The last nodes join like the others, and are killed for good before the first step.
