@@ -89,7 +89,8 @@ mod tests {
             let night = terms(&plan, &cluster, Vec::new(), true);
             assert_eq!(night.promises, plan.tonight[0].planned.scenario.blueprint.objectives);
             assert_eq!(!night.accepted.is_empty(), has_known_failures);
-            assert!(!night.unpromised_latencies.is_empty());
+            assert_eq!(night.accepted.iter().any(|entry| entry.check == "alerts"), has_known_failures);
+            assert!(night.unpromised_latencies.iter().any(|limit| limit.id == "read.p99"));
             let own_suite = terms(&plan, &cluster, Vec::new(), false);
             assert!(own_suite.accepted.is_empty() && own_suite.unpromised_latencies.is_empty());
         }
