@@ -15,8 +15,8 @@ use evidence::{Night, VERSION};
 use findings::ClusterChange;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    BenchmarkOutcome, FailOn, FindingKind, FindingStatus, NightFinding, NightHistory, NightPoint, PromiseRow,
-    PromiseStatus, SloReport, SuiteEnd, SuiteItem, SuiteReport, Verdict,
+    BenchmarkOutcome, FailOn, FindingKey, FindingKind, FindingStatus, NightFinding, NightHistory, NightPoint,
+    PromiseRow, PromiseStatus, SloReport, SuiteEnd, SuiteItem, SuiteReport, Verdict,
 };
 
 const CHARTED_NIGHTS_MAX: usize = 30;
@@ -79,10 +79,19 @@ impl NightEvidence {
             FindingStatus::Flaky => findings::runs_to_refute(finding, Some(item)),
             FindingStatus::Known | FindingStatus::Gone => 0,
         };
-        self.judge(suite).findings.iter().any(|finding| {
-            night.heir(&finding.key).is_some_and(|heir| heir.name == item.name)
-                && item.runs.len() < runs_wanted(finding)
-        }) || benchmark::wants_repeat(&night, item)
+        let report = self.judge(suite);
+        let concerns_item = |key: &FindingKey| match key.item.as_str() {
+            "" => report
+                .promises
+                .iter()
+                .any(|row| row.id == key.check && promises::is_missed_in(&night, row, item)),
+            _ => night.heir(key).is_some_and(|heir| heir.name == item.name),
+        };
+        report
+            .findings
+            .iter()
+            .any(|finding| concerns_item(&finding.key) && item.runs.len() < runs_wanted(finding))
+            || benchmark::wants_repeat(&night, item)
     }
 
     /// The history for the next night. Nobody may have read a night that did not end, so it adds only its safety violations.

@@ -108,7 +108,11 @@ impl Reading<'_> {
 }
 
 fn readings<'n>(night: &'n Night, promise: &PromiseRow) -> Vec<Reading<'n>> {
-    let is_of_one_event = ObjectiveId::from_id(&promise.id).is_some_and(|id| OF_ONE_EVENT.contains(&id));
+    let id = ObjectiveId::from_id(&promise.id);
+    let is_of_one_event = id.is_some_and(|id| OF_ONE_EVENT.contains(&id));
+    // Any failover can be the longest outage. Its run need not have the load that measures a short one.
+    let is_an_outage =
+        |row: &ObjectiveRow| id == Some(ObjectiveId::FailoverRto) && row.verdict != Verdict::Inconclusive;
     let mut readings = Vec::new();
     for item in &night.items {
         for run in item.runs.iter().filter_map(|run| run.measured.as_ref()) {
@@ -118,17 +122,25 @@ fn readings<'n>(night: &'n Night, promise: &PromiseRow) -> Vec<Reading<'n>> {
             let has_value = |row: &ObjectiveRow| {
                 row.exercised && (row.measured.is_some() || row.verdict == Verdict::Fail)
             };
-            let counts = item.is_benchmark || is_of_one_event && run.cost.is_some();
+            let counts = |row: &ObjectiveRow| {
+                item.is_benchmark || run.cost.is_some() && (is_of_one_event || is_an_outage(row))
+            };
             let row = run
                 .result
                 .objectives
                 .iter()
                 .find(is_its)
-                .filter(|row| row.gating || counts && has_value(row));
+                .filter(|row| row.gating || counts(row) && has_value(row));
             readings.extend(row.map(|row| Reading { item, run, row }));
         }
     }
     readings
+}
+
+/// Whether a run of the item has missed the promise.
+pub(super) fn is_missed_in(night: &Night, promise: &PromiseRow, item: &ItemRuns) -> bool {
+    let readings = readings(night, promise);
+    readings.iter().any(|reading| reading.item.name == item.name && reading.verdict() == Verdict::Fail)
 }
 
 /// The readings are those of one scenario.

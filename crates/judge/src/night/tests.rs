@@ -403,7 +403,7 @@ fn a_lost_write_outlasts_the_versions_in_the_name_of_its_run() {
 #[test]
 fn an_upgrade_decides_its_own_promise_outside_the_benchmark() {
     for (id, status) in
-        [("upgrade.rolling", PromiseStatus::Missed), ("failover.rto", PromiseStatus::Untested)]
+        [("upgrade.rolling", PromiseStatus::Missed), ("recovery.redundancy", PromiseStatus::Untested)]
     {
         let mut nights = Nights::new();
         nights.evidence.promises[0].id = id.into();
@@ -428,4 +428,35 @@ fn a_burst_of_other_work_does_not_change_the_read_that_is_compared() {
         Measured::new(&run.info.scenario, &run, result, &charts, false).calm_read_ms.map(f64::round)
     };
     assert_eq!([8e3, 2e3].map(compared_ms), [Some(2.0), Some(6.0)]);
+}
+
+#[test]
+fn the_longest_outage_is_that_of_any_failover_and_a_miss_is_repeated() {
+    const RTO: &str = "failover.rto";
+    let mut nights = Nights::new();
+    (nights.evidence.are_promises_own, nights.evidence.promises[0].id) = (true, RTO.into());
+    let with_other = |seconds: &[f64], is_decided: bool| {
+        let unexpected = |run: &mut Measured| {
+            let row = &mut run.result.objectives[0];
+            (row.id, row.gating, run.result.verdict) = (RTO.into(), false, Pass);
+        };
+        let others = edited(runs(OTHER, seconds), |run| {
+            if !is_decided {
+                run.result.objectives[0].verdict = Inconclusive;
+            }
+        });
+        edited([runs(BENCHMARK, &[9.0]), others].concat(), unexpected)
+    };
+    assert_eq!(nights.expect(with_other(&[27.0], true), Pass, &[]).promises[0].measured, Some(27.0));
+    assert_eq!(nights.expect(with_other(&[0.0], false), Pass, &[]).promises[0].status, PromiseStatus::Holds);
+    nights.evidence.runs = with_other(&[70.0], true);
+    assert_eq!(
+        [OTHER, BENCHMARK].map(|name| nights.evidence.wants_repeat(&nights.suite, &item(name))),
+        [true, false]
+    );
+    assert_eq!(
+        nights.expect(with_other(&[70.0, 9.0], true), Pass, &[]).promises[0].status,
+        PromiseStatus::Undecided
+    );
+    nights.expect(with_other(&[70.0, 71.0], true), Fail, &[New]);
 }
