@@ -399,3 +399,21 @@ fn a_partition_behind_a_balancer_outlasts_the_promised_failover() {
     let outlasts = |name| planned(&twin, name).unwrap().timeline[0].heal_after > Some(Span::from_secs(120));
     assert_eq!(["leader-isolated", "leader-kill"].map(outlasts), [true, false]);
 }
+
+#[test]
+fn every_fault_that_takes_the_leader_lasts_for_a_failover_and_later_steps_wait() {
+    let twin = Team::usual("").twin().unwrap();
+    let hold = |name| planned(&twin, name).unwrap().timeline.last().unwrap().heal_after;
+    for name in ["dead-voter-cleaned-up", "keyring-rotated", "leader-replaced", "zone-lost", "leader-full"] {
+        assert_eq!(hold(name), hold("leader-kill"), "{name}");
+    }
+    assert_eq!(hold("rolling-restart"), Some(Span::from_secs(1)));
+}
+
+#[test]
+fn an_outage_that_a_scenario_shows_on_purpose_is_not_held_to_the_promise() {
+    let scenario = planned(&Team::usual("").twin().unwrap(), "dead-voter").unwrap();
+    let limit = scenario.blueprint.objectives.iter().find(|limit| limit.id == "failover.rto").unwrap();
+    assert_eq!(limit.target.to_string(), "≥ 25 s");
+    assert!(!scenario.expects("failover.rto.service:balancer"));
+}

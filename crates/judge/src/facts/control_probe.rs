@@ -2,7 +2,7 @@
 
 use std::ops::Add;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Bound, Event, ObjectiveId};
+use vaultquake_model::{Event, ObjectiveId};
 
 /// The limit for a disturbed window if the blueprint promises no latency.
 pub const DEFAULT_CONTAMINATION_MS: f64 = 5.0;
@@ -50,11 +50,10 @@ impl Contamination {
 
 /// The strictest promise for a 99th percentile in the blueprint.
 pub(super) fn strictest_p99_ms(run: &SavedRun) -> f64 {
-    let in_ms = |bound: &Bound| Some(bound.value * bound.unit.as_ms()?);
     let objectives = &run.info.scenario.blueprint.objectives;
     let ids = [ObjectiveId::ReadP99, ObjectiveId::WriteP99].map(ObjectiveId::name);
     let of_p99 = objectives.iter().filter(|objective| ids.contains(&objective.id.as_str()));
-    let strictest = of_p99.filter_map(|objective| in_ms(&objective.target)).min_by(f64::total_cmp);
+    let strictest = of_p99.filter_map(|objective| objective.target.as_ms()).min_by(f64::total_cmp);
     strictest.unwrap_or(DEFAULT_CONTAMINATION_MS)
 }
 

@@ -93,6 +93,11 @@ impl Bound {
             Comparison::Equal => (measured - self.value).abs() < 1e-9,
         }
     }
+
+    /// Its value in milliseconds, if it is a time.
+    pub fn as_ms(&self) -> Option<f64> {
+        Some(self.value * self.unit.as_ms()?)
+    }
 }
 
 impl fmt::Display for Bound {

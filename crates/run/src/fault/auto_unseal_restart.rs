@@ -117,7 +117,7 @@ impl FaultContext {
         ))
     }
 
-    fn owns_nodes(&self) -> bool {
+    pub(super) fn owns_nodes(&self) -> bool {
         BackendKind::from_name(self.cluster.backend()).owns_nodes()
     }
 

@@ -50,7 +50,12 @@ impl NodeFault for Seal {
         if let Some(healed) = context.heal_after_probe(node).await {
             return healed;
         }
-        context.unseal(node).await
+        if !context.keys().opens_itself() || !context.owns_nodes() {
+            return context.unseal(node).await;
+        }
+        // A node with auto-unseal asks for its key only when it starts.
+        let stopped = context.signal(node, Signal::Stop).await?;
+        Ok(format!("{}; {}", stopped.evidence, context.start_and_unseal(node).await?))
     }
 }
 

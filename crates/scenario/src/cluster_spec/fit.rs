@@ -113,29 +113,23 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     if let Some(balancer) = &cluster.balancer {
         route::send_load_through(balancer, scenario);
     }
-    if cluster.config.as_ref().is_some_and(|config| config.seal_kind().opens_itself()) {
-        draw_no_seal(scenario, is_built_in)?;
+    if is_built_in && cluster.config.as_ref().is_some_and(|config| config.seal_kind().opens_itself()) {
+        draw_no_seal(scenario);
     }
     promise(cluster, scenario, is_built_in);
     allow_time(cluster, twin.unseal_takes.unwrap_or_default(), scenario, is_built_in);
     cluster.voters.map_or(Ok(()), |voters| end_dead_voters(voters, scenario))
 }
 
-/// A node with auto-unseal that was sealed through its API stays sealed until it restarts.
-fn draw_no_seal(scenario: &mut Scenario, is_built_in: bool) -> Result<()> {
-    let Some(random) = &mut scenario.random else { return Ok(()) };
-    let Some(place) = random.faults.iter().position(|(kind, _)| *kind == FaultKind::Seal) else {
-        return Ok(());
-    };
-    if !is_built_in {
-        bail!("a node with auto-unseal cannot be unsealed by hand; remove `seal` from `random.faults`");
-    }
+/// Vault seals a follower only by a restart, after which one with auto-unseal opens again. Such a draw would have no verdict.
+fn draw_no_seal(scenario: &mut Scenario) {
+    let Some(random) = &mut scenario.random else { return };
+    let Some(place) = random.faults.iter().position(|(kind, _)| *kind == FaultKind::Seal) else { return };
     random.faults.remove(place);
     if let Some(twin) = &mut scenario.deployment.twin {
         let done = "The fault `seal` was not drawn, because your nodes have auto-unseal.";
         twin.differences.push(FileDifference::minor(done, "a node that is sealed by hand"));
     }
-    Ok(())
 }
 
 /// Whether the scenario expects the cluster to serve again while its fault lasts.
@@ -155,8 +149,14 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
     }
     let mut limits = cluster.promises.clone();
     if cluster.promised_failover.is_some() {
+        // Such a scenario shows an outage on purpose, which no promise is about.
+        let demands_one = |id: &str| {
+            let mut limits = scenario.blueprint.objectives.iter();
+            limits.any(|limit| limit.id == id && !limit.target.holds(0.0))
+        };
         let is_an_outage = |id: &&String| {
             matches!(ObjectiveId::from_id(id), Some(ObjectiveId::FailoverMttr | ObjectiveId::FailoverRto))
+                && !demands_one(id)
         };
         // The first acknowledged write does not show that the other clients of a balancer are served again.
         let of_clients = format!("{}.{}", ObjectiveId::FailoverRto.name(), Route::balancer());
@@ -200,26 +200,33 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
         // Nodes that have just started wait longer for an election than those of a cluster in production.
         scenario.steady = scenario.steady.max(timing.election);
     }
-    let [Step { times: 1, fault, heal_after: Some(hold), .. }] = &mut scenario.timeline[..] else { return };
-    let needed = match fault {
-        _ if !scenario.actions.is_empty() => return,
-        FaultKind::Kill | FaultKind::Stop | FaultKind::Pause | FaultKind::Seal | FaultKind::Disconnect => {
-            None
+    if !scenario.actions.is_empty() {
+        return;
+    }
+    let failover = timing.election.0 + timing.switch.0;
+    // A balancer can keep its connections to a leader that is cut off until the heal. Only a later heal shows the miss.
+    let limit_ms = scenario.blueprint.objective(ObjectiveId::FailoverMttr).and_then(|it| it.target.as_ms());
+    let limit = limit_ms.and_then(|ms| Duration::try_from_secs_f64(ms / 1e3).ok());
+    let outlasted = limit.filter(|limit| cluster.balancer.is_some() && *limit <= OUTLASTED_LIMIT_MAX.0);
+    let mut delay = Duration::ZERO;
+    for step in &mut scenario.timeline {
+        step.at.0 += delay;
+        let is_cut_off = step.fault.is_of_links();
+        if let Some(hold) = hold_of_leader(step) {
+            let needed =
+                failover.max(outlasted.filter(|_| is_cut_off).unwrap_or_default()) + AFTER_A_FAILOVER.0;
+            delay += needed.saturating_sub(hold.0);
+            hold.0 = hold.0.max(needed);
         }
-        // A balancer can keep its connections to the old leader until the heal. Only a later heal shows the miss.
-        FaultKind::Isolate | FaultKind::CannotHear | FaultKind::CannotSpeak => {
-            failover_limit(&scenario.blueprint)
-                .filter(|limit| cluster.balancer.is_some() && *limit <= OUTLASTED_LIMIT_MAX.0)
-        }
-        _ => return,
-    };
-    hold.0 =
-        hold.0.max(needed.unwrap_or_default().max(timing.election.0 + timing.switch.0) + AFTER_A_FAILOVER.0);
+    }
 }
 
-fn failover_limit(blueprint: &Blueprint) -> Option<Duration> {
-    let limit = blueprint.objective(ObjectiveId::FailoverMttr)?.target;
-    Duration::try_from_secs_f64(limit.value * limit.unit.as_ms()? / 1e3).ok()
+/// How long the step keeps the leader from serving, if another node must take over meanwhile.
+fn hold_of_leader(step: &mut Step) -> Option<&mut Span> {
+    let needs_a_successor = matches!(step.target, Target::Leader | Target::Minority)
+        && step.times == 1
+        && step.fault.heals_itself_after().is_none();
+    step.heal_after.as_mut().filter(|_| needs_a_successor)
 }
 
 /// The last nodes join like the others, and are killed for good before the first step.

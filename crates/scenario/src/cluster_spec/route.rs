@@ -4,7 +4,7 @@
 
 use crate::validate::client_path::balancer_of;
 use vaultquake_model::{
-    Arrivals, BalancerKind, Connections, Load, Rate, RatePlan, Route, Scenario, Workload,
+    Arrivals, BalancerKind, Connections, FileDifference, Load, Rate, RatePlan, Route, Scenario, Workload,
 };
 
 /// The reads and the writes a second through the balancer. They show an outage of 100 ms.
@@ -22,7 +22,13 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
     }
     path.applications.iter_mut().for_each(|application| application.route = Route::balancer());
     path.balancers.push(balancer_of(Route::BALANCER.to_owned(), balancer.clone()));
-    scenario.deployment.twin.get_or_insert_default().has_balancer = true;
+    let is_joined = scenario.joining_nodes() > 0 && !balancer.is_nginx();
+    let twin = scenario.deployment.twin.get_or_insert_default();
+    twin.has_balancer = true;
+    if is_joined {
+        let done = "Each node that joins had a line in the balancer from the start.";
+        twin.differences.push(FileDifference::minor(done, "how your balancer learns of a new node"));
+    }
     if scenario.load.iter().any(|load| load.route.is_service()) {
         return;
     }

@@ -27,18 +27,19 @@ pub(super) async fn start(
 ) -> Result<(Running, Node)> {
     let ports = ports::reserve(2)?;
     let (listen, stats) = (ports[0].addr().to_string(), ports[1].addr());
-    // A file of the user does not know the nodes that join later. Only an upgrade adds them.
+    // A file of the user does not know the nodes that join later. Only an upgrade and a twin add them.
     let file = balancer.kind.file().map(|(file, _)| file);
     let known = file.map_or(usize::MAX, |_| setting.scenario.blueprint.nodes.into());
     let addresses = Vec::from_iter(setting.nodes.iter().map(|node| node.endpoint.address.to_string()));
     let (nodes, joining) = addresses.split_at(known.min(addresses.len()));
+    let is_of_twin = setting.scenario.deployment.twin.as_ref().is_some_and(|twin| twin.has_balancer);
     let tls = setting.nodes[0].endpoint.tls.as_ref();
     let listener = setting.hosted.and_then(|hosted| hosted.nodes[0].config.api_listener());
     let at = BalancerAddresses {
         listen: &listen,
         stats: &stats.to_string(),
         nodes,
-        joining: if setting.scenario.replaces_versions() { joining } else { &[] },
+        joining: if setting.scenario.replaces_versions() || is_of_twin { joining } else { &[] },
         nodes_have_tls: tls.is_some(),
         nodes_need_certificate: setting.hosted.is_some_and(|hosted| hosted.client_certificate.is_some()),
         nodes_need_forwarded_for: listener
