@@ -417,3 +417,10 @@ fn an_outage_that_a_scenario_shows_on_purpose_is_not_held_to_the_promise() {
     assert_eq!(limit.target.to_string(), "≥ 25 s");
     assert!(!scenario.expects("failover.rto.service:balancer"));
 }
+
+#[test]
+fn the_balancer_and_the_agent_of_a_built_in_scenario_are_not_held_to_the_promise() {
+    let scenario = planned(&Team::usual("").twin().unwrap(), "leader-kill-by-route").unwrap();
+    let limit = |id| scenario.blueprint.objectives.iter().find(|limit| limit.id == id).unwrap().target.value;
+    assert_eq!(["failover.mttr.leader", "failover.mttr.service:agent"].map(limit), [20.0, 60.0]);
+}

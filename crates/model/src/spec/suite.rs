@@ -154,7 +154,7 @@ pub enum LeftOutFor {
     Budget,
     /// This machine does not meet the requirements of the scenario.
     Skipped,
-    /// The backend cannot run it, by design.
+    /// The backend or the twin cannot run it, by design.
     Unsupported,
     /// The night was interrupted.
     Interrupted,
@@ -170,7 +170,7 @@ impl LeftOutFor {
         match self {
             LeftOutFor::Budget => "no time left",
             LeftOutFor::Skipped => "requirements not met",
-            LeftOutFor::Unsupported => "not supported by the backend",
+            LeftOutFor::Unsupported => "not possible on this cluster",
             LeftOutFor::Interrupted => "the night was interrupted",
             LeftOutFor::NotReached => "not reached",
             LeftOutFor::Rotation => "scheduled for another night",

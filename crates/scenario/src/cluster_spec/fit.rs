@@ -7,7 +7,7 @@ use std::time::Duration;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     Autopilot, Blueprint, FaultKind, FileDifference, InvariantId, NodeId, Objective, ObjectiveId, Placement,
-    Route, Scenario, Span, Step, Target, bail,
+    Route, RoutedObjective, Scenario, Span, Step, Target, bail,
 };
 
 /// Between the end of the dead voters and the scenario's first step.
@@ -149,26 +149,18 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
     }
     let mut limits = cluster.promises.clone();
     if cluster.promised_failover.is_some() {
-        // Such a scenario shows an outage on purpose, which no promise is about.
-        let demands_one = |id: &str| {
-            let mut limits = scenario.blueprint.objectives.iter();
-            limits.any(|limit| limit.id == id && !limit.target.holds(0.0))
-        };
-        let is_an_outage = |id: &&String| {
-            matches!(ObjectiveId::from_id(id), Some(ObjectiveId::FailoverMttr | ObjectiveId::FailoverRto))
-                && !demands_one(id)
-        };
+        let expected = scenario.expect.iter().filter(|id| is_a_promised_outage(scenario, id, is_built_in));
+        let mut outages = Vec::from_iter(expected.cloned());
         // The first acknowledged write does not show that the other clients of a balancer are served again.
         let of_clients = format!("{}.{}", ObjectiveId::FailoverRto.name(), Route::balancer());
-        if scenario.expect.iter().any(|id| is_an_outage(&id))
+        if !outages.is_empty()
             && scenario.load.iter().any(|load| load.route == Route::balancer())
             && !scenario.expects(&of_clients)
         {
-            scenario.expect.push(of_clients);
+            scenario.expect.push(of_clients.clone());
+            outages.push(of_clients);
         }
-        limits.extend(
-            scenario.expect.iter().filter(is_an_outage).filter_map(|id| cluster.failover_promise(id)),
-        );
+        limits.extend(outages.iter().filter_map(|id| cluster.failover_promise(id)));
     }
     for promise in limits {
         if is_built_in || !scenario.replaced.objectives.contains_key(&promise.id) {
@@ -183,6 +175,15 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
     if is_built_in && tls.is_some_and(|limit| scenario.source_of_limit(limit) == Objective::DEFAULT_SOURCE) {
         scenario.expect.retain(|id| id != ObjectiveId::TlsMin.name());
     }
+}
+
+/// The team promises nothing about an outage that a scenario shows on purpose, or about the balancers and Agents of a built-in one.
+fn is_a_promised_outage(scenario: &Scenario, id: &str, is_built_in: bool) -> bool {
+    let is_demanded = scenario.blueprint.objectives.iter().any(|it| it.id == id && !it.target.holds(0.0));
+    let is_of_a_service = RoutedObjective::from_id(id).is_some_and(|it| it.route.is_service());
+    matches!(ObjectiveId::from_id(id), Some(ObjectiveId::FailoverMttr | ObjectiveId::FailoverRto))
+        && !is_demanded
+        && !(is_built_in && is_of_a_service)
 }
 
 /// A built-in scenario is timed for its own cluster, which may elect and route faster.
