@@ -401,10 +401,10 @@ fn a_partition_behind_a_balancer_outlasts_the_promised_failover() {
 }
 
 #[test]
-fn every_fault_that_takes_the_leader_lasts_for_a_failover_and_later_steps_wait() {
+fn every_fault_that_takes_the_leader_lasts_for_a_failover() {
     let twin = Team::usual("").twin().unwrap();
     let hold = |name| planned(&twin, name).unwrap().timeline.last().unwrap().heal_after;
-    for name in ["dead-voter-cleaned-up", "keyring-rotated", "leader-replaced", "zone-lost", "leader-full"] {
+    for name in ["dead-voter-cleaned-up", "keyring-rotated", "leader-replaced", "zone-lost"] {
         assert_eq!(hold(name), hold("leader-kill"), "{name}");
     }
     assert_eq!(hold("rolling-restart"), Some(Span::from_secs(1)));
@@ -423,4 +423,14 @@ fn the_balancer_and_the_agent_of_a_built_in_scenario_are_not_held_to_the_promise
     let scenario = planned(&Team::usual("").twin().unwrap(), "leader-kill-by-route").unwrap();
     let limit = |id| scenario.blueprint.objectives.iter().find(|limit| limit.id == id).unwrap().target.value;
     assert_eq!(["failover.mttr.leader", "failover.mttr.service:agent"].map(limit), [20.0, 60.0]);
+}
+
+#[test]
+fn only_a_scenario_that_times_an_outage_sends_the_full_rate_through_the_balancer() {
+    let twin = Team::usual("").twin().unwrap();
+    let rate = |name| {
+        let scenario = planned(&twin, name).unwrap();
+        scenario.load.iter().find(|load| load.route == Route::balancer()).unwrap().rate.highest()
+    };
+    assert_eq!(["leader-kill", "rolling-engines", "node-replaced"].map(rate), [15.0, 15.0, 5.0]);
 }

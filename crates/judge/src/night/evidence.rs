@@ -5,7 +5,7 @@ use crate::disruption::{Disruption, Meter};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
     AcceptedCheck, ChartData, Entry, Event, FailOn, FindingKey, FindingKind, LoadRow, NightHistory,
-    Objective, ObjectiveId, Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
+    Objective, Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
     needs_the_whole_machine,
 };
 
@@ -115,10 +115,8 @@ fn calm_read_ms(result: &RunResult, charts: &ChartData) -> Option<f64> {
 }
 
 fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(String, Disruption)> {
-    use ObjectiveId::{FailoverMttr, FailoverRto, UpgradeRolling};
-    let mut expected = scenario.expect.iter().filter_map(|id| ObjectiveId::from_id(id));
-    expected.find(|id| [FailoverMttr, FailoverRto, UpgradeRolling].contains(id))?;
-    let (first, last) = result.faults.first().zip(result.faults.last())?;
+    let (first, last) =
+        result.faults.first().zip(result.faults.last()).filter(|_| scenario.limits_an_outage())?;
     let held = scenario
         .timeline
         .last()

@@ -111,7 +111,7 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
         );
     }
     if let Some(balancer) = &cluster.balancer {
-        route::send_load_through(balancer, scenario);
+        route::send_load_through(balancer, scenario, is_built_in);
     }
     if is_built_in && cluster.config.as_ref().is_some_and(|config| config.seal_kind().opens_itself()) {
         draw_no_seal(scenario);
@@ -201,33 +201,22 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
         // Nodes that have just started wait longer for an election than those of a cluster in production.
         scenario.steady = scenario.steady.max(timing.election);
     }
-    if !scenario.actions.is_empty() {
-        return;
-    }
-    let failover = timing.election.0 + timing.switch.0;
-    // A balancer can keep its connections to a leader that is cut off until the heal. Only a later heal shows the miss.
-    let limit_ms = scenario.blueprint.objective(ObjectiveId::FailoverMttr).and_then(|it| it.target.as_ms());
-    let limit = limit_ms.and_then(|ms| Duration::try_from_secs_f64(ms / 1e3).ok());
-    let outlasted = limit.filter(|limit| cluster.balancer.is_some() && *limit <= OUTLASTED_LIMIT_MAX.0);
-    let mut delay = Duration::ZERO;
-    for step in &mut scenario.timeline {
-        step.at.0 += delay;
-        let is_cut_off = step.fault.is_of_links();
-        if let Some(hold) = hold_of_leader(step) {
-            let needed =
-                failover.max(outlasted.filter(|_| is_cut_off).unwrap_or_default()) + AFTER_A_FAILOVER.0;
-            delay += needed.saturating_sub(hold.0);
-            hold.0 = hold.0.max(needed);
-        }
-    }
-}
-
-/// How long the step keeps the leader from serving, if another node must take over meanwhile.
-fn hold_of_leader(step: &mut Step) -> Option<&mut Span> {
+    let Some(step) = scenario.timeline.last_mut().filter(|_| scenario.actions.is_empty()) else { return };
     let needs_a_successor = matches!(step.target, Target::Leader | Target::Minority)
         && step.times == 1
         && step.fault.heals_itself_after().is_none();
-    step.heal_after.as_mut().filter(|_| needs_a_successor)
+    // A balancer can keep its connections to a leader that is cut off until the heal. Only a later heal shows the miss.
+    let outlasted = failover_limit(&scenario.blueprint).filter(|limit| {
+        step.fault.is_of_links() && cluster.balancer.is_some() && *limit <= OUTLASTED_LIMIT_MAX.0
+    });
+    if let Some(hold) = step.heal_after.as_mut().filter(|_| needs_a_successor) {
+        let needed = outlasted.unwrap_or_default().max(timing.election.0 + timing.switch.0);
+        hold.0 = hold.0.max(needed + AFTER_A_FAILOVER.0);
+    }
+}
+
+fn failover_limit(blueprint: &Blueprint) -> Option<Duration> {
+    Duration::try_from_secs_f64(blueprint.objective(ObjectiveId::FailoverMttr)?.target.as_ms()? / 1e3).ok()
 }
 
 /// The last nodes join like the others, and are killed for good before the first step.

@@ -9,12 +9,14 @@ use vaultquake_model::{
 
 /// The reads and the writes a second through the balancer. They show an outage of 100 ms.
 const BALANCED_RATE: f64 = 15.0;
+/// The same for a built-in scenario that limits no outage, so that more runs of a night share a small machine.
+const LOW_BALANCED_RATE: f64 = 5.0;
 /// The reads that a line still sends to the nodes during faults, so that a small machine carries five of them.
 const DIRECT_READS_MAX: f64 = 30.0;
 const DIRECT_WRITES_MIN: f64 = 10.0;
 
 /// A scenario that starts a balancer or a client has chosen its routes, and a ramp must have the cluster to itself.
-pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario) {
+pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario, is_built_in: bool) {
     let is_ramp = |load: &Load| load.rate.ramp_length().is_some();
     let path = &mut scenario.deployment.client_path;
     if !path.balancers.is_empty() || !path.clients.is_empty() || scenario.load.iter().any(is_ramp) {
@@ -34,6 +36,8 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
     }
     let is_undisturbed = scenario.possible_steps().next().is_none() && scenario.actions.is_empty();
     let measures_speed = is_undisturbed || scenario.asks_for_exclusive_use();
+    let times_no_outage = is_built_in && !scenario.limits_an_outage() && !scenario.replaces_versions();
+    let balanced_rate = if times_no_outage { LOW_BALANCED_RATE } else { BALANCED_RATE };
     let first = |fits: fn(Workload) -> bool| scenario.load.iter().position(|load| fits(load.workload));
     let (reads, writes) = (first(Workload::reads_a_secret), first(Workload::stores_a_version));
     for index in reads.into_iter().chain(writes) {
@@ -43,9 +47,9 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
         // A percentile needs all the samples that the scenario has planned, on each route.
         if !measures_speed {
             let direct =
-                if is_read { DIRECT_READS_MAX } else { (rate - BALANCED_RATE).max(DIRECT_WRITES_MIN) };
+                if is_read { DIRECT_READS_MAX } else { (rate - balanced_rate).max(DIRECT_WRITES_MIN) };
             own.rate = RatePlan::Constant(Rate(rate.min(direct)));
-            balanced.rate = RatePlan::Constant(Rate(BALANCED_RATE));
+            balanced.rate = RatePlan::Constant(Rate(balanced_rate));
             // A balancer treats new connections and open ones differently, so writes keep theirs.
             if is_read {
                 balanced.connections = Connections::Fresh;
