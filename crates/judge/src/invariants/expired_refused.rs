@@ -6,6 +6,8 @@
 //!   The request must be acknowledged before the heal is requested.
 //! * A client rejects a certificate that has not expired.
 //! * Other nodes stop serving. They need not, because nodes talk to each other with certificates of their own.
+//!
+//! A balancer may show or check the certificate of any node. So its clients may be rejected while one has expired.
 
 use super::no_ack_window::{self, Labels, Sent, Silenced};
 use super::unserved_requests::Service;
@@ -73,7 +75,7 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
     let has_cause = |op: &Request, node: &NodeId| {
         let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
         let ends = facts.faults.iter().filter(|fault| fault.kind == FaultKind::ExpireCertificate);
-        let mut of_node = ends.filter(|fault| fault.nodes.contains(node));
+        let mut of_node = ends.filter(|fault| op.route.is_service() || fault.nodes.contains(node));
         of_node.any(|fault| {
             fault.requested_ms <= done_ms && fault.healed_ms().is_none_or(|healed_ms| sent_ms <= healed_ms)
         })
@@ -115,7 +117,7 @@ fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation>
     let fresh = fresh
         .within(from_ms, until_ms)
         .filter(|op| op.node.as_ref().is_some_and(|node| !fault.nodes.contains(node)));
-    for op in kept.chain(fresh) {
+    for op in kept.chain(fresh).filter(|op| !op.route.is_service()) {
         if let Some(node) = &op.shape.node {
             asked.entry((node, op.op)).or_default().add(&op);
         }
@@ -153,7 +155,7 @@ mod tests {
 
     /// n2 has an expired certificate from 12 s to 22 s. Reads use new connections, and writes go through n1 over an
     /// open one.
-    fn run(response: impl Fn(f64, &str) -> Response) -> SavedRun {
+    fn builder(response: impl Fn(f64, &str) -> Response) -> RunBuilder {
         RunBuilder::new()
             .load("kv2.read", "any", 90.0)
             .fresh()
@@ -165,7 +167,10 @@ mod tests {
             .healed(22_050.0, "f1")
             .traffic_by(0, 0.0, 30e3, response)
             .traffic(1, 0.0, 30e3, |_| Response::ok(3.0))
-            .build()
+    }
+
+    fn run(response: impl Fn(f64, &str) -> Response) -> SavedRun {
+        builder(response).build()
     }
 
     fn expired(t_ms: f64, to: &str) -> Response {
@@ -214,6 +219,19 @@ mod tests {
             let summary = &found.violations[0].summary;
             let expected = format!("15 handshakes with {to} were refused while its certificate was good");
             assert_eq!(*summary, expected);
+        }
+    }
+
+    #[test]
+    fn a_balancer_may_reject_clients_only_while_a_certificate_has_expired() {
+        for (from_ms, expected) in [(12e3, Verdict::Pass), (5e3, Verdict::Fail)] {
+            let refused = |t_ms| match (from_ms..22e3).contains(&t_ms) {
+                true => Response::untrusted(1.0),
+                false => Response::ok(2.0),
+            };
+            let run = builder(expired).load("kv2.read", "service:balancer", 15.0).fresh();
+            let (judged, found) = verdict(check, &run.traffic(2, 0.0, 30e3, refused).build());
+            assert_eq!(judged, expected, "{:?}", found.violations);
         }
     }
 
