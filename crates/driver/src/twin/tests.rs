@@ -426,11 +426,12 @@ fn the_balancer_and_the_agent_of_a_built_in_scenario_are_not_held_to_the_promise
 }
 
 #[test]
-fn only_a_scenario_that_times_an_outage_sends_the_full_rate_through_the_balancer() {
+fn the_balancer_gets_the_rate_that_the_scenarios_metrics_need() {
     let twin = Team::usual("").twin().unwrap();
     let rate = |name| {
         let scenario = planned(&twin, name).unwrap();
         scenario.load.iter().find(|load| load.route == Route::balancer()).unwrap().rate.highest()
     };
     assert_eq!(["leader-kill", "rolling-engines", "node-replaced"].map(rate), [15.0, 15.0, 5.0]);
+    assert_eq!(["light-load", "read-latency"].map(rate), [40.0, 75.0]);
 }

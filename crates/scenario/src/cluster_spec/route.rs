@@ -14,6 +14,8 @@ const LOW_BALANCED_RATE: f64 = 5.0;
 /// The reads that a line still sends to the nodes during faults, so that a small machine carries five of them.
 const DIRECT_READS_MAX: f64 = 30.0;
 const DIRECT_WRITES_MIN: f64 = 10.0;
+/// A built-in scenario is sized for two cores, so its routes share a high rate. Each keeps the samples that a percentile needs.
+const PERCENTILE_RATE_MIN: f64 = 40.0;
 
 /// A scenario that starts a balancer or a client has chosen its routes, and a ramp must have the cluster to itself.
 pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario, is_built_in: bool) {
@@ -44,8 +46,10 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
         let own = &mut scenario.load[index];
         let (rate, is_read) = (own.rate.highest(), Some(index) == reads);
         let mut balanced = Load { route: Route::balancer(), arrivals: Arrivals::Constant, ..own.clone() };
-        // A percentile needs all the samples that the scenario has planned, on each route.
-        if !measures_speed {
+        if measures_speed && is_built_in && rate > PERCENTILE_RATE_MIN {
+            own.rate = RatePlan::Constant(Rate((rate / 2.0).max(PERCENTILE_RATE_MIN)));
+            balanced.rate = own.rate.clone();
+        } else if !measures_speed {
             let direct =
                 if is_read { DIRECT_READS_MAX } else { (rate - balanced_rate).max(DIRECT_WRITES_MIN) };
             own.rate = RatePlan::Constant(Rate(rate.min(direct)));
