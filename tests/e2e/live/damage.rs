@@ -9,8 +9,15 @@ pub const TESTS: &[(&str, fn())] = &[
         a_cut_store_is_repaired_and_a_flipped_bit_is_found,
     ),
     ("damage::a_flipped_bit_spreads_from_the_leader", a_flipped_bit_spreads_from_the_leader),
+    (
+        "damage::a_snapshot_that_replaces_the_damage_is_no_pass",
+        a_snapshot_that_replaces_the_damage_is_no_pass,
+    ),
 ];
-pub const WEEKLY: &[&str] = &["damage::a_flipped_bit_spreads_from_the_leader"];
+pub const WEEKLY: &[&str] = &[
+    "damage::a_flipped_bit_spreads_from_the_leader",
+    "damage::a_snapshot_that_replaces_the_damage_is_no_pass",
+];
 
 fn a_cut_store_is_repaired_and_a_flipped_bit_is_found() {
     let timeline = "{ at: 0s, corrupt: n2, damage: truncate, heal_after: 1s }, \
@@ -30,4 +37,16 @@ fn a_flipped_bit_spreads_from_the_leader() {
     finish(Running::start(&place, vaultquake().args(["run", "flipped-bit", "--out"]).arg(place.join("out"))))
         .ended
         .expect_code(0);
+}
+
+/// The slow KMS keeps the node down for longer than the leader keeps its log.
+fn a_snapshot_that_replaces_the_damage_is_no_pass() {
+    let timeline =
+        "{ at: 0s, degrade: kms, delay: 1s, heal_after: 15s }, { at: 2s, corrupt: follower, heal_after: 1s }";
+    let scenario = fast(timeline)
+        .replace("multiplier: 1 }", "multiplier: 2, trailing_logs: 1 }\nseal: transit")
+        .replace("no-lost-writes", "damage-not-served");
+    let result = result(&finish(Running::scenario(&place("replaced"), &scenario)).folder);
+    assert_eq!(result.verdict, Verdict::Inconclusive);
+    assert!(result.reasons.concat().contains("a snapshot replaced the damaged file"), "{:?}", result.reasons);
 }

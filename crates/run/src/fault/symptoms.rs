@@ -57,10 +57,25 @@ pub(super) fn log_length(context: &FaultContext, node: &NodeId) -> u64 {
 
 /// The words by which the log reports damage after `start`. The rest of the line may name the user's data.
 pub(super) fn logged_damage(context: &FaultContext, node: &NodeId, start: u64) -> Result<Option<String>> {
+    first_logged(context, node, start, damage_in)
+}
+
+/// Whether the node has replaced its data with a snapshot of the leader after `start`.
+pub(super) fn has_installed_snapshot(context: &FaultContext, node: &NodeId, start: u64) -> Result<bool> {
+    const WORDS: &str = "Installed remote snapshot";
+    Ok(first_logged(context, node, start, |line| line.contains(WORDS).then_some(WORDS))?.is_some())
+}
+
+fn first_logged(
+    context: &FaultContext,
+    node: &NodeId,
+    start: u64,
+    find: impl Fn(&str) -> Option<&'static str>,
+) -> Result<Option<String>> {
     let mut log = BufReader::new(File::open(context.cluster.files(node).log.ok_or("the node has no log")?)?);
     log.seek(SeekFrom::Start(start))?;
     for line in log.split(b'\n') {
-        if let Some(words) = damage_in(&String::from_utf8_lossy(&line?)) {
+        if let Some(words) = find(&String::from_utf8_lossy(&line?)) {
             return Ok(Some(words.to_owned()));
         }
     }

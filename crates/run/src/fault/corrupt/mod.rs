@@ -80,8 +80,18 @@ impl Corrupt {
             return Ok(applied);
         }
         let Applied { at_ms, evidence } = node_store::stop_and_damage(context, &injection).await?;
-        let started = node_store::start(context, &self.injected.get_or_init(|| injection).node).await?;
-        Ok(Applied { at_ms, evidence: format!("{evidence}; {started}") })
+        let node = &injection.node;
+        let started = node_store::start(context, node).await;
+        if self.corruption.file == StoreFile::Data
+            && matches!(symptoms::has_installed_snapshot(context, node, log_start), Ok(true))
+            && matches!(symptoms::logged_damage(context, node, log_start), Ok(None))
+        {
+            bail!(
+                "{node} fell so far behind that a snapshot replaced the damaged file; raise `trailing_logs`"
+            );
+        }
+        self.injected.get_or_init(|| injection);
+        Ok(Applied { at_ms, evidence: format!("{evidence}; {}", started?) })
     }
 
     /// Lets the damaged node lead. Returns the other node that may have the damage afterwards.

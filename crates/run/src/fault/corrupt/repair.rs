@@ -55,8 +55,8 @@ pub(super) async fn replicate(
     }
     match (corruption.file, secret.in_log(context, follower).await?) {
         (StoreFile::Data, Some(_)) => bail!(
-            "{follower} got the secret from the log; add `server: {{ trailing_logs: 10 }}` to have a \
-             snapshot sent"
+            "{follower} got the secret from the log; to have a snapshot sent, add \
+             `server: {{ trailing_logs: 100 }}` and make 200 writes before the heal"
         ),
         (StoreFile::Log, None) => {
             bail!("{follower} got a snapshot, because the log no longer reaches back to the start")
