@@ -387,3 +387,25 @@ findings:
     command: vaultquake run scenarios/leases/token-ends-lease.yaml --server vault@2.0.1
     always: true
     scenarios: [token-ends-lease]
+  # After an append to a follower has failed, the leader can send it only heartbeats (hashicorp/raft#612). The run is then
+  # inconclusive, because its fault was not healed.
+  - id: follower-never-catches-up
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: server-sound
+    code: server-not-back
+    match: "last status: it has applied"
+    during: [fail-disk, fill-data]
+    node: hit
+    command: vaultquake run scenarios/disk/disk-errors.yaml --backend docker --repeat 20
+    always: false
+  - id: vault-follower-never-catches-up
+    server: vault
+    versions: ["1.21.4"]
+    invariant: server-sound
+    code: server-not-back
+    match: "last status: it has applied"
+    during: [fail-disk, fill-data]
+    node: hit
+    command: vaultquake run scenarios/disk/follower-full.yaml --backend docker --server vault@1.21.4 --repeat 20
+    always: false
