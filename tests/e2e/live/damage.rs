@@ -14,10 +14,7 @@ pub const TESTS: &[(&str, fn())] = &[
         a_snapshot_that_replaces_the_damage_is_no_pass,
     ),
 ];
-pub const WEEKLY: &[&str] = &[
-    "damage::a_flipped_bit_spreads_from_the_leader",
-    "damage::a_snapshot_that_replaces_the_damage_is_no_pass",
-];
+pub const WEEKLY: &[&str] = &["damage::a_flipped_bit_spreads_from_the_leader"];
 
 fn a_cut_store_is_repaired_and_a_flipped_bit_is_found() {
     let timeline = "{ at: 0s, corrupt: n2, damage: truncate, heal_after: 1s }, \

@@ -2,6 +2,7 @@
 //! whether it measures correctly. The tests are skipped if there is no server.
 
 mod audit;
+mod auto_unseal;
 mod calendar;
 mod change_gate;
 mod clock;
@@ -77,6 +78,8 @@ const SHARING: &[&str] = &[
     "calendar::proves_each_date",
     "calendar::can_guard_a_night",
     "damage::a_cut_store_is_repaired_and_a_flipped_bit_is_found",
+    "damage::a_snapshot_that_replaces_the_damage_is_no_pass",
+    "auto_unseal::a_sealed_node_is_restarted",
     "restore_drill::names_what_is_damaged",
     "restore_drill::passes_a_whole_backup",
     "storage_migration::tries_the_second_start",
@@ -100,6 +103,7 @@ pub fn run_all(group: &mut Group) {
         ("long_run::rotates_and_reports", long_run::rotates_its_files_and_reports_meanwhile),
         ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
+        ("auto_unseal::a_sealed_node_is_restarted", auto_unseal::a_sealed_node_is_restarted),
         ("copied::reaches_nothing_and_leaves_nothing", copied::reaches_nothing_and_leaves_nothing),
         (
             "copied_clients::learn_what_a_change_does_to_them",
