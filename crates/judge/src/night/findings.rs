@@ -94,23 +94,26 @@ fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> BTreeMap<Finding
             BenchmarkOutcome::Undecided | BenchmarkOutcome::NoBaseline => {}
         }
     }
-    for JudgedPromise { row, needs_finding, size } in promises {
-        let key = FindingKey {
+    for JudgedPromise { row, needs_finding, size, by_scenario } in promises {
+        let key = |scenario: &str| FindingKey {
             kind: Failure,
             item: String::new(),
-            scenario: String::new(),
+            scenario: scenario.into(),
             check: row.id.clone(),
             code: None,
         };
-        let (tally, summary) =
-            (all.entry(key).or_default(), format!("{} {}: {}", row.id, row.target, row.note));
+        let missed_in = by_scenario.iter().find(|(_, status)| *status == PromiseStatus::Missed);
         if row.status == PromiseStatus::Missed && *needs_finding {
+            let summary = format!("{} {}: {}", row.id, row.target, row.note);
+            let tally = all.entry(key(missed_in.map_or("", |(scenario, _)| scenario))).or_default();
             tally.sightings.push(Sighting { summary, folder: None, size: *size });
         }
         // Two sources can promise the same metric.
         let holds =
             promises.iter().all(|other| other.row.id != row.id || other.row.status == PromiseStatus::Holds);
-        tally.refuted = if holds { RUNS_TO_CONFIRM } else { 0 };
+        for scenario in by_scenario.iter().map(|(scenario, _)| &**scenario).chain([""]) {
+            all.entry(key(scenario)).or_default().refuted = if holds { RUNS_TO_CONFIRM } else { 0 };
+        }
     }
     all
 }

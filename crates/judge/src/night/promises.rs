@@ -21,6 +21,8 @@ pub(super) struct JudgedPromise {
     pub needs_finding: bool,
     /// How bad the miss is. A latency has none, because the next night may have another machine.
     pub size: Option<f64>,
+    /// How it fared in each scenario outside the benchmark. Those take turns, so only the same one can refute a miss.
+    pub by_scenario: Vec<(String, PromiseStatus)>,
 }
 
 fn budget_of(promise: &Objective) -> Option<ErrorBudget> {
@@ -59,7 +61,8 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
     };
     if let Some(budget) = budget_of(promise) {
         spend(night, budget, &mut row);
-        return JudgedPromise { size: row.measured.map(|percent| 100.0 - percent), row, needs_finding: true };
+        let size = row.measured.map(|percent| 100.0 - percent);
+        return JudgedPromise { row, size, needs_finding: true, by_scenario: Vec::new() };
     }
     let mut readings = readings(night, &row);
     let is_expected = readings.iter().any(|reading| reading.row.gating);
@@ -77,7 +80,11 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
         .reduce(f64::min);
     let size =
         least.filter(|_| direction(&row.target) == Direction::Lower && !needs_the_whole_machine(&row.id));
-    JudgedPromise { row, size, needs_finding: !is_expected && night.evidence.are_promises_own }
+    let by_item = readings.chunk_by(|one, next| one.item.name == next.item.name);
+    let outside_benchmark = by_item.filter(|readings| !readings[0].item.is_benchmark);
+    let by_scenario =
+        outside_benchmark.map(|its| (its[0].item.item.scenario.clone(), status_of(its))).collect();
+    JudgedPromise { row, size, by_scenario, needs_finding: !is_expected && night.evidence.are_promises_own }
 }
 
 /// What one run says of a promise.

@@ -459,4 +459,10 @@ fn the_longest_outage_is_that_of_any_failover_and_a_miss_is_repeated() {
         PromiseStatus::Undecided
     );
     nights.expect(with_other(&[70.0, 71.0], true), Fail, &[New]);
+    assert_eq!(
+        nights.expect(with_other(&[], true), Pass, &[Known]).promises[0].status,
+        PromiseStatus::Missed
+    );
+    nights.expect(with_other(&[70.0], true), Pass, &[Known]);
+    nights.expect(with_other(&[9.0], true), Pass, &[Gone]);
 }
