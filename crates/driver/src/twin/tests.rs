@@ -435,3 +435,12 @@ fn the_balancer_gets_the_rate_that_the_scenarios_metrics_need() {
     assert_eq!(["leader-kill", "rolling-engines", "node-replaced"].map(rate), [15.0, 15.0, 5.0]);
     assert_eq!(["light-load", "read-latency"].map(rate), [40.0, 75.0]);
 }
+
+#[test]
+fn a_renewed_token_outlasts_the_election_of_the_twin() {
+    let twin = Team::usual("").twin().unwrap();
+    let ttls = Vec::from_iter(
+        planned(&twin, "every-end-under-leader-kill").unwrap().timeline.iter().flat_map(|step| step.ttl),
+    );
+    assert_eq!(ttls[..5], [38, 38, 20, 20, 6].map(Span::from_secs));
+}

@@ -6,8 +6,8 @@ use crate::raw::RawScenario;
 use std::time::Duration;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Autopilot, Blueprint, FaultKind, FileDifference, InvariantId, NodeId, Objective, ObjectiveId, Placement,
-    Route, RoutedObjective, Scenario, Span, Step, Target, bail,
+    Autopilot, Blueprint, Credential, FaultKind, FileDifference, InvariantId, NodeId, Objective, ObjectiveId,
+    Placement, Route, RoutedObjective, Scenario, Span, Step, Target, bail,
 };
 
 /// Between the end of the dead voters and the scenario's first step.
@@ -194,6 +194,9 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
     if let Some(abort) = &mut scenario.abort_when {
         abort.outage = Span(abort.outage.max(cluster.promised_failover.unwrap_or_default()).0 + longer);
     }
+    if is_built_in {
+        let_tokens_outlast(timing.election, &mut scenario.timeline);
+    }
     if !is_built_in || !is_a_failover(scenario) {
         return;
     }
@@ -212,6 +215,19 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
     if let Some(hold) = step.heal_after.as_mut().filter(|_| needs_a_successor) {
         let needed = outlasted.unwrap_or_default().max(timing.election.0 + timing.switch.0);
         hold.0 = hold.0.max(needed + AFTER_A_FAILOVER.0);
+    }
+}
+
+/// A token is renewed after a third of its TTL, and the rest must cover an election.
+fn let_tokens_outlast(election: Span, timeline: &mut [Step]) {
+    if timeline.iter().all(|step| step.target != Target::Leader) {
+        return;
+    }
+    let needed = Span::from_secs((3 * election.0.as_secs()).div_ceil(2));
+    for step in timeline {
+        if let Target::Credential(Credential::RenewedToken | Credential::PeriodicToken) = step.target {
+            step.ttl = step.ttl.map(|ttl| ttl.max(needed));
+        }
     }
 }
 
