@@ -88,6 +88,13 @@ impl Scenario {
         self.expect.iter().any(|id| needs_the_whole_machine(id))
     }
 
+    /// Whether the length of an outage decides the verdict.
+    pub fn limits_an_outage(&self) -> bool {
+        use ObjectiveId::{FailoverMttr, FailoverRto, UpgradeRolling};
+        let mut expected = self.expect.iter().filter_map(|id| ObjectiveId::from_id(id));
+        expected.any(|id| [FailoverMttr, FailoverRto, UpgradeRolling].contains(&id))
+    }
+
     /// Whether parallel runs would disturb a metric or an alert on which the verdict depends.
     pub fn must_run_alone(&self) -> bool {
         let mut expressions = self.blueprint.alerts.iter().flat_map(AlertRule::forms);

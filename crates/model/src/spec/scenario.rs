@@ -217,13 +217,6 @@ impl Scenario {
         self.expect.iter().any(|expected| expected == id)
     }
 
-    /// Whether the length of an outage decides the verdict.
-    pub fn limits_an_outage(&self) -> bool {
-        use crate::ObjectiveId::{self, FailoverMttr, FailoverRto, UpgradeRolling};
-        let mut expected = self.expect.iter().filter_map(|id| ObjectiveId::from_id(id));
-        expected.any(|id| [FailoverMttr, FailoverRto, UpgradeRolling].contains(&id))
-    }
-
     pub fn changes_members(&self) -> bool {
         self.timeline.iter().any(Step::changes_members)
     }
