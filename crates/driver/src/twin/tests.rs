@@ -416,6 +416,10 @@ fn an_outage_that_a_scenario_shows_on_purpose_is_not_held_to_the_promise() {
     let limit = scenario.blueprint.objectives.iter().find(|limit| limit.id == "failover.rto").unwrap();
     assert_eq!(limit.target.to_string(), "≥ 25 s");
     assert!(!scenario.expects("failover.rto.service:balancer"));
+    assert!(
+        scenario.recovery.hold > Span::from_secs(20),
+        "the load would end before the balancer has switched"
+    );
 }
 
 #[test]

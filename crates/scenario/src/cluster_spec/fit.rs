@@ -194,10 +194,15 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
     if let Some(abort) = &mut scenario.abort_when {
         abort.outage = Span(abort.outage.max(cluster.promised_failover.unwrap_or_default()).0 + longer);
     }
-    if is_built_in {
-        let_tokens_outlast(timing.election, &mut scenario.timeline);
+    if !is_built_in {
+        return;
     }
-    if !is_built_in || !is_a_failover(scenario) {
+    let_tokens_outlast(timing.election, &mut scenario.timeline);
+    if !is_a_failover(scenario) {
+        // Such an outage lasts until the heal, and the balancer notices its end later than the nodes do.
+        if scenario.limits_an_outage() {
+            scenario.recovery.hold.0 += timing.switch.0;
+        }
         return;
     }
     if scenario.storage().is_raft() {
