@@ -167,6 +167,22 @@ fn disturbed_from_ms(life: &Life, lapse: &Lapse) -> Option<f64> {
     outages.last().map(|outage| outage.start)
 }
 
+/// The longest time in which the application could have ended the lapse. `None` if nothing excuses a lapse of any length.
+///
+/// The probe of the route misses a server that fails only renewals or logins, as it does behind a slow database. So each such
+/// failure starts the time again.
+fn chance_ms(life: &Life, lapse: &Lapse) -> Option<f64> {
+    let requests = life.requests_in(&(culprit(life, lapse).last_entry().t_ms..lapse.ms.end));
+    let failed = requests.filter(|it| it.is_failed_by_server() && life.maintains_any(it.request));
+    let failed_ms = Vec::from_iter(failed.map(|it| it.sent_ms));
+    let from_ms = disturbed_from_ms(life, lapse)
+        .or(failed_ms.first().copied().filter(|ms| *ms < lapse.ms.start))
+        .or((lapse.lost.issued.kind == HeldKind::Token).then_some(lapse.ms.start))?;
+    let starts = [from_ms].into_iter().chain(failed_ms.into_iter().filter(|ms| *ms > from_ms));
+    let ends = starts.clone().skip(1).chain([lapse.ms.end]);
+    starts.zip(ends).map(|(start, end)| life.chance_ms(start..end)).reduce(f64::max)
+}
+
 fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
     let (lost, culprit) = (lapse.lost, culprit(life, lapse));
     let is_token = lost.issued.kind == HeldKind::Token;
@@ -176,8 +192,7 @@ fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
             Some("could not renew its VAULT_TOKEN, because an outage outlasted it; raise `token_ttl`".into());
         return;
     }
-    let counted_from_ms = disturbed_from_ms(life, lapse).or(is_token.then_some(lapse.ms.start));
-    if counted_from_ms.is_some_and(|from_ms| life.chance_ms(from_ms..lapse.ms.end) <= life.within_ms()) {
+    if chance_ms(life, lapse).is_some_and(|ms| ms <= life.within_ms()) {
         if !lapse.is_replaced && life.spec.is_none_or(|spec| !spec.restart) {
             found.undecided =
                 Some(format!("ended without its {}, before its time to recover was over", lost.name()));

@@ -53,6 +53,11 @@ impl<'f> Requests<'f> {
     pub fn mount(&self) -> Option<&'f str> {
         self.request.path.split('/').next().filter(|first| !["sys", "auth"].contains(first))
     }
+
+    /// Whether they got no response, or a server error.
+    pub fn is_failed_by_server(&self) -> bool {
+        self.request.status.is_none_or(|status| status >= 500)
+    }
 }
 
 pub struct Credential<'f> {
@@ -249,6 +254,11 @@ impl<'f> Life<'f> {
     pub fn maintains(&self, request: &RecordedRequest, source: &str) -> bool {
         request.path == source
             || self.credential(request.renews).is_some_and(|held| held.issued.source == source)
+    }
+
+    /// Whether the request renews or replaces any of its credentials.
+    pub fn maintains_any(&self, request: &RecordedRequest) -> bool {
+        request.renews.is_some() || self.credentials.iter().any(|held| held.issued.source == request.path)
     }
 
     /// The token of the requests, if that had ended.

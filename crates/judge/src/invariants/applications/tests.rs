@@ -156,6 +156,24 @@ fn a_lease_must_outlast_a_failed_renewal_its_maximum_ttl_and_its_token() {
 }
 
 #[test]
+fn a_server_that_fails_only_renewals_gives_no_chance() {
+    let tried = || started().outage(9..11).renew(10, 20).renew(15, 20);
+    let failing = |s| tried().send(s, "sys/leases/renew", 500, 1);
+    expect(
+        keeps_credentials::check,
+        vec![
+            (failing(20..70).until(70), Inconclusive, "before its time to recover"),
+            (failing(20..70).issue(70, CREDS, 20).until(80), Pass, "for up to 35"),
+            (failing(20..22).until(70), Fail, "after 2 failed requests"),
+            (failing(20..22).send(60..70, CREDS, 500, 1).until(70), Fail, "after 2 failed requests"),
+            (failing(40..50).until(50), Fail, "stopped renewing"),
+            (tried().send(20..50, "sys/leases/renew", 400, 1).until(50), Fail, "stopped renewing"),
+            (tried().send(20..50, "kv/a", 500, 1).until(50), Fail, "stopped renewing"),
+        ],
+    );
+}
+
+#[test]
 fn a_rejected_token_must_be_replaced() {
     let rejected =
         |s| started().at(9, Seen::Revoked { credential: 0, by_fault: true }).send(s, "kv/a", 403, 1);
