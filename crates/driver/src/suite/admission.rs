@@ -7,7 +7,7 @@
 use crate::schedule::{BusyShare, Places};
 use vaultquake_cluster::machine;
 use vaultquake_judge::night::Measured;
-use vaultquake_model::{ObjectiveId, Scenario, Verdict, Workload};
+use vaultquake_model::{CpuSeconds, InvariantId, ObjectiveId, Scenario, Verdict, Workload};
 
 /// A scenario has more load than a drill, and weighs as much as this many of a drill's servers.
 const WEIGHT: u32 = 6;
@@ -51,8 +51,8 @@ pub struct Admission {
     busy_cores: f64,
     /// What other programs and the hypervisor took during the last runs. Work at idle priority gives way.
     foreign_cores: f64,
-    /// The CPU time of the servers in the runs that have passed, and their work in reads. Older runs weigh less, because the
-    /// speed of a virtual core can halve within a night.
+    /// The CPU time of the runs that have passed, and their work in reads. Older runs weigh less, because the speed of a
+    /// virtual core can halve within a night.
     spent_s: f64,
     reads: f64,
 }
@@ -86,7 +86,7 @@ impl Admission {
         let whole = || result.load.iter().filter(|row| row.phase == "all");
         let served_share = whole().map(|row| row.ok).sum::<u64>() as f64
             / whole().map(|row| row.planned).sum::<u64>().max(1) as f64;
-        self.spent_s = (1.0 - SHARE_OF_LATEST) * self.spent_s + result.control.cpu_s.servers;
+        self.spent_s = (1.0 - SHARE_OF_LATEST) * self.spent_s + own_cpu_s(&result.control.cpu_s);
         self.reads = (1.0 - SHARE_OF_LATEST) * self.reads
             + reads_per_second(scenario, served_share) * result.control.windows as f64;
     }
@@ -110,6 +110,11 @@ impl Admission {
     }
 }
 
+/// Parallel runs share one Vaultquake process, so each is charged for it in proportion to its servers.
+fn own_cpu_s(cpu: &CpuSeconds) -> f64 {
+    cpu.servers + cpu.harness * cpu.servers / (cpu.servers + cpu.siblings).max(f64::EPSILON)
+}
+
 fn reads_per_second(scenario: &Scenario, served_share: f64) -> f64 {
     let of_load: f64 =
         scenario.load.iter().map(|load| load.rate.highest() * reads_per_request(load.workload)).sum();
@@ -119,6 +124,7 @@ fn reads_per_second(scenario: &Scenario, served_share: f64) -> f64 {
 /// On a machine that is nearly full, scrapes time out, and the polls of expiring credentials fall behind.
 fn needs_headroom(scenario: &Scenario) -> bool {
     scenario.expects(ObjectiveId::Alerts.name())
+        || scenario.expects(InvariantId::LeaseExpiry.name())
         || scenario.timeline.iter().any(|step| step.fault.is_of_credentials())
 }
 
@@ -160,6 +166,22 @@ mod tests {
             admission.foreign_cores
         };
         assert!(foreign_cores(0.0) > 0.0 && foreign_cores(60.0) == 0.0);
+    }
+
+    #[test]
+    fn a_run_reserves_its_share_of_what_vaultquake_takes() {
+        let run = kill_run().build();
+        let (scenario, (mut result, charts)) =
+            (&run.info.scenario, vaultquake_judge::verdict::judge_and_picture(&run));
+        result.verdict = Verdict::Pass;
+        let mut cores = |servers, harness, siblings| {
+            result.control.cpu_s = CpuSeconds { servers, harness, siblings, other: 0.0, steal: 0.0 };
+            let mut admission = Admission::new(None);
+            admission.learn(scenario, &Measured::new(scenario, &run, result.clone(), &charts, false));
+            admission.reserve(scenario).cores
+        };
+        assert!(cores(20.0, 15.0, 40.0) > cores(20.0, 0.0, 40.0));
+        assert_eq!(cores(20.0, 15.0, 40.0), cores(25.0, 0.0, 0.0));
     }
 
     #[test]

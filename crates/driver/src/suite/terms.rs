@@ -63,9 +63,7 @@ pub fn terms(
 fn unpromised_latencies(plan: &Plan, own: &[Objective]) -> Vec<Objective> {
     let scenarios = plan.tonight.iter().chain(&plan.spare).map(|entry| &entry.planned.scenario);
     scenarios
-        .flat_map(|scenario| {
-            scenario.blueprint.objectives.iter().filter(|limit| scenario.expect.contains(&limit.id))
-        })
+        .flat_map(|scenario| scenario.blueprint.objectives.iter().filter(|limit| scenario.expects(&limit.id)))
         .filter(|limit| ServiceLevel::of(&limit.id).is_some_and(|level| level.is_latency()))
         .filter(|limit| own.iter().all(|promise| promise.id != limit.id))
         .cloned()
