@@ -102,11 +102,16 @@ fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> BTreeMap<Finding
             check: row.id.clone(),
             code: None,
         };
-        let missed_in = by_scenario.iter().find(|(_, status)| *status == PromiseStatus::Missed);
         if row.status == PromiseStatus::Missed && *needs_finding {
-            let summary = format!("{} {}: {}", row.id, row.target, row.note);
-            let tally = all.entry(key(missed_in.map_or("", |(scenario, _)| scenario))).or_default();
-            tally.sightings.push(Sighting { summary, folder: None, size: *size });
+            let missed = by_scenario.iter().filter(|(_, status)| *status == PromiseStatus::Missed);
+            let mut missed_in = missed.map(|(scenario, _)| &**scenario);
+            let first = (missed_in.next().unwrap_or(""), row.note.clone());
+            let others = missed_in.map(|scenario| (scenario, format!("also missed in {scenario}")));
+            for (scenario, note) in [first].into_iter().chain(others) {
+                let summary = format!("{} {}: {note}", row.id, row.target);
+                let sighting = Sighting { summary, folder: None, size: *size };
+                all.entry(key(scenario)).or_default().sightings.push(sighting);
+            }
         }
         // Two sources can promise the same metric.
         let holds =

@@ -435,11 +435,11 @@ fn the_longest_outage_is_that_of_any_failover_and_a_miss_is_repeated() {
     const RTO: &str = "failover.rto";
     let mut nights = Nights::new();
     (nights.evidence.are_promises_own, nights.evidence.promises[0].id) = (true, RTO.into());
+    let unexpected = |run: &mut Measured| {
+        let row = &mut run.result.objectives[0];
+        (row.id, row.gating, run.result.verdict) = (RTO.into(), false, Pass);
+    };
     let with_other = |seconds: &[f64], is_decided: bool| {
-        let unexpected = |run: &mut Measured| {
-            let row = &mut run.result.objectives[0];
-            (row.id, row.gating, run.result.verdict) = (RTO.into(), false, Pass);
-        };
         let others = edited(runs(OTHER, seconds), |run| {
             if !is_decided {
                 run.result.objectives[0].verdict = Inconclusive;
@@ -465,4 +465,8 @@ fn the_longest_outage_is_that_of_any_failover_and_a_miss_is_repeated() {
     );
     nights.expect(with_other(&[70.0], true), Pass, &[Known]);
     nights.expect(with_other(&[9.0], true), Pass, &[Gone]);
+
+    let third = || edited(runs("failover/third", &[70.0, 71.0]), unexpected);
+    nights.expect([with_other(&[70.0, 71.0], true), third()].concat(), Fail, &[New, New]);
+    nights.expect([with_other(&[], true), third()].concat(), Pass, &[Known, Known]);
 }
