@@ -83,8 +83,8 @@ impl Corrupt {
         let node = &injection.node;
         let started = node_store::start(context, node).await;
         if self.corruption.file == StoreFile::Data
-            && matches!(symptoms::has_installed_snapshot(context, node, log_start), Ok(true))
-            && matches!(symptoms::logged_damage(context, node, log_start), Ok(None))
+            && symptoms::has_installed_snapshot(context, node, log_start)?
+            && symptoms::logged_damage(context, node, log_start)?.is_none()
         {
             bail!(
                 "{node} fell so far behind that a snapshot replaced the damaged file; raise `trailing_logs`"
