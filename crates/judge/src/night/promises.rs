@@ -104,9 +104,13 @@ impl Reading<'_> {
         self.row.note.split("; ").flat_map(|part| part.split(": ")).find(|clause| !is_name(clause))
     }
 
-    /// The row of an inconclusive run can pass although its fault had no effect, or the user's files did not run.
+    /// The row of an inconclusive run can pass although its fault had no effect, or the user's files did not run. Neither is
+    /// possible in a run without faults whose only reasons are other promises.
     fn verdict(&self) -> Verdict {
-        if self.run.result.verdict == Verdict::Inconclusive {
+        let result = &self.run.result;
+        let undecided = result.objectives.iter().filter(|row| row.gating && row.verdict != Verdict::Pass);
+        let is_valid = result.faults.is_empty() && result.reasons.len() == undecided.count();
+        if result.verdict == Verdict::Inconclusive && !is_valid {
             Verdict::Inconclusive
         } else {
             self.row.verdict

@@ -291,6 +291,22 @@ fn nights_without_verdicts_never_pass() {
 }
 
 #[test]
+fn an_undecided_promise_leaves_the_others_of_a_valid_run_without_faults_decided() {
+    use PromiseStatus::{Holds, Undecided};
+    for (has_fault, reasons, expected) in [(false, 1, Holds), (false, 2, Undecided), (true, 1, Undecided)] {
+        let Nights { mut evidence, suite } = Nights::new();
+        evidence.runs = edited(runs(OTHER, &[9.0]), |Measured { result, .. }| {
+            let mut other = result.objectives[0].clone();
+            (other.id, other.verdict) = ("write.p99".into(), Inconclusive);
+            result.objectives.push(other);
+            result.faults.retain(|_| has_fault);
+            (result.verdict, result.reasons) = (Inconclusive, vec![String::new(); reasons]);
+        });
+        assert_eq!(evidence.judge(&suite).promises[0].status, expected, "{has_fault} {reasons}");
+    }
+}
+
+#[test]
 fn shards_have_the_worst_of_their_verdicts_and_values() {
     let shard = |seconds| Nights::new().expect(runs(OTHER, &[seconds]), Pass, &[]);
     assert_eq!(merge_shards(shard(9.0), shard(20.0)).promises[0].measured, Some(20.0));
