@@ -67,6 +67,7 @@ pub struct Client {
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Client {
     pub fn new(endpoint: &Endpoint) -> Result<Self, ClientError> {
@@ -122,6 +123,13 @@ impl Client {
     #[doc(hidden)]
     pub fn with_timeout(self, timeout: Option<Duration>) -> Self {
         Self { timeout, ..self }
+    }
+
+    /// For requests that are repeated until a server has started. Until then, a relay in front of it accepts connections and
+    /// resets them. If that meets the sending of a request, hyper can lose the request without an error (hyperium/hyper#4122).
+    #[doc(hidden)]
+    pub fn for_polling(self) -> Self {
+        self.with_timeout(Some(POLL_TIMEOUT))
     }
 
     pub fn without_token(&self) -> Self {
@@ -326,7 +334,9 @@ where
         let last = match tokio::time::timeout(left.max(every), probe()).await {
             Ok(Ok(value)) => return Ok(value),
             Ok(Err(last)) => last,
-            Err(_) => "no answer in time".to_owned(),
+            Err(_) if logged.is_empty() => "no answer in time".to_owned(),
+            // The deadline cuts off every probe that fails slowly, so the one before has the cause.
+            Err(_) => format!("no answer in time; before that: {logged}"),
         };
         if last != logged {
             log_status(what, &last);
@@ -343,16 +353,50 @@ where
 mod tests {
     use super::*;
     use std::io::{Read, Write};
+    use std::net::TcpListener;
+
+    fn respond_once(listener: &TcpListener) {
+        let (mut stream, _) = listener.accept().unwrap();
+        let _ = stream.read(&mut [0; 4096]);
+        let _ = stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}");
+    }
+
+    #[tokio::test]
+    async fn a_lost_poll_leaves_time_for_the_next() {
+        let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
+        let endpoint = Endpoint::new(&format!("http://{}", listener.local_addr().unwrap()), None).unwrap();
+        std::thread::spawn(move || {
+            let _lost = listener.accept().unwrap();
+            respond_once(&listener);
+        });
+        let client = Client::new(&endpoint).unwrap().for_polling();
+        let poll = || async { client.get("sys/seal-status").await.map_err(String::from) };
+        assert_eq!(
+            wait_until("it responds", REQUEST_TIMEOUT, Duration::ZERO, poll).await.unwrap().status,
+            200
+        );
+    }
+
+    #[tokio::test]
+    async fn a_probe_that_is_cut_off_does_not_hide_the_last_status() {
+        let mut status = Some("no route to host".to_owned());
+        let probe = || {
+            let status = status.take();
+            async {
+                let Some(status) = status else { return std::future::pending().await };
+                Err::<(), _>(status)
+            }
+        };
+        let error =
+            wait_until("it responds", Duration::from_millis(100), Duration::ZERO, probe).await.unwrap_err();
+        assert!(error.to_string().ends_with("no route to host"), "{error}");
+    }
 
     #[tokio::test]
     async fn a_plain_http_node_keeps_the_address_that_was_resolved_first() {
-        let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
+        let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
         let address = listener.local_addr().unwrap();
-        std::thread::spawn(move || {
-            let (mut stream, _) = listener.accept().unwrap();
-            let _ = stream.read(&mut [0; 4096]);
-            let _ = stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}");
-        });
+        std::thread::spawn(move || respond_once(&listener));
         // No DNS server knows this name.
         let host = "node.invalid".to_owned();
         let known = Endpoint::new(&format!("http://{address}"), None).unwrap();

@@ -466,7 +466,7 @@ impl Cluster for DockerCluster {
             None => None,
         };
         slot.log.follow().await;
-        let client = Client::new(&node.endpoint)?;
+        let client = Client::new(&node.endpoint)?.for_polling();
         let what = format!("{id} answers");
         let listening = wait_until(&what, LISTEN_WITHIN, START_EVERY, || async {
             let Err(error) = client.get("sys/seal-status").await else { return Ok(Ok(())) };

@@ -476,7 +476,7 @@ impl Cluster for ProcessCluster {
             slot.exit_expected.store(false, Ordering::Relaxed);
             pid
         };
-        let client = Client::new(&node.endpoint)?;
+        let client = Client::new(&node.endpoint)?.for_polling();
         let (what, within) = (format!("{id} answers"), self.patience(LISTEN_WITHIN));
         let listening = wait_until(&what, within, Duration::from_millis(25), || async {
             if let Some(how) = slot.ended() {
