@@ -82,7 +82,7 @@ fn ranks() -> Result<(), Failed> {
     assert_eq!(result["undecided"], Value::Array(Vec::new()));
     assert!(folder.join(worst["evidence"][0].as_str().ok_or("no evidence")?).is_file());
     let restored = result["total_loss"]["without_seal_key"][4]["error"].to_string();
-    assert!(restored.contains("failed to verify recovery key"), "{result:#}");
+    assert!(restored.contains("failed to verify recovery key"), "{}", result["total_loss"]);
 
     let found = Command::new("grep").args(["-rlF", SECRET]).arg(&folder).output()?;
     assert_eq!(found.status.code(), Some(1), "{found:?}");

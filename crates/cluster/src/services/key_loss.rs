@@ -120,8 +120,9 @@ listener "tcp" {{ address = "{api}", cluster_address = "{cluster}", tls_disable 
         let shares = json!({ "recovery_shares": 1, "recovery_threshold": 1 });
         let mut keys = self.client.post("sys/init", shares).await?.body;
         let operator = self.client.with_token(keys["root_token"].as_str().unwrap_or_default());
-        let serves = || async { operator.get("sys/mounts").await.map_err(String::from) };
-        wait_until("the server is active", WITHIN, EVERY, serves).await?;
+        // OpenBao serves reads as a standby first, and can then neither take a snapshot nor restore one.
+        let is_active = || async { operator.get("sys/health").await.map_err(String::from) };
+        wait_until("the server is active", WITHIN, EVERY, is_active).await?;
         Ok((operator, keys["recovery_keys"][0].take()))
     }
 
