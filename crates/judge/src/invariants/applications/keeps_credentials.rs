@@ -167,18 +167,21 @@ fn disturbed_from_ms(life: &Life, lapse: &Lapse) -> Option<f64> {
     outages.last().map(|outage| outage.start)
 }
 
-/// The longest time in which the application could have ended the lapse. `None` if nothing excuses a lapse of any length.
-///
-/// The probe of the route misses a server that fails only renewals or logins, as it does behind a slow database. So each such
-/// failure starts the time again.
-fn chance_ms(life: &Life, lapse: &Lapse) -> Option<f64> {
+/// When renewals and replacements got a server error or no response. The probe of the route misses a server that fails only
+/// those, as it does behind a slow database.
+fn failed_upkeep_ms(life: &Life, lapse: &Lapse) -> Vec<f64> {
     let requests = life.requests_in(&(culprit(life, lapse).last_entry().t_ms..lapse.ms.end));
     let failed = requests.filter(|it| it.is_failed_by_server() && life.maintains_any(it.request));
-    let failed_ms = Vec::from_iter(failed.map(|it| it.sent_ms));
+    failed.map(|it| it.sent_ms).collect()
+}
+
+/// The longest time in which the application could have ended the lapse, if each of `failed_ms` starts that time again.
+/// `None` if nothing excuses a lapse of any length.
+fn chance_ms(life: &Life, lapse: &Lapse, failed_ms: &[f64]) -> Option<f64> {
     let from_ms = disturbed_from_ms(life, lapse)
         .or(failed_ms.first().copied().filter(|ms| *ms < lapse.ms.start))
         .or((lapse.lost.issued.kind == HeldKind::Token).then_some(lapse.ms.start))?;
-    let starts = [from_ms].into_iter().chain(failed_ms.into_iter().filter(|ms| *ms > from_ms));
+    let starts = [from_ms].into_iter().chain(failed_ms.iter().copied().filter(|ms| *ms > from_ms));
     let ends = starts.clone().skip(1).chain([lapse.ms.end]);
     starts.zip(ends).map(|(start, end)| life.chance_ms(start..end)).reduce(f64::max)
 }
@@ -192,11 +195,21 @@ fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
             Some("could not renew its VAULT_TOKEN, because an outage outlasted it; raise `token_ttl`".into());
         return;
     }
-    if chance_ms(life, lapse).is_some_and(|ms| ms <= life.within_ms()) {
+    let is_in_time =
+        |failed_ms: &[f64]| chance_ms(life, lapse, failed_ms).is_some_and(|ms| ms <= life.within_ms());
+    if is_in_time(&[]) {
         if !lapse.is_replaced && life.spec.is_none_or(|spec| !spec.restart) {
             found.undecided =
                 Some(format!("ended without its {}, before its time to recover was over", lost.name()));
         }
+        return;
+    }
+    if is_in_time(&failed_upkeep_ms(life, lapse)) {
+        found.undecided = Some(format!(
+            "lost its {} while its requests got a server error or no response, although the cluster \
+             served others; check its timeout and the server's log",
+            lost.name()
+        ));
         return;
     }
     let since_renewal = life.requests_in(&(culprit.last_entry().t_ms..lapse.ms.start));

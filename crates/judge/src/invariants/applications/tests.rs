@@ -156,14 +156,14 @@ fn a_lease_must_outlast_a_failed_renewal_its_maximum_ttl_and_its_token() {
 }
 
 #[test]
-fn a_server_that_fails_only_renewals_gives_no_chance() {
+fn a_lapse_is_undecided_while_only_renewals_fail() {
     let tried = || started().outage(9..11).renew(10, 20).renew(15, 20);
     let failing = |s| tried().send(s, "sys/leases/renew", 500, 1);
     expect(
         keeps_credentials::check,
         vec![
-            (failing(20..70).until(70), Inconclusive, "before its time to recover"),
-            (failing(20..70).issue(70, CREDS, 20).until(80), Pass, "for up to 35"),
+            (failing(20..70).until(70), Inconclusive, "check its timeout"),
+            (failing(20..70).issue(70, CREDS, 20).until(80), Inconclusive, "check its timeout"),
             (failing(20..22).until(70), Fail, "after 2 failed requests"),
             (failing(20..22).send(60..70, CREDS, 500, 1).until(70), Fail, "after 2 failed requests"),
             (failing(40..50).until(50), Fail, "stopped renewing"),
