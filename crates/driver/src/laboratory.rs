@@ -16,7 +16,7 @@ use std::sync::Arc;
 use vaultquake_cluster::services::{OpeningAttempt, lose_seal_key};
 use vaultquake_judge::invariants::{ClientFindings, client_findings};
 use vaultquake_judge::objectives::TakeoverTimes;
-use vaultquake_judge::verdict::Reason;
+use vaultquake_judge::verdict::{Reason, Validity};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{ChartData, RunResult, Server, bail};
@@ -98,7 +98,7 @@ impl Laboratory {
             RunOutcome::FileFailed(_, records) => Ok(LaboratoryOutcome::FileFailed(records)),
             RunOutcome::Judged { result, details, folder, .. } => {
                 let RunDetails { judge, charts } = *details;
-                let (doubts, overload) = judge.validity();
+                let Validity { reasons: doubts, overload } = judge.validity();
                 let files = FileRecords::read(&RunFolder::at(&folder));
                 let run = LaboratoryRun {
                     folder,

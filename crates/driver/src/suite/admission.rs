@@ -162,7 +162,10 @@ mod tests {
         let foreign_cores = |seconds| {
             let saved = kill_run().event(0.0, Event::IdleCpu { seconds }).build();
             let mut admission = Admission::new(None);
-            admission.learn(scenario, &Measured::new(scenario, &saved, result.clone(), &charts, false));
+            admission.learn(
+                scenario,
+                &Measured::new(scenario, &saved, result.clone(), &charts, &Default::default()),
+            );
             admission.foreign_cores
         };
         assert!(foreign_cores(0.0) > 0.0 && foreign_cores(60.0) == 0.0);
@@ -177,7 +180,10 @@ mod tests {
         let mut cores = |servers, harness, siblings| {
             result.control.cpu_s = CpuSeconds { servers, harness, siblings, other: 0.0, steal: 0.0 };
             let mut admission = Admission::new(None);
-            admission.learn(scenario, &Measured::new(scenario, &run, result.clone(), &charts, false));
+            admission.learn(
+                scenario,
+                &Measured::new(scenario, &run, result.clone(), &charts, &Default::default()),
+            );
             admission.reserve(scenario).cores
         };
         assert!(cores(20.0, 15.0, 40.0) > cores(20.0, 0.0, 40.0));

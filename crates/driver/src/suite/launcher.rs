@@ -109,17 +109,10 @@ impl Launcher {
             | RunOutcome::WrongKeys(why) => (Err(why), None),
             RunOutcome::Judged { harness_failed: Some(why), folder, .. } => (Err(why), Some(folder)),
             RunOutcome::Judged { result, details, folder, .. } => {
-                let (saved, is_overloaded) = (details.judge.run(), details.judge.validity().1.is_some());
-                (
-                    Ok(Measured::new(
-                        &entry.planned.scenario,
-                        saved,
-                        *result,
-                        &details.charts,
-                        is_overloaded,
-                    )),
-                    Some(folder),
-                )
+                let (scenario, judge) = (&entry.planned.scenario, &details.judge);
+                let measured =
+                    Measured::new(scenario, judge.run(), *result, &details.charts, &judge.validity());
+                (Ok(measured), Some(folder))
             }
         };
         let listed = SuiteRun {

@@ -2,6 +2,7 @@
 
 use crate::compare::experiment::{Settings, settings};
 use crate::disruption::{Disruption, Meter};
+use crate::verdict::Validity;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
     AcceptedCheck, ChartData, Entry, Event, FailOn, FindingKey, FindingKind, LoadRow, NightHistory,
@@ -58,6 +59,8 @@ pub struct Measured {
     pub cost: Option<(String, Disruption)>,
     /// The median read of a calm second on the slowest route. `None` for a run with faults.
     pub calm_read_ms: Option<f64>,
+    /// Whether the run went as planned, so that its rows alone decide it.
+    pub is_valid: bool,
     pub is_overloaded: bool,
     /// The part of the other processes' CPU time that they took at idle priority.
     pub idle_work_s: f64,
@@ -70,7 +73,7 @@ impl Measured {
         run: &SavedRun,
         result: RunResult,
         charts: &ChartData,
-        is_overloaded: bool,
+        validity: &Validity,
     ) -> Self {
         let idle_s = |entry: &Entry| if let Event::IdleCpu { seconds } = entry.event { seconds } else { 0.0 };
         let (cost, settings) = (cost(scenario, &result, charts), cluster_settings(scenario, run, &result));
@@ -79,7 +82,8 @@ impl Measured {
             result,
             settings,
             cost,
-            is_overloaded,
+            is_valid: validity.reasons.is_empty(),
+            is_overloaded: validity.overload.is_some(),
             idle_work_s: run.journal.iter().map(idle_s).sum(),
         }
     }

@@ -98,23 +98,16 @@ impl Reading<'_> {
     /// The first clause of the row's note that is not the name of a load or a fault. The run's report has the rest.
     fn cause(&self) -> Option<&str> {
         if self.verdict() != self.row.verdict {
-            return Some("the run was inconclusive");
+            return Some("the run did not go as planned");
         }
         let is_name = |clause: &str| clause.contains(" via ") || !clause.contains(' ');
         self.row.note.split("; ").flat_map(|part| part.split(": ")).find(|clause| !is_name(clause))
     }
 
-    /// The row of an inconclusive run can pass although its fault had no effect, or the user's files did not run. Neither is
-    /// possible in a run without faults whose only reasons are other promises.
+    /// A row can pass although the fault had no effect, or the user's files did not run. So only a valid run keeps a promise.
     fn verdict(&self) -> Verdict {
-        let result = &self.run.result;
-        let undecided = result.objectives.iter().filter(|row| row.gating && row.verdict != Verdict::Pass);
-        let is_valid = result.faults.is_empty() && result.reasons.len() == undecided.count();
-        if result.verdict == Verdict::Inconclusive && !is_valid {
-            Verdict::Inconclusive
-        } else {
-            self.row.verdict
-        }
+        let has_failed = self.row.verdict == Verdict::Fail && self.run.result.verdict == Verdict::Fail;
+        if self.run.is_valid || has_failed { self.row.verdict } else { Verdict::Inconclusive }
     }
 }
 

@@ -30,7 +30,7 @@ fn run(name: &str, seconds: f64) -> NightRun {
     static JUDGED: LazyLock<Measured> = LazyLock::new(|| {
         let run = kill_run().promise(MTTR, "< 60 s").build();
         let (result, charts) = judge_and_picture(&run);
-        Measured::new(&run.info.scenario, &run, result, &charts, false)
+        Measured::new(&run.info.scenario, &run, result, &charts, &Default::default())
     });
     let (mut measured, verdict) = (JUDGED.clone(), if seconds < 60.0 { Pass } else { Fail });
     measured.result.objectives.retain(|row| row.id == MTTR);
@@ -52,6 +52,10 @@ fn run(name: &str, seconds: f64) -> NightRun {
 
 fn runs(name: &str, seconds: &[f64]) -> Vec<NightRun> {
     seconds.iter().map(|seconds| run(name, *seconds)).collect()
+}
+
+fn invalidate(run: &mut Measured) {
+    (run.result.verdict, run.is_valid) = (Inconclusive, false);
 }
 
 fn edited(mut runs: Vec<NightRun>, edit: impl FnMut(&mut Measured)) -> Vec<NightRun> {
@@ -252,7 +256,7 @@ fn latency_is_compared_only_with_runs_that_took_turns() {
 #[test]
 fn a_turn_of_the_earlier_files_without_a_verdict_is_made_up_for() {
     let mut nights = Nights::new();
-    let blank = |count| edited(runs(BENCHMARK, &vec![9.0; count]), |run| run.result.verdict = Inconclusive);
+    let blank = |count| edited(runs(BENCHMARK, &vec![9.0; count]), invalidate);
     for (decided, undecided, is_repeated) in [(2, 1, true), (3, 1, false), (2, 5, false), (0, 3, false)] {
         nights.evidence.against = Some([runs(BENCHMARK, &vec![9.0; decided]), blank(undecided)].concat());
         assert_eq!(nights.wants_repeat(BENCHMARK, &vec![9.0; decided + undecided]), is_repeated, "{decided}");
@@ -281,8 +285,7 @@ fn availability_is_what_the_faults_leave_of_the_budget() {
 
 #[test]
 fn nights_without_verdicts_never_pass() {
-    let (mut nights, blank) =
-        (Nights::new(), || edited(runs(OTHER, &[9.0]), |run| run.result.verdict = Inconclusive));
+    let (mut nights, blank) = (Nights::new(), || edited(runs(OTHER, &[9.0]), invalidate));
     nights.expect(Vec::new(), Inconclusive, &[]);
     nights.expect(blank(), Inconclusive, &[New]);
     assert_eq!(nights.expect(blank(), Inconclusive, &[Known]).promises[0].status, PromiseStatus::Undecided);
@@ -291,18 +294,22 @@ fn nights_without_verdicts_never_pass() {
 }
 
 #[test]
-fn an_undecided_promise_leaves_the_others_of_a_valid_run_without_faults_decided() {
-    use PromiseStatus::{Holds, Undecided};
-    for (has_fault, reasons, expected) in [(false, 1, Holds), (false, 2, Undecided), (true, 1, Undecided)] {
+fn only_a_valid_run_keeps_a_promise_whatever_its_other_rows_say() {
+    use PromiseStatus::{Holds, Missed, Undecided};
+    for (seconds, verdict, is_valid, expected) in [
+        (9.0, Inconclusive, true, Holds),
+        (9.0, Inconclusive, false, Undecided),
+        (9.0, Fail, true, Holds),
+        (9.0, Fail, false, Undecided),
+        (90.0, Fail, false, Missed),
+        (90.0, Inconclusive, false, Undecided),
+    ] {
         let Nights { mut evidence, suite } = Nights::new();
-        evidence.runs = edited(runs(OTHER, &[9.0]), |Measured { result, .. }| {
-            let mut other = result.objectives[0].clone();
-            (other.id, other.verdict) = ("write.p99".into(), Inconclusive);
-            result.objectives.push(other);
-            result.faults.retain(|_| has_fault);
-            (result.verdict, result.reasons) = (Inconclusive, vec![String::new(); reasons]);
+        evidence.runs = edited(runs(BENCHMARK, &[seconds]), |run| {
+            run.result.objectives[0].gating = false;
+            (run.result.verdict, run.is_valid) = (verdict, is_valid);
         });
-        assert_eq!(evidence.judge(&suite).promises[0].status, expected, "{has_fault} {reasons}");
+        assert_eq!(evidence.judge(&suite).promises[0].status, expected, "{seconds} {verdict} {is_valid}");
     }
 }
 
@@ -342,7 +349,7 @@ fn a_run_alone_replaces_a_parallel_one_without_a_verdict_but_not_one_with_a_lost
     let parallel = || {
         edited(runs(OTHER, &[9.0]), |run| (run.result.control.side_by_side, run.is_overloaded) = (4, true))
     };
-    let (mut nights, blank) = (Nights::new(), edited(parallel(), |run| run.result.verdict = Inconclusive));
+    let (mut nights, blank) = (Nights::new(), edited(parallel(), invalidate));
     nights.evidence.runs.clone_from(&blank);
     assert!(nights.evidence.wants_repeat(&nights.suite, &item(OTHER)));
     nights.expect([blank, runs(OTHER, &[9.0])].concat(), Pass, &[]);
@@ -441,7 +448,9 @@ fn a_burst_of_other_work_does_not_change_the_read_that_is_compared() {
             .traffic(0, 0.0, 25e3, response)
             .build();
         let (result, charts) = judge_and_picture(&run);
-        Measured::new(&run.info.scenario, &run, result, &charts, false).calm_read_ms.map(f64::round)
+        Measured::new(&run.info.scenario, &run, result, &charts, &Default::default())
+            .calm_read_ms
+            .map(f64::round)
     };
     assert_eq!([8e3, 2e3].map(compared_ms), [Some(2.0), Some(6.0)]);
 }

@@ -38,7 +38,7 @@ mod upgrade_gate;
 
 pub use chart_data::picture;
 pub(crate) use noisy_host::is_only_late;
-pub use run_validity::{Cause, Reason, Unfinished};
+pub use run_validity::{Cause, Reason, Unfinished, Validity};
 pub use thin_load::thin_load;
 
 use crate::facts::{Facts, IndexedRun, Sizes, cpu_seconds, stale_reads};
@@ -106,11 +106,10 @@ impl FolderJudge {
         self.result_and_picture_so_far(None)
     }
 
-    /// Why the run itself cannot pass, and what overloaded the machine, if anything did.
-    pub fn validity(&self) -> (Vec<Reason>, Option<String>) {
+    pub fn validity(&self) -> Validity {
         self.threads.install(|| {
             let facts = self.indexed.facts();
-            (run_validity::reasons(&facts, None), facts.host_overload())
+            Validity { reasons: run_validity::reasons(&facts, None), overload: facts.host_overload() }
         })
     }
 

@@ -26,6 +26,14 @@ pub enum Unfinished {
     Killed,
 }
 
+#[derive(Default)]
+pub struct Validity {
+    /// Empty if the rows alone decide the run.
+    pub reasons: Vec<Reason>,
+    /// What overloaded the machine, if anything did.
+    pub overload: Option<String>,
+}
+
 /// Why the run cannot pass.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reason {
