@@ -82,7 +82,8 @@ impl Corrupt {
         let Applied { at_ms, evidence } = node_store::stop_and_damage(context, &injection).await?;
         let node = &injection.node;
         let started = node_store::start(context, node).await;
-        if self.corruption.file == StoreFile::Data
+        if started.is_ok()
+            && self.corruption.file == StoreFile::Data
             && symptoms::has_installed_snapshot(context, node, log_start)?
             && symptoms::logged_damage(context, node, log_start)?.is_none()
         {
