@@ -1,5 +1,5 @@
-# The scenarios of one night. If the time is too short, the last groups are left out first. Groups with `per_night`
-# rotate, by date or by `--seed`. `vaultquake validate scenarios/nightly.yaml` shows tonight's plan.
+# The scenarios of one night. Groups with `per_night` rotate, by date or by `--seed`. If the time is too short, the last
+# groups are left out, and come earlier on their next turn. `vaultquake validate scenarios/nightly.yaml` shows tonight's plan.
 kind: suite
 name: nightly
 summary: >-

@@ -11,7 +11,7 @@ use std::time::Duration;
 use vaultquake_configcheck::Release;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{
-    Group, LeftOut, LeftOutFor, Product, Suite, SuiteItem, SuitePolicy, UpgradePair, bail,
+    Group, LeftOut, LeftOutFor, NightHistory, Product, Suite, SuiteItem, SuitePolicy, UpgradePair, bail,
 };
 use vaultquake_scenario::{estimated_duration, load_suite_and_policy};
 
@@ -67,6 +67,28 @@ pub struct Plan {
     pub nights: u64,
     /// With `--shard`, `tonight` has only the runs of that shard.
     pub split: Option<Split>,
+}
+
+impl Plan {
+    /// Runs that take turns change places, so that those come first that have not run for the longest time. Otherwise a night
+    /// that is too short would always leave out the same ones. Upgrades keep their places, because every night is to have one.
+    pub fn prefer_overdue(&mut self, history: &NightHistory) {
+        if !self.policy.uses_spare_time {
+            return;
+        }
+        let last_run =
+            |entry: &SuiteEntry| history.items.get(&entry.item.to_string()).map(|item| item.last_run);
+        let rotates = |entry: &SuiteEntry| {
+            let mut after_benchmark = self.suite.groups.iter().skip(1);
+            after_benchmark.any(|group| group.name == entry.item.group && group.a_night.is_some())
+        };
+        for entries in
+            self.tonight.split_mut(|entry| !rotates(entry) || entry.planned.scenario.replaces_versions())
+        {
+            entries.sort_by_cached_key(last_run);
+        }
+        self.spare.sort_by_cached_key(last_run);
+    }
 }
 
 /// A suite with its scenarios. Every night can be planned from it.
@@ -302,6 +324,26 @@ pub(super) mod tests {
         all.retain(|path| !elsewhere.iter().any(|folder| path.starts_with(folder)));
         let never: Vec<_> = all.difference(&seen).collect();
         assert!(never.is_empty(), "no night runs {never:?}: add them to scenarios/nightly.yaml");
+    }
+
+    #[test]
+    fn nights_that_are_too_short_leave_out_other_runs_in_the_next_rotation() {
+        let names =
+            |entries: &[SuiteEntry]| Vec::from_iter(entries.iter().map(|entry| entry.item.to_string()));
+        let (mut history, mut planned) = (NightHistory::default(), BTreeSet::new());
+        for night in 0..2 * shipped(0).nights {
+            let mut plan = shipped(night);
+            let in_order = names(&plan.tonight);
+            let fixed = plan.tonight.iter().position(|entry| entry.item.group == "recovery").unwrap();
+            plan.prefer_overdue(&history);
+            assert_eq!(names(&plan.tonight[..fixed]), in_order[..fixed]);
+            for name in names(&plan.tonight[..in_order.len() * 2 / 3]) {
+                history.items.entry(name).or_default().last_run = jiff::Timestamp::constant(night as i64, 0);
+            }
+            planned.extend(in_order);
+        }
+        planned.retain(|name| !history.items.contains_key(name));
+        assert!(planned.is_empty(), "no night ran {planned:?}");
     }
 
     #[test]

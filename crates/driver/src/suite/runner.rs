@@ -45,22 +45,20 @@ pub struct SuiteRunner {
 
 impl SuiteRunner {
     pub fn new(
-        plan: Plan,
+        mut plan: Plan,
         mut evidence: NightEvidence,
         launcher: Launcher,
         baseline: Option<Baseline>,
         history: HistoryFile,
         terminal: Arc<Console>,
     ) -> Self {
-        let (mut queue, options) = (Queue::new(&plan), &launcher.cluster.options);
-        let Plan { suite, night, left_out, mut spare, split, .. } = plan;
         evidence.history = history.own();
+        plan.prefer_overdue(&evidence.history);
+        let (mut queue, options) = (Queue::new(&plan), &launcher.cluster.options);
+        let Plan { suite, night, left_out, spare, split, .. } = plan;
         evidence.against = baseline.as_ref().map(|_| Vec::new());
         evidence.edits = baseline.as_ref().map(|baseline| baseline.edits.clone()).unwrap_or_default();
         evidence.edits.extend(history.other_names());
-        spare.sort_by_cached_key(|entry| {
-            evidence.history.items.get(&entry.item.to_string()).map(|item| item.last_run)
-        });
         (queue.spare, queue.has_baseline) = (spare, baseline.is_some());
         let (past_runs, admission) = (find_past_runs(&options.out).0, Admission::new(options.jobs));
         let report = SuiteReport {

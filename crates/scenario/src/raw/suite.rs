@@ -27,7 +27,8 @@ pub(crate) struct RawSuite {
     /// suite. Defaults to `failure`: any run that fails.
     #[schemars(extend("enum" = ["failure", "news"]))]
     pub fail_on: Option<Text>,
-    /// Whether the time that is left goes to scenarios of other nights, first those that have waited longest. Defaults to false.
+    /// Whether the time that is left goes to scenarios of other nights, first those that have waited longest. That order then
+    /// also holds among the groups with `per_night`, except for upgrades and the first group. Defaults to false.
     pub use_spare_time: Option<bool>,
     /// Whether runs share the machine, as far as it has room. The first group, repeats and scenarios that judge latency still
     /// run alone. Defaults to false.
