@@ -125,8 +125,7 @@ impl Client {
         Self { timeout, ..self }
     }
 
-    /// For requests that are repeated until a server has started. Until then, a relay in front of it accepts connections and
-    /// resets them. If that meets the sending of a request, hyper can lose the request without an error (hyperium/hyper#4122).
+    /// For requests that are repeated until a server has started. One that gets no response must leave time for the next.
     #[doc(hidden)]
     pub fn for_polling(self) -> Self {
         self.with_timeout(Some(POLL_TIMEOUT))
