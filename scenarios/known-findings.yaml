@@ -59,7 +59,7 @@ findings:
     scenarios: [secret-id]
   - id: vault-secret-id-outlives-its-time
     server: vault
-    versions: ["1.21.0-beta1", "2.0.1", and earlier]
+    versions: ["1.21.0-beta1", "1.21.4", "2.0.1", and earlier]
     invariant: token-expiry
     code: accepted-after-expiry
     match: "-secret-id was alive on n"

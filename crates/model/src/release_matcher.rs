@@ -23,7 +23,7 @@ pub enum ReleaseMatch {
     Only,
     Listed,
     Inherited,
-    /// The entry has [`AND_EARLIER`], and the server is older than all its releases.
+    /// The entry has [`AND_EARLIER`], and the server is older than one of its releases, and than its fix.
     Earlier,
 }
 
@@ -59,10 +59,11 @@ impl<'s> ReleaseMatcher<'s> {
         } else if let Some(older) = predecessor.as_ref().filter(|older| names(older, "")) {
             Some((ReleaseMatch::Inherited, older.version.clone()))
         } else {
-            let (first, name) =
-                versions.iter().filter_map(|name| Some((Version::parse(name)?, *name))).min()?;
-            let is_earlier = versions.contains(&AND_EARLIER) && first > Version::parse(&server.version)?;
-            is_earlier.then(|| (ReleaseMatch::Earlier, name.to_owned()))
+            let own = Version::parse(&server.version).filter(|_| versions.contains(&AND_EARLIER))?;
+            let seen = versions.iter().filter_map(|name| Some((Version::parse(name)?, *name)));
+            let (_, next) = seen.filter(|(release, _)| *release > own).min()?;
+            let mut fixes = versions.iter().filter_map(|name| Version::parse(name.strip_prefix(FIXED_IN)?));
+            fixes.all(|fix| fix > own).then(|| (ReleaseMatch::Earlier, next.to_owned()))
         }
     }
 }
@@ -152,6 +153,9 @@ mod tests {
             ("1.*", Some(ReleaseMatch::Listed)),
             ("1.21.4", Some(ReleaseMatch::Inherited)),
             ("2.0.1,and earlier", Some(ReleaseMatch::Earlier)),
+            ("1.19.0,2.0.1,and earlier", Some(ReleaseMatch::Earlier)),
+            ("1.19.0,2.0.1", None),
+            ("1.19.0,fixed in 1.21.4,2.0.1,and earlier", None),
             ("2.0.1,only 1.21.4", None),
             ("1.19.0,fixed in 1.21.4,and earlier", None),
         ] {
