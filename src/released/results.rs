@@ -14,7 +14,7 @@ use vaultquake_scenario::{self as files, FileErrors, Notes, shrink};
 twin! {
     #[derive(Clone, Debug, PartialEq)]
     Violation = model::Violation { summary: String, known: Option<String>, evidence: Vec<String>; }
-    inner { code: None, stands_for: 0 } by NewerFields;
+    inner { code: None, stands_for: 0, details: ViolationDetails::default() } by NewerFields;
 
     #[derive(Clone, Debug, Default, PartialEq)]
     KnownFinding = model::KnownFinding {
@@ -35,7 +35,7 @@ twin! {
         actions: Vec<ActionRow>, failovers: Vec<Failover>, outages: Vec<Outage>, stale_reads: Vec<StaleReads>,
         rehearsal: Option<Rehearsal>, alerts: Vec<AlertRow>, load: Vec<LoadRow>, budget: Option<Budget>, control: Control,
         phases: Vec<PhaseRow>, overrides: Vec<String>, command: String; invariants: Vec<InvariantRow>
-    } inner { twin: None } by NewerFields;
+    } inner { twin: None, excuses: Vec::new() } by NewerFields;
 
     #[derive(Clone, Debug, PartialEq)]
     RunInfo = model::RunInfo {
@@ -71,24 +71,42 @@ fn split_tag(text: &str) -> Option<(&str, &str)> {
 
 /// The description of a twin is the last of the overrides, as JSON after these words.
 const OF_TWIN: &str = "twin: ";
+/// The excuses come before it, in the same way.
+const OF_EXCUSES: &str = "excuses: ";
+/// The details of a violation are the line of its evidence before the code, as JSON after these words.
+const OF_DETAILS: &str = "details: ";
+
+/// Removes the last line if it is JSON after the prefix.
+fn pop_json<T: serde::de::DeserializeOwned>(lines: &mut Vec<String>, prefix: &str) -> Option<T> {
+    let value = serde_json::from_str(lines.last()?.strip_prefix(prefix)?).ok()?;
+    lines.pop();
+    Some(value)
+}
 
 impl NewerFields for RunResult {
     fn pack(&mut self, inner: &model::RunResult) {
+        if !inner.excuses.is_empty() {
+            self.overrides.push(format!("{OF_EXCUSES}{}", serde_json::json!(inner.excuses)));
+        }
         self.overrides.extend(inner.twin.iter().map(|twin| format!("{OF_TWIN}{}", serde_json::json!(twin))));
     }
     fn unpack(&self, inner: &mut model::RunResult) {
-        inner.twin =
-            self.overrides.last().and_then(|line| serde_json::from_str(line.strip_prefix(OF_TWIN)?).ok());
-        inner.overrides.pop_if(|_| inner.twin.is_some());
+        inner.twin = pop_json(&mut inner.overrides, OF_TWIN);
+        inner.excuses = pop_json(&mut inner.overrides, OF_EXCUSES).unwrap_or_default();
     }
 }
 
 impl NewerFields for Violation {
     fn pack(&mut self, inner: &model::Violation) {
+        if !inner.details.is_empty() {
+            self.evidence.push(format!("{OF_DETAILS}{}", serde_json::json!(inner.details)));
+        }
         self.evidence.extend(inner.code().map(tag))
     }
     fn unpack(&self, inner: &mut model::Violation) {
-        (inner.code, inner.evidence) = (self.code().map(Into::into), self.evidence_lines().into());
+        inner.code = self.code().map(Into::into);
+        inner.evidence = self.without_code().into();
+        inner.details = pop_json(&mut inner.evidence, OF_DETAILS).unwrap_or_default();
         let count = self.summary.strip_suffix(" more violations").filter(|_| self.evidence.is_empty());
         inner.stands_for = count.and_then(|count| count.parse().ok()).unwrap_or(0);
     }
@@ -102,8 +120,14 @@ impl Violation {
     pub fn code(&self) -> Option<&str> {
         split_tag(self.evidence.last()?).and_then(|(code, rest)| rest.is_empty().then_some(code))
     }
-    /// The evidence without the code.
+    /// The evidence without the code and the details.
     pub fn evidence_lines(&self) -> &[String] {
+        match self.without_code() {
+            [lines @ .., last] if last.starts_with(OF_DETAILS) => lines,
+            lines => lines,
+        }
+    }
+    fn without_code(&self) -> &[String] {
         &self.evidence[..self.evidence.len() - usize::from(self.code().is_some())]
     }
 }

@@ -8,6 +8,7 @@ mod chart;
 mod compare;
 pub mod conformance;
 pub mod document;
+mod excuses;
 mod junit;
 mod labels;
 mod network;
@@ -29,6 +30,7 @@ mod violations;
 
 pub use chart::{BudgetShare, budget_shares};
 pub use compare::{comparison, spreads};
+pub use excuses::excuses_section;
 pub use junit::{Check, junit, junit_of_checks};
 pub use labels::verdict_word;
 pub use rehearsal::{

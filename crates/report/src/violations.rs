@@ -191,7 +191,7 @@ mod tests {
 
     fn violation(summary: &str, node: &str, sent_ms: u64) -> Violation {
         let evidence = vec![format!(r#"{{"op":"kv2.read","node":"{node}","sent_us":{sent_ms}000}}"#)];
-        Violation { summary: summary.into(), known: None, code: None, stands_for: 0, evidence }
+        Violation { summary: summary.into(), evidence, ..Violation::default() }
     }
 
     fn known(summary: &str) -> Violation {

@@ -8,7 +8,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Crates and modules that only work on saved data, and the modules in them that read it.
-const PURE: [&str; 6] = ["judge", "rehearsal::verdict", "report", "model", "configcheck", "kubecheck"];
+const PURE: [&str; 7] =
+    ["policy", "judge", "rehearsal::verdict", "report", "model", "configcheck", "kubecheck"];
 const READERS: [&str; 2] = ["model::record", "model::secret_scan"];
 const LIVE: [&str; 7] =
     ["std::net", "std::process", "std::thread", "std::fs", "Instant", "SystemTime", "Timestamp::now"];

@@ -7,6 +7,7 @@ const SOURCE: &str = "AlphaPulse: Deploy Vault HA Cluster";
 pub fn base(scenario: &str, summary: &str) -> RunResult {
     RunResult {
         twin: None,
+        excuses: Vec::new(),
         version: 1,
         scenario: scenario.into(),
         summary: summary.into(),

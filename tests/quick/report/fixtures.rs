@@ -228,6 +228,7 @@ pub fn lost_writes() -> (RunResult, ChartData) {
         known: known.map(str::to_owned),
         code: None,
         stands_for: 0,
+        details: Default::default(),
         evidence: vec![
             format!(
                 "history 5127: kv2.write key {key} version {version} ok, sent 27.188 s, done 27.194 s by n2"
@@ -306,6 +307,7 @@ pub fn stale_read() -> (RunResult, ChartData) {
         known: None,
         code: None,
         stands_for: 0,
+        details: Default::default(),
         evidence: operations.iter().map(|op| serde_json::to_string(op).unwrap()).collect(),
     };
     result.reasons = vec![format!("linearizable fail: {}", violation.summary)];

@@ -103,6 +103,7 @@ fn a_pass_with_known_findings_does_not_claim_that_all_holds() {
         known: Some("a".into()),
         code: None,
         stands_for: 0,
+        details: Default::default(),
         evidence: vec![],
     };
     result.invariants.iter_mut().find(|row| row.gating).unwrap().violations.push(known);
@@ -121,6 +122,7 @@ fn no_text_from_outside_becomes_markup() {
         known: Some(evil.into()),
         code: None,
         stands_for: 0,
+        details: Default::default(),
         evidence: vec![evil.into()],
     });
     for text in [&mut result.scenario, &mut result.summary, &mut result.backend, &mut result.command] {

@@ -147,6 +147,7 @@ fn markdown_stays_below_a_megabyte_and_says_what_it_left_out() {
             known: None,
             code: None,
             stands_for: 0,
+            details: Default::default(),
             evidence: vec!["`".repeat(900); 10],
         })
         .collect();

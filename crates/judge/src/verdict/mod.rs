@@ -163,6 +163,7 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     RunResult {
         version: RESULT_VERSION,
         twin: info.scenario.deployment.provenance.clone(),
+        excuses: Vec::new(),
         scenario: info.scenario.name.clone(),
         summary: info.scenario.summary.clone(),
         backend: info.backend.clone(),

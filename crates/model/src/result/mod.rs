@@ -9,9 +9,11 @@ pub(crate) mod incident;
 pub(crate) mod night;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
+mod violation_outcome;
 
 use crate::{
-    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers, Target, Verdict,
+    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers, Target, UsedExcuse,
+    Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -67,6 +69,9 @@ pub struct RunResult {
     /// Present when the run was on a twin of the user's cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub twin: Option<Provenance>,
+    /// Every excuse that the verdict rests on.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excuses: Vec<UsedExcuse>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -174,6 +179,32 @@ pub struct Violation {
     /// For the last of a checker's cut list: how many violations were only counted.
     #[serde(skip)]
     pub stands_for: usize,
+    #[serde(default, skip_serializing_if = "ViolationDetails::is_empty")]
+    pub details: ViolationDetails,
+}
+
+/// What the policy, known findings and nights need to know of a violation, so that none of them reads its summary.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ViolationDetails {
+    /// What tells it from other violations with its code, and is the same in every run: an action, a path or a setting.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subject: Option<String>,
+    /// The fields of a response that are wrong.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<String>,
+    /// For how long it was seen to last.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub duration_ms: Option<f64>,
+    /// Whether a request succeeded that the scenario expects to be refused.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_forbidden_access: bool,
+}
+
+impl ViolationDetails {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -364,7 +364,7 @@ impl ViolationCode {
 
 impl Violation {
     pub fn new(code: ViolationCode, summary: String, evidence: Vec<String>) -> Self {
-        Self { summary, known: None, code: Some(code.name().into()), evidence, stands_for: 0 }
+        Self { summary, code: Some(code.name().into()), evidence, ..Self::default() }
     }
 
     pub fn standing_for(count: u64) -> Option<Self> {

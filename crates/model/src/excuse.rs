@@ -1,0 +1,178 @@
+//! The table of excuses: every reason for which something bad that was seen does not fail a verdict.
+//!
+//! The crate `policy` applies the table, and the book's page of excuses is generated from it. An excuse that is not in this
+//! table does not exist.
+
+use crate::Verdict;
+use CheckOutcome::{Missed, Undecided, Violated};
+use serde::{Deserialize, Serialize};
+
+/// What one check saw, before any excuse. The gravest is the greatest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum CheckOutcome {
+    Held,
+    /// The evidence does not decide it.
+    Undecided,
+    /// Something was late, slow or unavailable.
+    Missed,
+    /// A safety violation: a wrong answer, lost data, or access that should have been refused.
+    Violated,
+}
+
+/// What an excuse may do, and what it needs.
+pub struct ExcuseRule {
+    /// The name in results and reports. It never changes.
+    pub name: &'static str,
+    /// The policy ignores the excuse for every other outcome.
+    pub outcomes: &'static [CheckOutcome],
+    /// The best verdict of a check that it excuses.
+    pub leaves: Verdict,
+    pub covers: &'static str,
+    pub evidence: &'static str,
+    pub bound: &'static str,
+}
+
+/// Declares the enum of excuses with the rule of each.
+macro_rules! excuses {
+    ($($variant:ident { name: $name:literal, $($field:ident: $value:expr,)* })*) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        pub enum Excuse {
+            $(#[serde(rename = $name)] $variant,)*
+        }
+
+        impl Excuse {
+            pub const ALL: &[Self] = &[$(Self::$variant,)*];
+
+            pub const fn rule(self) -> &'static ExcuseRule {
+                match self {
+                    $(Self::$variant => &ExcuseRule { name: $name, $($field: $value,)* },)*
+                }
+            }
+        }
+    };
+}
+
+excuses! {
+    NotUnderTest {
+        name: "not-under-test",
+        outcomes: &[Missed],
+        leaves: Verdict::Pass,
+        covers: "A missed limit of time or service that the scenario does not test.",
+        evidence: "The row is not under `expect`.",
+        bound: "Never a crash, or a cluster that does not recover.",
+    }
+    NatureOfFault {
+        name: "nature-of-fault",
+        outcomes: &[Missed, Violated],
+        leaves: Verdict::Pass,
+        covers: "What a fault breaks by its nature, as a restore takes back later writes.",
+        evidence: "The fault took effect, and its descriptor names the violation.",
+        bound: "Only in a row that the scenario does not expect.",
+    }
+    ShownOnPurpose {
+        name: "shown-on-purpose",
+        outcomes: &[Missed, Violated],
+        leaves: Verdict::Pass,
+        covers: "A violation that the scenario provokes.",
+        evidence: "The scenario names its code under `shows`.",
+        bound: "Only that code, and only in that scenario.",
+    }
+    KnownFinding {
+        name: "known-finding",
+        outcomes: &[Missed, Violated],
+        leaves: Verdict::Pass,
+        covers: "A documented problem of the server.",
+        evidence: "An entry matches the release, the code and the circumstances.",
+        bound: "The fields, the count and the duration that the entry names.",
+    }
+    BusyMachine {
+        name: "busy-machine",
+        outcomes: &[Missed],
+        leaves: Verdict::Inconclusive,
+        covers: "Something that was late while the machine was short of CPU time.",
+        evidence: "The time that the servers waited for a core.",
+        bound: "The limit holds once that time is taken off.",
+    }
+    ConnectionLimit {
+        name: "connection-limit",
+        outcomes: &[Missed],
+        leaves: Verdict::Inconclusive,
+        covers: "Requests that Vaultquake's limit of connections held back.",
+        evidence: "The history marks them as never sent.",
+        bound: "The limit holds without them.",
+    }
+    HarnessFailure {
+        name: "harness-failure",
+        outcomes: &[Missed],
+        leaves: Verdict::Inconclusive,
+        covers: "A missed objective of a run in which Vaultquake failed, or that has not ended.",
+        evidence: "An error in the journal, a damaged folder, or a load that fell behind.",
+        bound: "Only objectives.",
+    }
+    FaultWithoutEffect {
+        name: "fault-without-effect",
+        outcomes: &[Missed],
+        leaves: Verdict::Inconclusive,
+        covers: "A missed limit for the time of a fault or of the recovery.",
+        evidence: "No fault took effect.",
+        bound: "Only those two phases.",
+    }
+    ReportedBefore {
+        name: "reported-before",
+        outcomes: &[Undecided, Missed],
+        leaves: Verdict::Pass,
+        covers: "A failure that an earlier night has reported, under `fail_on: news`.",
+        evidence: "`nights.json` has the same failure.",
+        bound: "Until it grows by half.",
+    }
+    Flaky {
+        name: "flaky",
+        outcomes: &[Undecided, Missed],
+        leaves: Verdict::Pass,
+        covers: "A failure that the repeat of a night does not show.",
+        evidence: "The repeat checked the same row, and passed.",
+        bound: "Once. It is news when it returns.",
+    }
+    CrowdedOut {
+        name: "crowded-out",
+        outcomes: &[Undecided, Missed],
+        leaves: Verdict::Pass,
+        covers: "A run of a night that shared the machine with other runs.",
+        evidence: "A repeat had the machine to itself.",
+        bound: "Only that run. The repeat counts in its place.",
+    }
+    FewUndecided {
+        name: "few-undecided",
+        outcomes: &[Undecided],
+        leaves: Verdict::Pass,
+        covers: "Scenarios of a night that have no verdict, or did not start.",
+        evidence: "The other scenarios have a verdict.",
+        bound: "A tenth of tonight's scenarios, and none of the benchmark.",
+    }
+    UnpromisedLatency {
+        name: "unpromised-latency",
+        outcomes: &[Missed],
+        leaves: Verdict::Pass,
+        covers: "In a night, a built-in scenario's limit on latency.",
+        evidence: "You have not promised that limit.",
+        bound: "Ten times the limit.",
+    }
+    Accepted {
+        name: "accepted",
+        outcomes: &[Undecided, Missed, Violated],
+        leaves: Verdict::Pass,
+        covers: "What your team has accepted.",
+        evidence: "An entry of `--accept`, with its reason.",
+        bound: "The size and the date that the entry names.",
+    }
+}
+
+/// An excuse that changed what a check counts for. Results list each of them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UsedExcuse {
+    pub excuse: Excuse,
+    /// The id of the row, or the name of the finding.
+    pub check: String,
+    /// What shows that the excuse applies.
+    pub evidence: String,
+}
