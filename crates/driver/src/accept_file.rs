@@ -2,6 +2,7 @@
 //! uses those of its own kinds.
 
 use crate::error::{CommandError, usage};
+use jiff::civil::Date;
 use serde_json::{Value, json};
 use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
@@ -11,15 +12,16 @@ use vaultquake_conformance::{Divergences, config_service};
 use vaultquake_input::line_and_message;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Acceptance, Accepted, AcceptedCheck, AcceptedEnding, BenchmarkMetric, Criterion, Effect, EndingKind,
-    FindingKey, KnownFinding, ONLY, Product, Server, ServiceLevel, Version, ViolationCode, bail, fits_glob,
+    Acceptance, Accepted, AcceptedCheck, AcceptedEnding, BenchmarkMetric, Bound, Criterion, Effect,
+    EndingKind, FindingKey, KnownFinding, ONLY, Product, Server, ServiceLevel, Version, ViolationCode, bail,
+    fits_glob,
 };
 use vaultquake_scenario::{FileErrors, read_yaml_with};
 
 /// The key that gives an entry its kind, and the keys that narrow it.
 const KINDS: [(&str, &[&str]); 11] = [
     ("code", &["object", "match"]),
-    ("violation", &["server", "match", "expectation"]),
+    ("violation", &["server", "match", "expectation", "until"]),
     ("case", &["server"]),
     ("access", &["client", "request", "policy"]),
     ("gone", &["setting"]),
@@ -28,7 +30,7 @@ const KINDS: [(&str, &[&str]); 11] = [
     ("ends", &["path", "client"]),
     ("uncovered", &[]),
     ("finding", &["server"]),
-    ("check", &["scenario", "product"]),
+    ("check", &["scenario", "subject", "product", "at_most", "until"]),
 ];
 
 type Entry = BTreeMap<String, Spanned<Option<String>>>;
@@ -55,6 +57,8 @@ pub struct AcceptFile {
     pub cases: Vec<(String, Server, String)>,
     /// The same for `conform --explore`, with a glob for the id of a finding.
     pub explored: Vec<(String, Server, String)>,
+    /// A remark for each entry whose last day has passed. Such an entry is in no other list.
+    pub ended: Vec<String>,
 }
 
 pub struct AcceptedFinding {
@@ -69,7 +73,14 @@ pub struct AcceptedFinding {
 
 impl AcceptFile {
     pub fn from_option(path: Option<&Path>) -> Result<Self, CommandError> {
-        path.map_or(Ok(Self::default()), Self::read).map_err(|errors| usage(format!("--accept:\n{errors}")))
+        Self::on_date(path, today())
+    }
+
+    /// With the entries that hold on this date.
+    pub fn on_date(path: Option<&Path>, date: Date) -> Result<Self, CommandError> {
+        let Some(path) = path else { return Ok(Self::default()) };
+        read_yaml_with(path, |text| Self::parse_on(text, date))
+            .map_err(|errors| usage(format!("--accept:\n{errors}")))
     }
 
     pub fn read(path: &Path) -> Result<Self, FileErrors> {
@@ -96,11 +107,25 @@ impl AcceptFile {
 
     /// The error has the line.
     pub(crate) fn parse(text: &str) -> Result<Self, (u64, String)> {
+        Self::parse_on(text, today())
+    }
+
+    fn parse_on(text: &str, date: Date) -> Result<Self, (u64, String)> {
         let raw: Option<RawFile> = serde_saphyr::from_str(text).map_err(line_and_message)?;
         let mut file = Self::default();
         for entry in raw.and_then(|raw| raw.accept).into_iter().flatten() {
             let line = entry.referenced.line();
-            file.add(kind(&entry.value, line)?, &entry.value, line).map_err(|error| (line, error.into()))?;
+            let kind = kind(&entry.value, line)?;
+            let added = match last_day(&entry.value) {
+                Ok(Some(until)) if until < date => {
+                    file.ended.push(format!("line {line} of --accept ended on {until}"));
+                    // Its mistakes are still reported.
+                    Self::default().add(kind, &entry.value, line)
+                }
+                Ok(_) => file.add(kind, &entry.value, line),
+                Err(error) => Err(error),
+            };
+            added.map_err(|error| (line, error.into()))?;
         }
         Ok(file)
     }
@@ -175,7 +200,9 @@ impl AcceptFile {
                 self.checks.push(AcceptedCheck {
                     check: name,
                     scenario,
+                    subject: get("subject"),
                     product: product.transpose()?,
+                    at_most: get("at_most").map(|text| upper_bound(&text)).transpose()?,
                     reason,
                 });
             }
@@ -196,6 +223,26 @@ impl AcceptFile {
             _ => self.differences.push(Acceptance { what: difference(kind, name, &get)?, reason }),
         }
         Ok(())
+    }
+}
+
+/// In UTC, as the date of a night is.
+pub fn today() -> Date {
+    jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date()
+}
+
+fn last_day(entry: &Entry) -> Result<Option<Date>> {
+    let Some(text) = entry.get("until").and_then(|it| it.value.as_ref()) else { return Ok(None) };
+    match text.parse() {
+        Ok(date) => Ok(Some(date)),
+        Err(_) => bail!("`until` is no date; write the entry's last day as in 2027-03-31"),
+    }
+}
+
+fn upper_bound(text: &str) -> Result<Bound> {
+    match format!("<= {text}").parse::<Bound>() {
+        Ok(bound) if bound.value > 0.0 => Ok(bound),
+        _ => bail!("`at_most` is no size above zero; write it as the finding does, such as 90s, 0.5 % or 3"),
     }
 }
 
@@ -341,6 +388,19 @@ mod tests {
     }
 
     #[test]
+    fn an_entry_holds_on_its_last_day_and_no_longer() {
+        let text = "accept:
+            - { check: failover.mttr, at_most: 90s, until: 2027-03-31, reason: a }
+            - { violation: stale-read, server: openbao@2.7.2, until: 2027-03-31, reason: a }";
+        let last = AcceptFile::parse_on(text, Date::constant(2027, 3, 31)).unwrap();
+        assert_eq!(last.checks[0].at_most.and_then(|bound| bound.as_ms()), Some(90e3));
+        assert!(last.violations.len() == 1 && last.ended.is_empty());
+        let later = AcceptFile::parse_on(text, Date::constant(2027, 4, 1)).unwrap();
+        assert!(later.checks.is_empty() && later.violations.is_empty());
+        assert_eq!(later.ended[0], "line 2 of --accept ended on 2027-03-31");
+    }
+
+    #[test]
     fn an_entry_that_is_unclear_or_accepts_too_much_is_refused_with_its_line() {
         for (entry, why) in [
             ("code: no-budgets, reason: a", "did you mean `no-budget`?"),
@@ -355,6 +415,10 @@ mod tests {
             ("violation: stale-read, server: vault@2.0, reason: a", "name one release"),
             ("violation: expectation-not-met, server: vault@2.0.1, reason: a", "`expectation`"),
             ("case: 'kv2/*', server: vault@2.0.1, reason: a", "no such case"),
+            ("check: outage, until: next week, reason: a", "`until` is no date"),
+            ("check: outages, until: 2001-01-01, reason: a", "did you mean `outage`?"),
+            ("check: outage, at_most: long, reason: a", "`at_most` is no size"),
+            ("code: no-budget, until: 2027-01-01, reason: a", "`until` is no key"),
             ("ends: token, reason: a", "add `path` or `client`"),
             ("ends: tokens, client: a, reason: a", "did you mean `token`?"),
             ("uncovered: a, client: a, reason: a", "`client` is no key"),

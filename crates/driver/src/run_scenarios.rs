@@ -58,8 +58,9 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let flag_or = |short_form| if twin.is_whole() { "--like" } else { short_form };
     keep_fitting(&mut planned, flag_or("--config"), |planned| planned.use_twin(&twin))?;
     if let Some(file) = &options.accept {
-        let accepted = AcceptFile::from_option(Some(file))?.violations;
-        planned.iter_mut().for_each(|planned| planned.accept(&accepted));
+        let accepted = AcceptFile::from_option(Some(file))?;
+        accepted.ended.iter().for_each(|remark| terminal.line(remark));
+        planned.iter_mut().for_each(|planned| planned.accept(&accepted.violations));
     }
     if options.seed.is_some() {
         planned.iter_mut().for_each(|planned| planned.scenario.seed = None);

@@ -123,7 +123,7 @@ excuses! {
         leaves: Verdict::Pass,
         covers: "A failure that an earlier night has reported, under `fail_on: news`.",
         evidence: "`nights.json` has the same failure.",
-        bound: "Until it grows by half.",
+        bound: "Until it grows by half, or spreads to another load or alert rule.",
     }
     Flaky {
         name: "flaky",
@@ -131,13 +131,13 @@ excuses! {
         leaves: Verdict::Pass,
         covers: "A failure that the repeat of a night does not show.",
         evidence: "The repeat checked the same row, and passed.",
-        bound: "Once. It is news when it returns.",
+        bound: "A failure only once in 30 nights. It is news when it returns.",
     }
     CrowdedOut {
         name: "crowded-out",
-        outcomes: &[Undecided, Missed],
+        outcomes: &[Undecided],
         leaves: Verdict::Pass,
-        covers: "A run of a night that shared the machine with other runs.",
+        covers: "A run of a night that has no verdict, and shared the machine with other runs.",
         evidence: "A repeat had the machine to itself.",
         bound: "Only that run. The repeat counts in its place.",
     }
@@ -147,7 +147,7 @@ excuses! {
         leaves: Verdict::Pass,
         covers: "Scenarios of a night that have no verdict, or did not start.",
         evidence: "The other scenarios have a verdict.",
-        bound: "A tenth of tonight's scenarios, and none of the benchmark.",
+        bound: "A tenth of those planned, and none of the benchmark. What fills spare time is not planned.",
     }
     UnpromisedLatency {
         name: "unpromised-latency",

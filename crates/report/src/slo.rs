@@ -9,18 +9,50 @@ use crate::document::{Block, Format, Layout, Row, Span, Table, Text, group, row,
 use crate::junit::{Check, junit_of_checks};
 use crate::styled_labels::badge_style;
 use crate::twin::twin_lines;
-use crate::{number_format, slo_labels};
+use crate::{excuses_section, number_format, slo_labels};
+use std::collections::BTreeMap;
 use vaultquake_model::{
-    BenchmarkOutcome, Change, Direction, FailOn, FigureTrend, FindingKind, FindingStatus, NightFinding,
-    ObjectiveId, PromiseRow, PromiseStatus, SloReport, TrendPoint, Verdict, counted,
+    BenchmarkOutcome, Change, Direction, Excuse, FailOn, FigureTrend, FindingKind, FindingStatus,
+    NightFinding, ObjectiveId, PromiseRow, PromiseStatus, SloReport, TrendPoint, Verdict, counted,
 };
 
 const FINDINGS_MAX: usize = 20;
 const SUMMARY_BYTES: usize = 160;
+const HEADLINE_NAMES_MAX: usize = 3;
 const CHANGES_MAX: usize = 6;
 /// The ids of the three measures begin so. They come first.
 const MEASURES: [&str; 3] = ["availability", "failover.", "read."];
 const NO_PROMISE: &str = "No promise is stated. Add `slo`, `failover` and `read_latency` to vaultquake.yaml.";
+
+const FIRST_NIGHT: &str = "nights.json has no earlier night, so outages are not compared, and no earlier finding is \
+                           remembered. Restore that file if it was lost, and keep it for the next night.";
+
+/// What a headline must say even of a night that passes: missed promises, the team's own that have no verdict, and a
+/// missing history.
+pub(crate) fn reservations(slo: &SloReport) -> Vec<String> {
+    let mut all = Vec::new();
+    for (status, word) in [
+        (PromiseStatus::Missed, "missed"),
+        (PromiseStatus::Undecided, "undecided"),
+        (PromiseStatus::Untested, "not tested"),
+    ] {
+        let mut ids: Vec<_> =
+            slo.promises.iter().filter(|row| row.status == status).map(|row| row.id.as_str()).collect();
+        if ids.is_empty() || status != PromiseStatus::Missed && !slo.are_promises_own {
+            continue;
+        }
+        let promises = counted(ids.len() as u64, "promise");
+        if ids.len() > HEADLINE_NAMES_MAX {
+            ids.truncate(HEADLINE_NAMES_MAX);
+            ids.push("…");
+        }
+        all.push(format!("{promises} {word} ({})", ids.join(", ")));
+    }
+    if slo.earlier_nights == 0 && slo.fail_on == FailOn::News {
+        all.push("no earlier night to compare with".into());
+    }
+    all
+}
 
 /// The first lines: the gravest news with its cause, and how many promises hold.
 pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
@@ -43,18 +75,20 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
         let names = Vec::from_iter(
             slo.promises.iter().filter(|row| row.status == *status).map(|row| unique_name(slo, row, format)),
         );
-        let named =
-            if *status == PromiseStatus::Missed { format!(" ({})", names.join("; ")) } else { String::new() };
+        // The other formats have them in their headline.
+        let is_open = *status != PromiseStatus::Holds && slo.are_promises_own && format == Format::Html;
+        let is_named = *status == PromiseStatus::Missed || is_open && names.len() <= HEADLINE_NAMES_MAX;
+        let named = if is_named { format!(" ({})", names.join("; ")) } else { String::new() };
         (!names.is_empty()).then(|| format!("{} {word}{named}", names.len()))
     });
     let promises = Text::from(Vec::from_iter(counts).join(", ")).between("Promises: ", ".");
     let suspected = slo.benchmarks.iter().find(|row| row.outcome == BenchmarkOutcome::Undecided);
     let news =
         news.or(suspected.map(|row| Lead.text(format!("{} may be worse: {}.", row.item, row.summary))));
-    let first_night = (slo.earlier_nights == 0)
-        .then(|| Normal.text("This is the first night in nights.json. Keep that file for the next one."));
+    let first_night = (slo.earlier_nights == 0).then(|| Normal.text(FIRST_NIGHT));
     group![
         news,
+        Lead.text(Text::from(slo.gaps.join("; ")).between("The night cannot pass: ", ".")),
         Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")),
         Lead.text(promises),
         reason_for_colour(slo).map(|reason| Normal.text(reason)),
@@ -80,15 +114,41 @@ pub(crate) fn body(slo: &SloReport, format: Format) -> Block {
     let without_news =
         if slo.earlier_nights == 0 { "There is no finding." } else { "No finding is new, flaky or gone." };
     let news = group![news.is_empty().then(|| Normal.text(without_news)), findings(&news), benchmarks(slo)];
+    let server_bugs = server_bugs(slo);
+    let has_known = !known.is_empty() || !server_bugs.is_empty();
+    let more = crate::document::more(server_bugs.len(), FINDINGS_MAX, "in slo.json");
+    let server_bugs = crate::document::list(server_bugs.into_iter().take(FINDINGS_MAX));
     group![
         Main.titled("Promises", promises(slo, format)),
         Main.titled("What is new", news),
-        (!known.is_empty()).then(|| Main.titled("Known", findings(&known))),
+        has_known.then(|| Main.titled("Known", group![findings(&known), server_bugs, more])),
+        excuses(slo, format),
         (!slo.costs.is_empty() && format != Format::Terminal)
             .then(|| Folded.titled("What each fault costs", costs(slo))),
         Block::Gap,
         twin_lines(slo.twin.as_ref(), format),
     ]
+}
+
+/// The runs that show them pass, so they are no findings of the night.
+fn server_bugs(slo: &SloReport) -> Vec<String> {
+    let known = slo.excuses.iter().filter(|used| used.excuse == Excuse::KnownFinding);
+    known.map(|used| format!("Known bug of the server, {}: {}", used.check, used.evidence)).collect()
+}
+
+/// The page lists them, and the short formats count them.
+fn excuses(slo: &SloReport, format: Format) -> Option<Block> {
+    if format == Format::Html || slo.excuses.is_empty() {
+        return excuses_section(&slo.excuses);
+    }
+    let mut counts = BTreeMap::<Excuse, usize>::new();
+    for used in &slo.excuses {
+        *counts.entry(used.excuse).or_default() += 1;
+    }
+    let counts: Vec<_> =
+        counts.iter().map(|(excuse, count)| format!("{count} {}", excuse.rule().name)).collect();
+    let sentence = format!("{}. index.html and slo.json have the evidence.", counts.join(", "));
+    Some(Main.titled("What was excused", Normal.text(sentence)))
 }
 
 fn measured(row: &PromiseRow) -> String {
@@ -242,6 +302,16 @@ fn remarks(finding: &NightFinding) -> String {
         _ if key.kind == FindingKind::Regression || key.item.is_empty() => {}
         runs => remarks.push(format!("tonight in {shown} of {}", counted(runs as u64, "run"))),
     }
+    if let Some(size) = finding.size
+        && finding.has_details
+    {
+        let size = match finding.unit.as_str() {
+            "" => size.to_string(),
+            unit => format!("{} {unit}", number_format::three_digits(size)),
+        };
+        remarks.push(format!("reported with the size {size}"));
+    }
+    remarks.extend(key.subject.as_ref().map(|subject| format!("subject: {subject}")));
     with_acceptance(&remarks.join("; "), finding.accepted.as_ref()) + &format!(" [{}]", key.check)
 }
 

@@ -127,14 +127,16 @@ pub fn suite_run_line(run: &SuiteRun) -> String {
     format!("{}  {}{why}", word(run), run.item)
 }
 
-/// A night can fail although all its runs have passed.
+/// A night can fail although all its runs have passed, and pass although a promise is missed.
 fn headline(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> String {
     let findings = slo.iter().filter(|slo| slo.fail_on == FailOn::News).flat_map(|slo| &slo.findings);
     let news = match findings.filter(|finding| finding.decides).count() {
         0 => String::new(),
         count => number_format::counted(count as u64, "finding") + " in ",
     };
-    format!("{}: {news}{}", gravest(report, slo).1, counts(report, shards))
+    let mut parts = vec![counts(report, shards)];
+    parts.extend(slo.into_iter().flat_map(slo::reservations));
+    format!("{}: {news}{}", gravest(report, slo).1, parts.join("; "))
 }
 
 /// Grouped by reason. Reasons that somebody can change come first.

@@ -1,7 +1,8 @@
 //! The report of a whole night: what stands first, what a comment may hold, and that nothing in it formats or mentions.
 
 use vaultquake_model::{
-    LeftOut, LeftOutFor, Span, SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, UpgradePair, Verdict,
+    Excuse, FailOn, LeftOut, LeftOutFor, PromiseRow, PromiseStatus, SloReport, Span, SuiteBackend, SuiteEnd,
+    SuiteItem, SuiteReport, SuiteRun, UpgradePair, UsedExcuse, Verdict,
 };
 use vaultquake_report as report;
 
@@ -134,4 +135,74 @@ fn what_failed_is_reported_before_what_only_casts_doubt() {
     assert!(failed.starts_with("no-lost-writes") || failed.starts_with("failover.rpo"), "{failed}");
     result.reasons.insert(0, "Vaultquake did not keep its schedule".into());
     assert_eq!(report::said(&result), failed);
+}
+
+/// A night without news, whose three promises do not hold.
+fn passed_slo() -> SloReport {
+    let promise = |(id, status): (&str, PromiseStatus)| PromiseRow {
+        id: id.into(),
+        target: "< 1 s".into(),
+        source: "ours".into(),
+        status,
+        measured: None,
+        unit: "s".into(),
+        note: String::new(),
+        accepted: None,
+        nights: Vec::new(),
+    };
+    let statuses = [
+        ("failover.rto", PromiseStatus::Missed),
+        ("read.p99", PromiseStatus::Undecided),
+        ("upgrade.rolling", PromiseStatus::Untested),
+    ];
+    SloReport {
+        version: 1,
+        started_at: night().started_at,
+        fail_on: FailOn::News,
+        verdict: Some(Verdict::Pass),
+        twin: None,
+        promises: statuses.map(promise).into(),
+        findings: Vec::new(),
+        changes: Vec::new(),
+        benchmarks: Vec::new(),
+        costs: Vec::new(),
+        earlier_nights: 0,
+        are_promises_own: true,
+        gaps: Vec::new(),
+        excuses: Vec::new(),
+    }
+}
+
+#[test]
+fn the_headline_of_a_night_without_news_has_open_promises_and_a_missing_history() {
+    let headline = |slo: &SloReport| {
+        let text = report::shards_markdown(&night(), &report::Shards::default(), Some(slo));
+        text.lines().next().unwrap().to_owned()
+    };
+    let own = headline(&passed_slo());
+    let borrowed = headline(&SloReport { are_promises_own: false, earlier_nights: 1, ..passed_slo() });
+    assert!(own.contains("NO NEWS") && borrowed.contains("1 promise missed (failover.rto)"), "{borrowed}");
+    for words in ["undecided (read.p99)", "not tested (upgrade.rolling)", "no earlier night"] {
+        assert!(own.contains(words) && !borrowed.contains(words), "{own}\n{borrowed}");
+    }
+}
+
+#[test]
+fn every_format_has_the_known_bugs_of_the_server_and_the_excuses() {
+    let bug = UsedExcuse {
+        excuse: Excuse::KnownFinding,
+        check: "session in leader-kill on process".into(),
+        evidence: "standby-forgets".into(),
+    };
+    let slo = SloReport { excuses: vec![bug], ..passed_slo() };
+    let shards = report::Shards::default();
+    for text in [
+        report::shards_markdown(&night(), &shards, Some(&slo)),
+        report::shards_terminal(&night(), &shards, Some(&slo), false),
+        report::shards_index(&[], &[], Some(&night()), &shards, Some(&slo)),
+    ] {
+        for words in ["Known bug of the server", "standby-forgets", "What was excused", "known-finding"] {
+            assert!(text.contains(words), "{words}: {text}");
+        }
+    }
 }

@@ -17,7 +17,7 @@ mod terms;
 
 pub use shards::Merged;
 
-use crate::accept_file::AcceptFile;
+use crate::accept_file::{AcceptFile, today};
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
@@ -82,7 +82,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
         ));
     }
     check_out(&typed.out).map_err(CommandError::setup)?;
-    let accepted = AcceptFile::from_option(typed.accept.as_deref())?;
+    let accepted = AcceptFile::on_date(typed.accept.as_deref(), typed.date.unwrap_or_else(today))?;
     let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
     let (within, typed) = (typed.length, &RunOptions { length: None, ..typed.clone() });
     let cluster = TwinOfRun::read(typed, &terminal, &interrupts)?;
@@ -101,6 +101,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
             .for_each(|entry| entry.planned.accept(&accepted.violations));
     }
     let mut terms = terms::terms(&plan, &cluster, accepted.checks, is_built_in);
+    terms.edits = accepted.ended;
     if typed.plan {
         for promise in &terms.promises {
             outln!("Promise: {} {} ({})", promise.id, promise.target, promise.source);

@@ -1,6 +1,7 @@
 //! Decides which scenarios of a suite run tonight, and in which order. Starts nothing.
 
 use super::shards::Split;
+use crate::accept_file::today;
 use crate::load_scenarios::{LoadedScenario, load_scenarios_with};
 use crate::options::Shard;
 use jiff::civil::Date;
@@ -28,7 +29,7 @@ impl Night {
         if let (Some(seed), None) = (seed, date) {
             return Self { number: seed, first_seed: seed };
         }
-        let date = date.unwrap_or_else(|| jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date());
+        let date = date.unwrap_or_else(today);
         let days = date.since(Date::constant(1970, 1, 1)).map_or(0, |span| span.get_days());
         let figures =
             [(i64::from(date.year()), 1_000_000), (date.month().into(), 10_000), (date.day().into(), 100)];

@@ -57,7 +57,7 @@ impl SuiteRunner {
         let (mut queue, options) = (Queue::new(&plan), &launcher.cluster.options);
         let Plan { suite, night, left_out, spare, split, .. } = plan;
         evidence.against = baseline.as_ref().map(|_| Vec::new());
-        evidence.edits = baseline.as_ref().map(|baseline| baseline.edits.clone()).unwrap_or_default();
+        evidence.edits.extend(baseline.iter().flat_map(|baseline| baseline.edits.clone()));
         evidence.edits.extend(history.other_names());
         (queue.spare, queue.has_baseline) = (spare, baseline.is_some());
         let (past_runs, admission) = (find_past_runs(&options.out).0, Admission::new(options.jobs));
@@ -170,6 +170,7 @@ impl SuiteRunner {
 
     fn add_spare(&mut self, mut entry: SuiteEntry) {
         self.report.left_out.retain(|left| left.item != entry.item);
+        self.evidence.spare.push(entry.item.clone());
         match put_on_twin(&mut entry, &self.launcher.cluster.twin) {
             Ok(()) => self.queue.add(entry),
             Err(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why.into()),

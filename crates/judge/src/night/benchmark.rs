@@ -3,18 +3,24 @@
 //! * **An outage** comes from timers, so it can be compared with that of earlier nights on another machine.
 //! * **A latency** belongs to its machine, so it is compared only with runs that took turns with it.
 //! * **The baseline keeps its first values,** because one that moved along would hide a slow decline.
+//! * **An outage is tested every night,** so one night may err only rarely. `regression_tests` measures how rarely.
 
 use super::evidence::{ItemRuns, Measured, Night};
+use super::sightings::Sighting;
 use crate::compare::metrics::sample;
 use crate::compare::two_sample::{CHANCE_MAX, chance};
 use Measure::{Outage, ReadLatency, Rerouting};
-use vaultquake_model::{BenchmarkMetric, BenchmarkOutcome, BenchmarkRow, Route, counted};
+use vaultquake_model::{BenchmarkMetric, BenchmarkOutcome, BenchmarkRow, Route, Unit, counted};
 
 const BASELINE_RUNS_MIN: usize = 3;
 const BASELINE_RUNS_MAX: usize = 15;
 /// A suspected regression needs so many runs, and gets at most so many.
 const CONFIRMING_RUNS_MIN: usize = 5;
 pub(super) const CONFIRMING_RUNS_MAX: usize = 7;
+/// In place of [`CHANCE_MAX`], for a test that every night repeats.
+const NIGHTLY_CHANCE_MAX: f64 = 0.0025;
+/// The few runs of a young baseline cannot reach that. A median that is so many times the baseline's does not need to.
+const PLAIN_MULTIPLE: f64 = 1.75;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Measure {
@@ -34,6 +40,16 @@ fn exceeds(metric: Measure, values: &[f64], baseline: &[f64]) -> bool {
         ReadLatency => 0.15 * baseline_ms,
     };
     sample(values).median > baseline_ms + margin_ms
+}
+
+/// Whether the values are worse than the baseline, and chance does not explain it.
+fn is_confirmed(night: &Night, metric: Measure, values: &[f64], baseline: &[f64]) -> bool {
+    if values.len() < CONFIRMING_RUNS_MIN || !exceeds(metric, values, baseline) {
+        return false;
+    }
+    let is_nightly = metric == Outage && !night.evidence.needs_comparison;
+    let is_plain = sample(values).median > PLAIN_MULTIPLE * sample(baseline).median;
+    chance(values, baseline) < if is_nightly && !is_plain { NIGHTLY_CHANCE_MAX } else { CHANCE_MAX }
 }
 
 /// Whether 30 % more is within two standard errors of the difference between the means.
@@ -79,7 +95,7 @@ pub(super) fn compare(night: &Night, item: &ItemRuns) -> Option<BenchmarkRow> {
         earlier.map(|earlier| compare_with(night, item, metric, earlier.outages_ms.clone(), false)),
         value_ms(Rerouting, first).map(|_| compare_with(night, item, Rerouting, turns_ms(Rerouting), true)),
     ];
-    rows.into_iter().flatten().min_by_key(|row| row.outcome)
+    rows.into_iter().flatten().min_by_key(|row| (row.outcome, !row.is_unsettled))
 }
 
 fn compare_with(
@@ -107,20 +123,28 @@ fn compare_with(
         } else {
             (BenchmarkOutcome::NotWorse, "")
         }
-    } else if calm_ms.len() >= CONFIRMING_RUNS_MIN
-        && exceeds(metric, &calm_ms, &baseline_ms)
-        && chance(&calm_ms, &baseline_ms) < CHANCE_MAX
-    {
+    } else if is_confirmed(night, metric, &calm_ms, &baseline_ms) {
         (BenchmarkOutcome::Worse, "")
     } else if calm_ms.len() < tonight_ms.len() {
         (BenchmarkOutcome::Undecided, "the machine was overloaded")
     } else {
         (BenchmarkOutcome::Undecided, "the difference may be chance")
     };
+    let is_unsettled = outcome == BenchmarkOutcome::Undecided
+        && exceeds(metric, &tonight_ms, &baseline_ms)
+        && (item.runs.len() < CONFIRMING_RUNS_MAX
+            || tonight_ms.len() < CONFIRMING_RUNS_MIN
+            || is_confirmed(night, metric, &tonight_ms, &baseline_ms));
     let summary =
         describe(metric, &tonight_ms, &baseline_ms) + if remark.is_empty() { "" } else { "; " } + remark;
     let metric = if metric == ReadLatency { BenchmarkMetric::ReadLatency } else { BenchmarkMetric::Outage };
-    BenchmarkRow { item: item.name.clone(), metric, tonight_ms, baseline_ms, outcome, summary }
+    BenchmarkRow { item: item.name.clone(), metric, tonight_ms, baseline_ms, outcome, is_unsettled, summary }
+}
+
+/// A regression has the size of tonight's median.
+pub(super) fn sighting(item: &ItemRuns, row: &BenchmarkRow) -> Sighting {
+    let sighting = Sighting::without_size(row.summary.clone(), item.runs[0].listed.folder.clone());
+    Sighting { size: Some(sample(&row.tonight_ms).median), unit: Unit::Ms, ..sighting }
 }
 
 fn describe(metric: Measure, tonight_ms: &[f64], baseline_ms: &[f64]) -> String {
@@ -154,15 +178,15 @@ pub(super) fn wants_repeat(night: &Night, item: &ItemRuns) -> bool {
     })
 }
 
-/// The baseline begins anew after a clear improvement, and after a regression that the team has accepted.
-pub(super) fn update_baseline(outages_ms: &mut Vec<f64>, item: &ItemRuns, is_accepted: bool) {
+/// The baseline begins anew after a clear improvement.
+pub(super) fn update_baseline(outages_ms: &mut Vec<f64>, item: &ItemRuns) {
     // An overloaded run gives an upper bound, which is a better baseline than none.
     let lacks_values = outages_ms.len() < BASELINE_RUNS_MIN;
     let usable = item.decided().filter(|run| item.is_benchmark && (lacks_values || !run.is_overloaded));
     let tonight_ms = Vec::from_iter(usable.filter_map(|run| value_ms(Outage, run)));
     let has_improved = tonight_ms.len() >= BASELINE_RUNS_MIN
         && exceeds(Outage, &[sample(outages_ms).min], &[sample(&tonight_ms).max]);
-    if is_accepted || has_improved {
+    if has_improved {
         outages_ms.clear();
     }
     if outages_ms.len() < BASELINE_RUNS_MIN || !exceeds(Outage, &tonight_ms, outages_ms) {

@@ -2,7 +2,7 @@
 
 use crate::compare::experiment::{Settings, settings};
 use crate::disruption::{Disruption, Meter};
-use crate::verdict::Validity;
+use crate::verdict::{Cause, Validity};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
     AcceptedCheck, ChartData, Entry, Event, FailOn, FindingKey, FindingKind, LoadRow, NightHistory,
@@ -27,6 +27,8 @@ pub struct NightEvidence {
     /// The name of the suite's first group.
     pub benchmark: String,
     pub runs: Vec<NightRun>,
+    /// The scenarios of other nights that were added because time was left.
+    pub spare: Vec<SuiteItem>,
     /// The runs on the twin of the earlier files, which took turns with those of the benchmark.
     pub against: Option<Vec<NightRun>>,
     /// Whether the user has asked for that, so that the night cannot pass without it.
@@ -61,6 +63,8 @@ pub struct Measured {
     pub calm_read_ms: Option<f64>,
     /// Whether the run went as planned, so that its rows alone decide it.
     pub is_valid: bool,
+    /// Whether it is not valid because its cluster did not come back, which is a result too.
+    pub has_not_recovered: bool,
     pub is_overloaded: bool,
     /// The part of the other processes' CPU time that they took at idle priority.
     pub idle_work_s: f64,
@@ -83,6 +87,7 @@ impl Measured {
             settings,
             cost,
             is_valid: validity.reasons.is_empty(),
+            has_not_recovered: validity.reasons.iter().any(|reason| reason.cause == Cause::Recovery),
             is_overloaded: validity.overload.is_some(),
             idle_work_s: run.journal.iter().map(idle_s).sum(),
         }
@@ -157,19 +162,15 @@ fn cluster_settings(scenario: &Scenario, run: &SavedRun, result: &RunResult) -> 
 }
 
 impl NightRun {
-    /// Whether parallel runs may be why it did not pass. They never excuse a safety violation.
+    /// Whether parallel runs may be why it has no verdict. They excuse no failure, because the run's own verdict has allowed
+    /// for the time that its servers waited.
     pub(super) fn is_crowded_out(&self) -> bool {
         let item =
             ItemRuns { name: String::new(), item: &self.listed.item, is_benchmark: false, runs: Vec::new() };
-        self.measured.iter().filter(|run| run.result.control.side_by_side > 1).any(|run| {
-            match run.result.verdict {
-                Verdict::Pass => false,
-                Verdict::Inconclusive => true,
-                Verdict::Fail => {
-                    run.is_overloaded
-                        && item.sightings(self).keys().all(|key| key.kind != FindingKind::Violation)
-                }
-            }
+        self.measured.as_ref().is_some_and(|run| {
+            run.result.control.side_by_side > 1
+                && run.result.verdict == Verdict::Inconclusive
+                && item.sightings(self).keys().all(|key| key.kind == FindingKind::Inconclusive)
         })
     }
 
@@ -204,6 +205,8 @@ pub(super) struct Night<'n> {
     pub suite: &'n SuiteReport,
     /// In the order of their first runs.
     pub items: Vec<ItemRuns<'n>>,
+    /// The parallel runs that are in no item, because a later run counts in their place.
+    pub replaced: Vec<&'n NightRun>,
 }
 
 impl<'n> Night<'n> {
@@ -222,10 +225,20 @@ impl<'n> Night<'n> {
                 }),
             }
         }
+        let mut replaced = Vec::new();
         for item in items.iter_mut().filter(|item| !item.runs.iter().all(|run| run.is_crowded_out())) {
-            item.runs.retain(|run| !run.is_crowded_out());
+            replaced.extend(item.runs.extract_if(.., |run| run.is_crowded_out()));
         }
-        Self { evidence, suite, items }
+        Self { evidence, suite, items, replaced }
+    }
+
+    pub fn is_benchmark(&self, item: &SuiteItem) -> bool {
+        item.group == self.evidence.benchmark
+    }
+
+    /// Whether a run of an earlier night has passed or failed.
+    pub fn was_decided(&self, item: &str) -> bool {
+        self.evidence.history.items.get(item).is_some_and(|item| item.was_decided)
     }
 
     /// The runs that can refute a finding. The name of an upgrade has its versions, so the next upgrade on the same

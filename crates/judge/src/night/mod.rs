@@ -1,27 +1,37 @@
 //! Judges the runs of a suite together: which promises hold, and what is news.
 
+mod allowance;
 mod benchmark;
+mod decision;
 mod evidence;
 mod findings;
+#[cfg(test)]
+mod memory_tests;
 mod promises;
+#[cfg(test)]
+mod property_tests;
+#[cfg(test)]
+mod regression_tests;
 mod sightings;
+mod tallies;
 #[cfg(test)]
 mod tests;
 
 pub use evidence::{Measured, NightEvidence, NightRun};
 
 use crate::compare::experiment::{Settings, shown};
-use evidence::{Night, VERSION};
+use evidence::{ItemRuns, Night, VERSION};
 use findings::ClusterChange;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    BenchmarkOutcome, FailOn, FindingKey, FindingKind, FindingStatus, NightFinding, NightHistory, NightPoint,
-    PromiseRow, PromiseStatus, SloReport, SuiteEnd, SuiteItem, SuiteReport, Verdict,
+    BenchmarkMetric, BenchmarkOutcome, FailOn, FindingKey, FindingKind, FindingStatus, FlakyFailure,
+    ItemHistory, NightFinding, NightHistory, NightPoint, PromiseRow, PromiseStatus, SloReport, SuiteEnd,
+    SuiteItem, SuiteReport, Verdict,
 };
 
 const CHARTED_NIGHTS_MAX: usize = 30;
-/// With a larger share of scenarios without a verdict, the night has none.
-const UNDECIDED_SHARE_MAX: f64 = 0.1;
+/// A flaky failure that stays away for so many nights is forgotten.
+const FLAKY_NIGHTS_MAX: u32 = 30;
 
 impl NightEvidence {
     /// `suite` lists what did not run.
@@ -42,18 +52,21 @@ impl NightEvidence {
             fail_on: self.fail_on,
             verdict: None,
             twin: self.runs.iter().flat_map(|run| &run.measured).find_map(|run| run.result.twin.clone()),
-            promises: promises
-                .into_iter()
-                .map(|promise| with_history(night, promise.row, &findings))
-                .collect(),
-            findings,
+            promises: Vec::new(),
+            findings: Vec::new(),
             changes: against.map_or(since_last_night, |settings| self.changes_from(settings)),
             benchmarks: night.items.iter().filter_map(|item| benchmark::compare(night, item)).collect(),
             costs: night.items.iter().filter_map(|item| promises::cost(night, item)).collect(),
             earlier_nights: self.history.nights,
+            are_promises_own: self.are_promises_own,
+            gaps: Vec::new(),
+            excuses: Vec::new(),
         };
         report.changes.extend(self.edits.iter().cloned());
-        report.verdict = verdict(night, &report);
+        decision::conclude(night, findings, &promises, &mut report);
+        findings::sort(&mut report.findings);
+        report.promises =
+            promises.into_iter().map(|promise| with_history(night, promise.row, &report.findings)).collect();
         report
     }
 
@@ -72,7 +85,7 @@ impl NightEvidence {
             {
                 0
             }
-            FindingStatus::New => findings::RUNS_TO_CONFIRM,
+            FindingStatus::New => tallies::RUNS_TO_CONFIRM,
             FindingStatus::Known if finding.refuted > 0 && finding.shown == 0 => {
                 findings::runs_to_refute(finding, Some(item))
             }
@@ -111,12 +124,8 @@ impl NightEvidence {
             let own = history.items.entry(item.name.clone()).or_default();
             own.last_run = suite.started_at;
             own.was_decided |= item.decided().next().is_some();
-            let is_accepted = report.findings.iter().any(|finding| {
-                (finding.key.kind, &finding.key.item) == (FindingKind::Regression, &item.name)
-                    && finding.shown > 0
-                    && finding.accepted.is_some()
-            });
-            benchmark::update_baseline(&mut own.outages_ms, &item, is_accepted);
+            self.reset_accepted_baseline(own, &item, report);
+            benchmark::update_baseline(&mut own.outages_ms, &item);
         }
         let is_regression = |finding: &NightFinding| {
             finding.key.kind == FindingKind::Regression && is_open(finding) && finding.accepted.is_none()
@@ -129,9 +138,40 @@ impl NightEvidence {
             nights: history.nights.saturating_add(1),
             promises: report.promises.clone(),
             findings: open.collect(),
+            flaky: self.flaky_failures(report),
             settings: self.settings(&self.runs).cloned().unwrap_or(history.settings),
             items: history.items,
         }
+    }
+
+    /// An entry that accepts a regression begins a new baseline once, so that the next regression is news.
+    fn reset_accepted_baseline(&self, own: &mut ItemHistory, item: &ItemRuns, report: &SloReport) {
+        let key = item.key(FindingKind::Regression, BenchmarkMetric::Outage.name());
+        let mut entries = self.accepted.iter().filter(|entry| allowance::names(entry, &key));
+        if !entries.any(|entry| own.reset_for.as_ref() == Some(&entry.reason)) {
+            own.reset_for = None;
+        }
+        let shown = report.findings.iter().find(|finding| finding.key == key && finding.shown > 0);
+        if let Some(reason) = shown.and_then(|finding| finding.accepted.as_ref())
+            && own.reset_for.as_ref() != Some(reason)
+        {
+            own.outages_ms.clear();
+            own.reset_for = Some(reason.clone());
+        }
+    }
+
+    /// Those of earlier nights, and every failure that came and went tonight.
+    fn flaky_failures(&self, report: &SloReport) -> Vec<FlakyFailure> {
+        let nights = self.history.nights;
+        let mut all = self.history.flaky.clone();
+        all.retain(|earlier| nights.saturating_sub(earlier.after_nights) < FLAKY_NIGHTS_MAX);
+        for finding in &report.findings {
+            if finding.key.kind == FindingKind::Failure && finding.shown > 0 && finding.refuted > 0 {
+                all.retain(|earlier| earlier.key != finding.key);
+                all.push(FlakyFailure { key: finding.key.clone(), after_nights: nights });
+            }
+        }
+        all
     }
 
     /// Those of the first scenario, because others set the cluster up in their own ways.
@@ -185,33 +225,14 @@ fn with_history(night: &Night, mut row: PromiseRow, findings: &[NightFinding]) -
         row.status = PromiseStatus::Missed;
     }
     if row.status == PromiseStatus::Missed && open.iter().all(|finding| finding.accepted.is_some()) {
-        let entry =
-            night.evidence.accepted.iter().find(|entry| entry.check == row.id && entry.scenario.is_none());
+        let mut entries = night.evidence.accepted.iter().filter(|entry| entry.at_most.is_none());
+        let entry = entries.find(|entry| entry.check == row.id && entry.scenario.is_none());
         row.accepted = open
             .first()
             .and_then(|finding| finding.accepted.clone())
             .or(entry.map(|entry| entry.reason.clone()));
     }
     row
-}
-
-fn verdict(night: &Night, report: &SloReport) -> Option<Verdict> {
-    let undecided = night.items.iter().filter(|item| item.decided().next().is_none()).count();
-    let is_uncompared = night.evidence.needs_comparison
-        && (report.benchmarks.is_empty()
-            || report.benchmarks.iter().any(|row| row.outcome == BenchmarkOutcome::NoBaseline));
-    let is_complete = night.suite.end == SuiteEnd::Whole
-        && !night.items.is_empty()
-        && !is_uncompared
-        && undecided as f64 <= UNDECIDED_SHARE_MAX * night.items.len() as f64;
-    let at_best = if is_complete { Verdict::Pass } else { Verdict::Inconclusive };
-    report.findings.iter().filter(|finding| finding.decides).try_fold(at_best, |verdict, finding| {
-        match finding.key.kind {
-            FindingKind::Error => None,
-            FindingKind::Inconclusive => Some(verdict.max(Verdict::Inconclusive)),
-            FindingKind::Violation | FindingKind::Failure | FindingKind::Regression => Some(Verdict::Fail),
-        }
-    })
 }
 
 /// One report for two shards. Each promise has the row of the shard in which it fared worst.
@@ -238,5 +259,8 @@ pub fn merge_shards(mut all: SloReport, other: SloReport) -> SloReport {
     all.changes = BTreeSet::from_iter(all.changes.into_iter().chain(other.changes)).into_iter().collect();
     all.benchmarks.extend(other.benchmarks);
     all.costs.extend(other.costs);
+    all.are_promises_own |= other.are_promises_own;
+    all.gaps.extend(other.gaps);
+    all.excuses.extend(other.excuses);
     all
 }

@@ -4,7 +4,9 @@
 //! purpose. A promise of availability is about a month, so it is judged as an error budget.
 
 use super::evidence::{ItemRuns, Measured, Night};
-use crate::compare::metrics::{direction, sample};
+use super::sightings::Sighting;
+use crate::compare::metrics::direction;
+use std::collections::BTreeMap;
 use vaultquake_model::PromiseStatus::{self, Holds, Missed, Undecided, Untested};
 use vaultquake_model::{
     Direction, ERROR_BUDGET_ROW, ErrorBudget, FaultCost, Objective, ObjectiveId, ObjectiveRow, PromiseRow,
@@ -19,10 +21,16 @@ pub(super) struct JudgedPromise {
     pub row: PromiseRow,
     /// Whether a miss is a finding by itself, because no scenario fails for it.
     pub needs_finding: bool,
-    /// How bad the miss is. A latency has none, because the next night may have another machine.
-    pub size: Option<f64>,
-    /// How it fared in each scenario outside the benchmark. Those take turns, so only the same one can refute a miss.
-    pub by_scenario: Vec<(String, PromiseStatus)>,
+    pub is_expected: bool,
+    /// The benchmark has the empty name. Other scenarios take turns, so only the same one can refute a miss.
+    pub by_scenario: BTreeMap<String, ScenarioRecord>,
+}
+
+/// How a promise fared in the runs of one scenario.
+#[derive(Default)]
+pub(super) struct ScenarioRecord {
+    pub misses: Vec<Sighting>,
+    pub kept: usize,
 }
 
 fn budget_of(promise: &Objective) -> Option<ErrorBudget> {
@@ -30,9 +38,27 @@ fn budget_of(promise: &Objective) -> Option<ErrorBudget> {
     is_budget.then_some(ErrorBudget { target_percent: promise.target.value })
 }
 
+fn mean_cost_s<'n>(runs: impl Iterator<Item = &'n Measured>) -> Option<f64> {
+    let costs: Vec<f64> = runs.filter_map(|run| Some(run.cost.as_ref()?.1.seconds)).collect();
+    (!costs.is_empty()).then(|| costs.iter().sum::<f64>() / costs.len() as f64)
+}
+
+/// A run without a verdict counts if it costs more than the others or its outage did not end. A cheap one may have had no fault.
+fn charged<'n>(item: &ItemRuns<'n>) -> Vec<&'n Measured> {
+    let usual_s = mean_cost_s(item.decided()).unwrap_or(f64::INFINITY);
+    let is_charged = |run: &&Measured| {
+        run.cost.as_ref().is_some_and(|(_, cost)| {
+            run.result.verdict != Verdict::Inconclusive || cost.lasting_share > 0.0 || cost.seconds > usual_s
+        })
+    };
+    item.runs.iter().flat_map(|run| &run.measured).filter(is_charged).collect()
+}
+
+/// A month loses the sum of its outages, so a rare long one counts: this is the mean.
 pub(super) fn cost(night: &Night, item: &ItemRuns) -> Option<FaultCost> {
-    let costs = Vec::from_iter(item.decided().filter_map(|run| run.cost.as_ref()));
-    let cost_s = sample(&Vec::from_iter(costs.iter().map(|(_, cost)| cost.seconds))).median;
+    let runs = charged(item);
+    let costs: Vec<_> = runs.iter().filter_map(|run| run.cost.as_ref()).collect();
+    let cost_s = mean_cost_s(runs.iter().copied())?;
     Some(FaultCost {
         item: item.name.clone(),
         route: costs.first()?.0.clone(),
@@ -59,10 +85,16 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
         accepted: None,
         nights: Vec::new(),
     };
+    let summary = |row: &PromiseRow| format!("{} {}: {}", row.id, row.target, row.note);
+    let mut by_scenario = BTreeMap::from([(String::new(), ScenarioRecord::default())]);
     if let Some(budget) = budget_of(promise) {
         spend(night, budget, &mut row);
-        let size = row.measured.map(|percent| 100.0 - percent);
-        return JudgedPromise { row, size, needs_finding: true, by_scenario: Vec::new() };
+        if row.status == Missed {
+            let size = row.measured.map(|percent| 100.0 - percent);
+            let miss = Sighting { size, unit: Unit::Percent, ..Sighting::without_size(summary(&row), None) };
+            by_scenario.entry(String::new()).or_default().misses.push(miss);
+        }
+        return JudgedPromise { row, needs_finding: true, is_expected: false, by_scenario };
     }
     let mut readings = readings(night, &row);
     let is_expected = readings.iter().any(|reading| reading.row.gating);
@@ -73,18 +105,20 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
         readings.retain(is_undisturbed);
     }
     sum_up(&readings, &mut row);
-    let least = readings
-        .iter()
-        .filter(|reading| reading.verdict() == Verdict::Fail)
-        .filter_map(|reading| reading.row.measured)
-        .reduce(f64::min);
-    let size =
-        least.filter(|_| direction(&row.target) == Direction::Lower && !needs_the_whole_machine(&row.id));
-    let by_item = readings.chunk_by(|one, next| one.item.name == next.item.name);
-    let outside_benchmark = by_item.filter(|readings| !readings[0].item.is_benchmark);
-    let by_scenario =
-        outside_benchmark.map(|its| (its[0].item.item.scenario.clone(), status_of(its))).collect();
-    JudgedPromise { row, size, by_scenario, needs_finding: !is_expected && night.evidence.are_promises_own }
+    for reading in &readings {
+        let scenario = if reading.item.is_benchmark { "" } else { &reading.item.item.scenario };
+        let record = by_scenario.entry(scenario.into()).or_default();
+        match reading.verdict() {
+            Verdict::Fail => {
+                let miss = Sighting::without_size(summary(&row), None);
+                record.misses.push(miss.with_size_of(reading.row, &reading.run.result));
+            }
+            Verdict::Pass => record.kept += 1,
+            Verdict::Inconclusive => {}
+        }
+    }
+    let needs_finding = !is_expected && night.evidence.are_promises_own;
+    JudgedPromise { row, needs_finding, is_expected, by_scenario }
 }
 
 /// What one run says of a promise.
@@ -204,12 +238,16 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
     let allowed = budget.allows(cost_s).map_or("any number".into(), |count| count.floor().to_string());
     promise.measured = Some(ErrorBudget::availability_percent(cost_s * failures));
     promise.note = format!(
-        "the median {} costs {cost_s:.1} s; {} % allows {allowed} a month, and this figure assumes {failures}",
+        "on average, {} costs {cost_s:.1} s; {} % allows {allowed} a month, and this figure assumes {failures}",
         item.item.scenario, budget.target_percent
     );
     let is_spent = cost_s * failures > budget.month_s();
     let doubt = if is_spent {
-        item.decided().any(|run| run.is_overloaded).then(|| "the machine was overloaded".to_owned())
+        let is_certain = benchmark().any(|item| {
+            let calm_s = mean_cost_s(item.decided().filter(|run| !run.is_overloaded));
+            calm_s.is_some_and(|calm_s| calm_s * failures > budget.month_s())
+        });
+        (!is_certain).then(|| "that rests on runs without a verdict, or on an overloaded machine".to_owned())
     } else {
         benchmark()
             .find_map(unknown_cost)

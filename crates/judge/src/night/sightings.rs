@@ -1,18 +1,56 @@
 //! What the runs of tonight show and refute, without regard to earlier nights.
 
 use super::evidence::{ItemRuns, NightRun};
-use crate::compare::metrics::direction;
-use crate::verdict::is_only_late;
-use std::collections::BTreeMap;
-use vaultquake_model::{Direction, FindingKey, FindingKind, InvariantId, ObjectiveId, Verdict};
+use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::{
+    Bound, CheckOutcome, Comparison, FindingKey, FindingKind, InvariantRow, ObjectiveId, ObjectiveRow,
+    RunResult, Unit, Verdict,
+};
 
 /// One occurrence of a finding.
 #[derive(Clone)]
 pub(super) struct Sighting {
     pub summary: String,
     pub folder: Option<String>,
-    /// The more, the worse.
+    /// The more, the worse. An outage without a size has not ended.
     pub size: Option<f64>,
+    pub unit: Unit,
+    /// The loads or alert rules that missed an objective.
+    pub parts: BTreeSet<String>,
+}
+
+impl Sighting {
+    pub fn without_size(summary: String, folder: Option<String>) -> Self {
+        Self { summary, folder, size: None, unit: Unit::Count, parts: BTreeSet::new() }
+    }
+
+    pub fn with_size_of(self, row: &ObjectiveRow, result: &RunResult) -> Self {
+        let unit = Unit::from_name(&row.unit).unwrap_or(Unit::Count);
+        Self { size: size_of_miss(row), unit, parts: failing_parts(row, result), ..self }
+    }
+}
+
+/// What was measured against an upper limit, what a share lacks of 100 %, and otherwise the distance from the target.
+fn size_of_miss(row: &ObjectiveRow) -> Option<f64> {
+    let measured = row.measured?;
+    let target: Bound = row.target.parse().ok()?;
+    Some(match target.comparison {
+        Comparison::Less | Comparison::AtMost => measured,
+        _ if target.unit == Unit::Percent && measured < target.value => 100.0 - measured,
+        _ => (measured - target.value).abs(),
+    })
+}
+
+/// Only parts that are the same in every run. Which node fails depends on the election.
+fn failing_parts(row: &ObjectiveRow, result: &RunResult) -> BTreeSet<String> {
+    if row.id == ObjectiveId::Alerts.name() {
+        let wrong = result.alerts.iter().filter(|rule| rule.within_ms.is_some() != rule.firing_ms.is_some());
+        return wrong.map(|rule| rule.alert.clone()).collect();
+    }
+    let has_failed = |load: &String| {
+        row.breakdown.iter().any(|part| part.verdict == Verdict::Fail && part.part.ends_with(load.as_str()))
+    };
+    result.load.iter().map(|load| load.name.clone()).filter(has_failed).collect()
 }
 
 impl ItemRuns<'_> {
@@ -23,50 +61,65 @@ impl ItemRuns<'_> {
             scenario: self.item.scenario.clone(),
             check: check.into(),
             code: None,
+            subject: None,
         }
     }
 
     pub fn sightings(&self, run: &NightRun) -> BTreeMap<FindingKey, Sighting> {
-        let sighting = |summary: &str, size| Sighting {
-            summary: summary.into(),
-            folder: run.listed.folder.clone(),
-            size,
-        };
-        let of_whole_run = |kind| (self.key(kind, FindingKey::WHOLE_RUN), sighting(&run.listed.said, None));
+        let sighting = |summary: &str| Sighting::without_size(summary.into(), run.listed.folder.clone());
+        let of_whole_run = |kind| (self.key(kind, FindingKey::WHOLE_RUN), sighting(&run.listed.said));
         let Some(result) = run.measured.as_ref().map(|measured| &measured.result) else {
             return [of_whole_run(FindingKind::Error)].into();
         };
+        // The sentence is only shown.
         let reason = |id: &str| {
-            result
-                .reasons
-                .iter()
-                .find(|reason| reason.starts_with(&format!("{id} ")))
-                .unwrap_or(&run.listed.said)
+            let own = result.reasons.iter().find(|reason| reason.starts_with(&format!("{id} ")));
+            own.unwrap_or(&run.listed.said)
         };
-        let kind = |is_certain| if is_certain { FindingKind::Violation } else { FindingKind::Failure };
         let mut all = BTreeMap::new();
         for row in result.objectives.iter().filter(|row| row.gating && row.verdict == Verdict::Fail) {
-            let size = row.measured.filter(|_| direction(&row.target) == Direction::Lower);
-            all.insert(self.key(kind(is_of_safety(&row.id)), &row.id), sighting(reason(&row.id), size));
+            let key = self.key(kind_of_objective(&row.id), &row.id);
+            all.insert(key, sighting(reason(&row.id)).with_size_of(row, result));
         }
-        for row in result.invariants.iter().filter(|row| row.gating && row.verdict == Verdict::Fail) {
-            let unknown = Vec::from_iter(row.violations.iter().filter(|violation| violation.known.is_none()));
-            if unknown.is_empty() {
-                all.insert(self.key(FindingKind::Failure, &row.id), sighting(reason(&row.id), None));
+        for row in result.invariants.iter().filter(|row| row.verdict == Verdict::Fail) {
+            if row.gating && row.violations.iter().all(|violation| violation.known.is_some()) {
+                all.insert(self.key(FindingKind::Failure, &row.id), sighting(reason(&row.id)));
             }
-            for violation in unknown {
-                let key = FindingKey {
-                    code: violation.code.clone(),
-                    ..self.key(kind(is_of_safety(&row.id) && !is_only_late(violation)), &row.id)
-                };
-                all.entry(key)
-                    .or_insert_with(|| sighting(&format!("{}: {}", row.id, violation.summary), None));
-            }
+            all.extend(self.violations(row, run));
         }
         match result.verdict {
             Verdict::Inconclusive => all.extend([of_whole_run(FindingKind::Inconclusive)]),
             Verdict::Fail if all.is_empty() => all.extend([of_whole_run(FindingKind::Failure)]),
             Verdict::Pass | Verdict::Fail => {}
+        }
+        all
+    }
+
+    /// One sighting for each code and subject. Its size is their count.
+    fn violations(&self, row: &InvariantRow, run: &NightRun) -> BTreeMap<FindingKey, Sighting> {
+        // Those that were cut from the list may be of any code.
+        let unlisted = row.metrics.as_ref().map_or(0, |metrics| metrics.unlisted_violations) as f64;
+        let mut all = BTreeMap::new();
+        for violation in row.violations.iter().filter(|violation| violation.known.is_none()) {
+            let kind = if violation.outcome() == CheckOutcome::Violated {
+                FindingKind::Violation
+            } else if row.gating {
+                FindingKind::Failure
+            } else {
+                continue;
+            };
+            let key = FindingKey {
+                code: violation.code.clone(),
+                subject: violation.details.subject.clone(),
+                ..self.key(kind, &row.id)
+            };
+            let sighting = all.entry(key).or_insert_with(|| {
+                Sighting::without_size(
+                    format!("{}: {}", row.id, violation.summary),
+                    run.listed.folder.clone(),
+                )
+            });
+            *sighting.size.get_or_insert(unlisted) += 1.0;
         }
         all
     }
@@ -77,18 +130,26 @@ impl ItemRuns<'_> {
             (FindingKind::Error, _) => run.measured.is_some(),
             (_, None) => false,
             (FindingKind::Inconclusive, _) => true,
-            (_, Some(result)) => {
-                let objectives = result.objectives.iter().map(|row| (&row.id, row.verdict));
-                let mut rows = objectives.chain(result.invariants.iter().map(|row| (&row.id, row.verdict)));
-                result.verdict == Verdict::Pass || rows.any(|row| row == (&key.check, Verdict::Pass))
-            }
+            (_, Some(result)) => match verdict_of_row(result, &key.check) {
+                Some(Verdict::Pass) => true,
+                Some(Verdict::Inconclusive) => false,
+                // The scenario no longer has the row, or no longer tests it.
+                Some(Verdict::Fail) | None => result.verdict == Verdict::Pass,
+            },
         };
         self.runs.iter().filter(|run| refutes(run)).count()
     }
 }
 
-fn is_of_safety(id: &str) -> bool {
+fn verdict_of_row(result: &RunResult, id: &str) -> Option<Verdict> {
+    let objectives = result.objectives.iter().filter(|row| row.id == id).map(|row| row.verdict);
+    objectives.chain(result.invariants.iter().filter(|row| row.id == id).map(|row| row.verdict)).max()
+}
+
+fn kind_of_objective(id: &str) -> FindingKind {
     use ObjectiveId::{AuditCoverage, AuditSecrecy, FailoverRpo};
-    InvariantId::from_name(id).is_some_and(|id| !id.criterion().depends_on_host_speed)
-        || matches!(ObjectiveId::from_id(id), Some(FailoverRpo | AuditCoverage | AuditSecrecy))
+    match ObjectiveId::from_id(id) {
+        Some(FailoverRpo | AuditCoverage | AuditSecrecy) => FindingKind::Violation,
+        _ => FindingKind::Failure,
+    }
 }

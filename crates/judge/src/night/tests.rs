@@ -11,11 +11,11 @@ use vaultquake_model::{
     AcceptedCheck, LeftOut, LeftOutFor, Objective, Span, SuiteBackend, SuiteRun, Violation,
 };
 
-const MTTR: &str = "failover.mttr";
-const BENCHMARK: &str = "kill";
-const OTHER: &str = "partition";
+pub(super) const MTTR: &str = "failover.mttr";
+pub(super) const BENCHMARK: &str = "kill";
+pub(super) const OTHER: &str = "partition";
 
-fn item(name: &str) -> SuiteItem {
+pub(super) fn item(name: &str) -> SuiteItem {
     SuiteItem {
         group: name.into(),
         scenario: name.into(),
@@ -50,32 +50,32 @@ fn run(name: &str, seconds: f64) -> NightRun {
     NightRun { listed, measured: Some(measured), has_harness_failed: false }
 }
 
-fn runs(name: &str, seconds: &[f64]) -> Vec<NightRun> {
+pub(super) fn runs(name: &str, seconds: &[f64]) -> Vec<NightRun> {
     seconds.iter().map(|seconds| run(name, *seconds)).collect()
 }
 
-fn invalidate(run: &mut Measured) {
+pub(super) fn invalidate(run: &mut Measured) {
     (run.result.verdict, run.is_valid) = (Inconclusive, false);
 }
 
-fn edited(mut runs: Vec<NightRun>, edit: impl FnMut(&mut Measured)) -> Vec<NightRun> {
+pub(super) fn edited(mut runs: Vec<NightRun>, edit: impl FnMut(&mut Measured)) -> Vec<NightRun> {
     runs.iter_mut().flat_map(|run| &mut run.measured).for_each(edit);
     runs
 }
 
-fn lose_a_write(run: &mut Measured) {
+pub(super) fn lose_a_write(run: &mut Measured) {
     let row = &mut run.result.invariants[0];
     (row.gating, row.verdict, row.violations) = (true, Fail, vec![Violation::default()]);
     run.result.verdict = Fail;
 }
 
-struct Nights {
-    evidence: NightEvidence,
-    suite: SuiteReport,
+pub(super) struct Nights {
+    pub evidence: NightEvidence,
+    pub suite: SuiteReport,
 }
 
 impl Nights {
-    fn new() -> Self {
+    pub fn new() -> Self {
         let promise = |(id, target): (&str, &str)| Objective {
             id: id.into(),
             target: target.parse().unwrap(),
@@ -112,7 +112,7 @@ impl Nights {
     }
 
     #[track_caller]
-    fn expect(&mut self, runs: Vec<NightRun>, verdict: Verdict, statuses: &[FindingStatus]) -> SloReport {
+    pub fn expect(&mut self, runs: Vec<NightRun>, verdict: Verdict, statuses: &[FindingStatus]) -> SloReport {
         self.evidence.runs = runs;
         let report = self.evidence.judge(&self.suite);
         let found = Vec::from_iter(report.findings.iter().map(|finding| finding.status));
@@ -123,11 +123,13 @@ impl Nights {
         report
     }
 
-    fn accept(&mut self, check: &str, scenario: Option<&str>) {
+    pub fn accept(&mut self, check: &str, scenario: Option<&str>) {
         self.evidence.accepted = vec![AcceptedCheck {
             check: check.into(),
             scenario: scenario.map(Into::into),
+            subject: None,
             product: None,
+            at_most: None,
             reason: "agreed".into(),
         }];
     }
@@ -212,7 +214,7 @@ fn a_longer_outage_is_news_within_its_promise_and_never_becomes_the_baseline_by_
         nights.wants_repeat(BENCHMARK, &[20.0, 21.0, 22.0])
             && !nights.wants_repeat(BENCHMARK, &[12.0, 13.0, 25.0])
     );
-    let busy = nights.expect(edited(slow(), |run| run.is_overloaded = true), Pass, &[]);
+    let busy = nights.expect(edited(slow(), |run| run.is_overloaded = true), Inconclusive, &[]);
     assert_eq!(busy.benchmarks[0].outcome, BenchmarkOutcome::Undecided);
     // The earlier files are as slow, so the cause is elsewhere.
     nights.evidence.against = Some(slow());
@@ -352,11 +354,12 @@ fn a_run_alone_replaces_a_parallel_one_without_a_verdict_but_not_one_with_a_lost
     let (mut nights, blank) = (Nights::new(), edited(parallel(), invalidate));
     nights.evidence.runs.clone_from(&blank);
     assert!(nights.evidence.wants_repeat(&nights.suite, &item(OTHER)));
-    nights.expect([blank, runs(OTHER, &[9.0])].concat(), Pass, &[]);
+    let replaced = nights.expect([blank, runs(OTHER, &[9.0])].concat(), Pass, &[]);
+    assert_eq!(replaced.excuses[0].excuse, vaultquake_model::Excuse::CrowdedOut);
     nights.expect(
         [edited(parallel(), |run| run.result.verdict = Fail), runs(OTHER, &[9.0])].concat(),
         Pass,
-        &[],
+        &[Flaky],
     );
     nights.expect([edited(parallel(), lose_a_write), runs(OTHER, &[9.0])].concat(), Fail, &[New]);
 }
@@ -480,7 +483,7 @@ fn the_longest_outage_is_that_of_any_failover_and_a_miss_is_repeated() {
         [true, false]
     );
     assert_eq!(
-        nights.expect(with_other(&[70.0, 9.0], true), Pass, &[]).promises[0].status,
+        nights.expect(with_other(&[70.0, 9.0], true), Pass, &[Flaky]).promises[0].status,
         PromiseStatus::Undecided
     );
     nights.expect(with_other(&[70.0, 71.0], true), Fail, &[New]);

@@ -37,7 +37,6 @@ mod thin_load;
 mod upgrade_gate;
 
 pub use chart_data::picture;
-pub(crate) use noisy_host::is_only_late;
 pub use run_validity::{Cause, Reason, Unfinished, Validity};
 pub use thin_load::thin_load;
 

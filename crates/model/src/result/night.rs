@@ -1,10 +1,10 @@
 //! `slo.json`, version 1, which is a public contract, and what a night remembers for the next one.
 
 use crate::names::names;
-use crate::{Product, Provenance, Verdict};
+use crate::{Bound, Product, Provenance, UsedExcuse, Verdict};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What the runs of a suite say together.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -23,6 +23,15 @@ pub struct SloReport {
     pub benchmarks: Vec<BenchmarkRow>,
     pub costs: Vec<FaultCost>,
     pub earlier_nights: u32,
+    /// Whether the promises are the team's, and not those of a built-in blueprint.
+    #[serde(default)]
+    pub are_promises_own: bool,
+    /// What the night lacks for a pass, besides its findings.
+    #[serde(default)]
+    pub gaps: Vec<String>,
+    /// Every excuse that the verdict rests on, and those of its runs that can cover a safety violation.
+    #[serde(default)]
+    pub excuses: Vec<UsedExcuse>,
 }
 
 /// What makes a suite fail.
@@ -111,10 +120,25 @@ pub struct FindingKey {
     pub check: String,
     /// That of the violation.
     pub code: Option<String>,
+    /// That of the violation too: its action, path or setting.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<String>,
 }
 
 impl FindingKey {
     pub const WHOLE_RUN: &'static str = "run";
+
+    /// Such as `actions (a5) in access on process`.
+    pub fn name(&self) -> String {
+        let mut name = self.check.clone();
+        if let Some(subject) = &self.subject {
+            name += &format!(" ({subject})");
+        }
+        match [&self.item, &self.scenario].into_iter().find(|place| !place.is_empty()) {
+            Some(place) => format!("{name} in {place}"),
+            None => name,
+        }
+    }
 }
 
 /// The gravest first.
@@ -136,7 +160,7 @@ pub enum FindingKind {
 pub enum FindingStatus {
     New,
     Gone,
-    /// It occurred once, and not when the run was repeated.
+    /// It occurred once, and not when the run was repeated. A failure is flaky only the first time.
     Flaky,
     Known,
 }
@@ -161,8 +185,20 @@ pub struct NightFinding {
     /// The first night that reported it, by its start and its number.
     pub since: Timestamp,
     pub since_night: u64,
-    /// How bad it was then, such as the length of an outage. Null if it has no size.
+    /// How bad it was then, such as the length of an outage or a count of violations. Null if it has no size.
     pub size: Option<f64>,
+    /// That of `size`. Empty for a count.
+    #[serde(default)]
+    pub unit: String,
+    /// The loads or alert rules that missed the objective then.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub parts: BTreeSet<String>,
+    /// False if Vaultquake 0.1 saw it last, which kept no subject, no count and no parts.
+    #[serde(default)]
+    pub has_details: bool,
+    /// Whether one run has shown it larger, which its repeat did not confirm.
+    #[serde(default)]
+    pub has_grown_once: bool,
     /// Whether a change of the cluster may have ended it since it was last shown.
     pub has_cluster_changed: bool,
     /// Whether every run on the unchanged cluster has shown it, and more than one.
@@ -176,7 +212,10 @@ pub struct NightFinding {
 pub struct AcceptedCheck {
     pub check: String,
     pub scenario: Option<String>,
+    pub subject: Option<String>,
     pub product: Option<Product>,
+    /// The largest size of a finding that it accepts.
+    pub at_most: Option<Bound>,
     pub reason: String,
 }
 
@@ -189,6 +228,9 @@ pub struct BenchmarkRow {
     pub tonight_ms: Vec<f64>,
     pub baseline_ms: Vec<f64>,
     pub outcome: BenchmarkOutcome,
+    /// Whether the median is worse, and the night lacked the time or the calm to tell that from chance.
+    #[serde(default)]
+    pub is_unsettled: bool,
     pub summary: String,
 }
 
@@ -221,7 +263,7 @@ pub enum BenchmarkOutcome {
 pub struct FaultCost {
     pub item: String,
     pub route: String,
-    /// The median of its runs.
+    /// The mean of its runs.
     pub cost_s: f64,
     /// Whether requests failed until the fault was healed, so that a longer fault costs more.
     pub is_lower_bound: bool,
@@ -236,10 +278,21 @@ pub struct NightHistory {
     pub promises: Vec<PromiseRow>,
     /// Those that are still open.
     pub findings: Vec<NightFinding>,
+    #[serde(default)]
+    pub flaky: Vec<FlakyFailure>,
     pub settings: BTreeMap<String, String>,
     pub items: BTreeMap<String, ItemHistory>,
     /// The Git commit of the twin's files in the last night without a regression.
     pub baseline_commit: Option<String>,
+}
+
+/// A failure that is news if it returns.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FlakyFailure {
+    #[serde(flatten)]
+    pub key: FindingKey,
+    /// The count of [`NightHistory::nights`] before it last occurred.
+    pub after_nights: u32,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -249,4 +302,7 @@ pub struct ItemHistory {
     pub was_decided: bool,
     /// The baseline of a benchmark.
     pub outages_ms: Vec<f64>,
+    /// The reason of the accept entry that has begun this baseline, for as long as that entry exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reset_for: Option<String>,
 }
