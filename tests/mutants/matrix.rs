@@ -64,13 +64,18 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     let is_chance = |id: &str| {
         matches!(InvariantId::from_name(id), Some(Session | SealedSilent | SealedUnhealthy | NoLeak))
     };
+    // Without a write load, these judge only the writes that create the secrets.
+    let only_reads = !scenario.load.iter().any(|load| load.workload.stores_a_version());
+    let is_of_setup = |id: &str| {
+        only_reads && matches!(InvariantId::from_name(id), Some(NoLostWrites | Linearizable | SingleLeader))
+    };
     let unjudged = planned
         .iter()
         .filter(|id| !judged.contains(id) && !is_too_new(id))
         .map(|id| format!("{id} is not judged"));
     let unplanned = judged
         .iter()
-        .filter(|id| !planned.contains(id) && !is_chance(id))
+        .filter(|id| !planned.contains(id) && !is_chance(id) && !is_of_setup(id))
         .map(|id| format!("{id} is not planned"));
     unjudged.chain(unplanned).collect()
 }

@@ -6,7 +6,7 @@ use hyper::header::HeaderName;
 use serde::Deserialize;
 use std::borrow::Cow;
 use vaultquake_client::{Failure, RawResponse};
-use vaultquake_model::{ErrorKind, Outcome};
+use vaultquake_model::{ErrorKind, ForeignContent, Outcome};
 
 /// The part of an operation that depends on its response.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,6 +24,8 @@ pub struct OperationResult {
     pub ttl_s: Option<u64>,
     /// What a login returned. It is never recorded.
     pub token: Option<String>,
+    /// Set if the response contains what belongs to another request, and no other field shows that.
+    pub foreign: Option<ForeignContent>,
 }
 
 impl OperationResult {
@@ -41,6 +43,7 @@ impl OperationResult {
             request: None,
             ttl_s: None,
             token: None,
+            foreign: None,
         }
     }
 

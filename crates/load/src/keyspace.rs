@@ -105,6 +105,14 @@ impl Keyspace {
         Self { value_bytes: bytes, ..self }
     }
 
+    pub(crate) fn with_salt(self, salt: [u8; 16]) -> Self {
+        Self { salt, ..self }
+    }
+
+    pub(crate) fn salt(&self) -> [u8; 16] {
+        self.salt
+    }
+
     pub(crate) fn operator_token(&self) -> &str {
         &self.operator_token
     }
@@ -212,7 +220,20 @@ impl Keyspace {
         format!("{}-{random:032x}", self.canary)
     }
 
-    /// The same, padded to a size.
+    /// Whether a text contains values of this run, but none that `is_own` accepts. A value that is cut off does not count.
+    #[doc(hidden)]
+    pub fn shows_only_foreign_values(&self, text: &str, is_own: impl Fn(&str) -> bool) -> bool {
+        const RANDOM_DIGITS: usize = 32;
+        let start = format!("{}-", self.canary);
+        let whole = |(at, _)| {
+            let value: &str = text.get(at..at + start.len() + RANDOM_DIGITS)?;
+            value[start.len()..].bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(value)
+        };
+        let mut values = text.match_indices(&start).filter_map(whole).peekable();
+        values.peek().is_some() && !values.any(is_own)
+    }
+
+    /// The same as [`Self::fresh_value`], padded to a size.
     pub(crate) fn fresh_value_of(&self, bytes: usize) -> String {
         let value = self.fresh_value();
         let padding = "x".repeat(bytes.saturating_sub(value.len()));
@@ -310,6 +331,18 @@ mod tests {
         let keys = keyspace().with_value_size(4096);
         assert_eq!(keys.fresh_value_for(keys.cas().end - 1).len(), 4096);
         assert!(keys.fresh_value_for(keys.probe(0)).len() < 64);
+    }
+
+    #[test]
+    fn only_a_whole_value_of_another_secret_is_foreign() {
+        let keys = keyspace();
+        let own = keys.fresh_value();
+        let other = keys.fresh_value();
+        let is_foreign = |text: &str| keys.shows_only_foreign_values(text, |value| value == own);
+        assert!(is_foreign(&format!("api_secret: {other}xxx")));
+        for text in ["", "Success!", &own, &format!("{other} {own}"), &other[..other.len() - 1]] {
+            assert!(!is_foreign(text), "{text}");
+        }
     }
 
     #[test]

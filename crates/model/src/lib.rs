@@ -36,6 +36,7 @@ pub use evidence::client_delivery::*;
 pub use evidence::crash_log::*;
 pub use evidence::damage::*;
 pub use evidence::file_scan::*;
+pub use evidence::foreign_response::*;
 pub use evidence::isolation_probe::*;
 pub use evidence::journal::*;
 pub use evidence::node_agreement::*;

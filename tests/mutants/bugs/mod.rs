@@ -15,6 +15,7 @@ pub mod read_back;
 pub mod reads;
 pub mod removals;
 pub mod roles;
+pub mod standbys;
 pub mod tenants;
 pub mod tokens;
 pub mod under_faults;

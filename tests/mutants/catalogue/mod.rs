@@ -80,17 +80,19 @@ mod kv1;
 mod leases;
 mod operations;
 mod secrets;
+mod standbys;
 mod under_faults;
 
 /// All mutants, in the order of the table.
 pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
-    let of_secrets = secrets::MUTANTS.iter().chain(kv1::MUTANTS);
+    let of_secrets = secrets::MUTANTS.iter().chain(standbys::MUTANTS).chain(kv1::MUTANTS);
     let undisturbed = of_secrets.chain(engines::MUTANTS).chain(leases::MUTANTS).chain(changes::MUTANTS);
     undisturbed.chain(under_faults::MUTANTS).chain(operations::MUTANTS).chain(damage::MUTANTS)
 }
 
 const LOST: &str = "no-lost-writes";
 const ORDER: &str = "linearizable";
+const GENUINE: &str = "responses-genuine";
 const SESSION: &str = "session";
 const CAS: &str = "cas-exclusive";
 const LEADER: &str = "single-leader";

@@ -1,6 +1,6 @@
 //! Mutants of stored secrets, leadership, seals, expiry and audit trails.
 
-use super::{AGREE, AUDIT, CAS, EXPIRY, LEADER, LOST, Mutant, ORDER, PLAIN, SEALED, SESSION};
+use super::{AGREE, AUDIT, CAS, EXPIRY, GENUINE, LEADER, LOST, Mutant, ORDER, PLAIN, SEALED, SESSION};
 use crate::audit;
 use crate::bugs::{leases, legal, nodes, read_back, reads, removals, tokens, writes};
 
@@ -25,7 +25,7 @@ pub const MUTANTS: &[Mutant] = &[
         writes::version_used_again,
         "One in five writes is acknowledged with the previous version number.",
         [LOST, ORDER],
-        [CAS, LEADER, SESSION]
+        [CAS, LEADER, SESSION, GENUINE]
     ),
     mutant!(
         "version-skipped",
@@ -33,7 +33,7 @@ pub const MUTANTS: &[Mutant] = &[
         writes::version_skipped,
         "One in five writes is acknowledged with the next version number.",
         [LOST, ORDER, CAS],
-        [LEADER, SESSION]
+        [LEADER, SESSION, GENUINE]
     ),
     mutant!(
         "other-secret-written",
@@ -41,7 +41,7 @@ pub const MUTANTS: &[Mutant] = &[
         writes::other_secret,
         "Half of the writes to one secret are stored in another.",
         [LOST, ORDER],
-        [CAS, LEADER, SESSION]
+        [CAS, LEADER, SESSION, GENUINE]
     ),
     mutant!(
         "write-stored-twice",
@@ -49,7 +49,7 @@ pub const MUTANTS: &[Mutant] = &[
         writes::stored_twice,
         "One in four writes creates two versions and acknowledges the second.",
         [ORDER],
-        []
+        [GENUINE]
     ),
     mutant!(
         "wrong-cas-accepted",
@@ -73,7 +73,7 @@ pub const MUTANTS: &[Mutant] = &[
         writes::cas_refused_and_applied,
         "One in three check-and-sets is stored but rejected.",
         [ORDER, CAS],
-        []
+        [GENUINE]
     ),
     mutant!(
         "losing-cas-acknowledged",
@@ -104,7 +104,7 @@ pub const MUTANTS: &[Mutant] = &[
         "contended",
         reads::swapped,
         "Reads of two secrets return each other's values.",
-        [ORDER],
+        [ORDER, GENUINE],
         [SESSION]
     ),
     mutant!(
@@ -112,7 +112,7 @@ pub const MUTANTS: &[Mutant] = &[
         "contended",
         reads::one_value_corrupted,
         "One in three reads of one secret returns a value with a wrong last character.",
-        [ORDER],
+        [ORDER, GENUINE],
         []
     ),
     mutant!(
@@ -120,7 +120,7 @@ pub const MUTANTS: &[Mutant] = &[
         "contended",
         reads::never_written,
         "One in ten reads returns a version and a value that were never written.",
-        [ORDER],
+        [ORDER, GENUINE],
         [SESSION]
     ),
     mutant!(
@@ -128,7 +128,7 @@ pub const MUTANTS: &[Mutant] = &[
         "contended",
         reads::wrong_version,
         "One in ten reads returns the right value with the previous version number.",
-        [ORDER],
+        [ORDER, GENUINE],
         []
     ),
     mutant!(
@@ -136,7 +136,7 @@ pub const MUTANTS: &[Mutant] = &[
         "contended",
         reads::gone_for_a_moment,
         "One in ten reads says that the secret does not exist.",
-        [ORDER],
+        [ORDER, GENUINE],
         [SESSION]
     ),
     mutant!(
@@ -144,7 +144,7 @@ pub const MUTANTS: &[Mutant] = &[
         "contended",
         reads::refused_value,
         "Reads return the values of rejected check-and-sets.",
-        [ORDER, CAS],
+        [ORDER, CAS, GENUINE],
         [SESSION]
     ),
     mutant!(
@@ -218,7 +218,7 @@ pub const MUTANTS: &[Mutant] = &[
         removals::deleted_unasked,
         "One in ten reads reports a version as deleted that was not deleted.",
         [ORDER],
-        []
+        [GENUINE]
     ),
     mutant!(
         "two-leaders",
@@ -242,7 +242,7 @@ pub const MUTANTS: &[Mutant] = &[
         nodes::split_brain,
         "A standby claims to be the leader, and stores writes itself.",
         [LEADER, LOST],
-        [ORDER, CAS, SESSION, AUDIT]
+        [ORDER, CAS, SESSION, AUDIT, GENUINE]
     ),
     mutant!(
         "policy-old",

@@ -32,9 +32,13 @@ impl Age {
 /// An operation and the place of the state that it stored or found.
 pub type VersionedOp<'a> = (Age, &'a KeyOp);
 
-/// The place of what an operation stored or found. `None` if its response does not show it.
+/// The place of what an operation stored or found. `None` if its response does not show it, or if its
+/// times are from the clock of a remote runner.
 #[inline(always)]
 pub fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> Option<Age> {
+    if op.is_remote() {
+        return None;
+    }
     // Without a branch between reads and writes, which no processor can predict.
     let reads = op.op.reads_a_secret();
     if op.error == Some(ErrorKind::NotFound) && reads {

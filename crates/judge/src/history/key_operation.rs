@@ -18,13 +18,17 @@ pub struct KeyOp {
     /// The value, the version and the expected version. As options they would need twice the memory.
     numbers: [u64; 3],
     client: u16,
-    /// One bit for each number that is known, [`BY_LEADER`] and [`OF_CLIENT`].
+    /// One bit for each number that is known, [`BY_LEADER`], [`OF_CLIENT`] and [`REMOTE`].
     flags: u8,
 }
 
 const BY_LEADER: u8 = 1 << 3;
 const OF_CLIENT: u8 = 1 << 4;
-const FLAG_BITS: u32 = 5;
+const REMOTE: u8 = 1 << 5;
+const FLAG_BITS: u32 = 6;
+
+/// The clock of a remote runner is set by messages, and a runner whose message takes longer than this is given up.
+const REMOTE_CLOCK_ERROR_US: u64 = 20_000_000;
 
 /// The key comes first.
 pub(super) type Row = [u64; COLUMNS];
@@ -46,17 +50,23 @@ impl KeyOp {
     ) -> Self {
         let numbers = [it.digest.map(value_of_bytes), it.version, expected];
         let known = numbers.iter().rev().fold(0, |bits, number| bits << 1 | u8::from(number.is_some()));
-        let flags = known | (u8::from(by_leader) * BY_LEADER) | (u8::from(it.client.is_some()) * OF_CLIENT);
+        let is_remote = it.runner.is_some();
+        let flags = known
+            | (u8::from(by_leader && !is_remote) * BY_LEADER)
+            | (u8::from(it.client.is_some()) * OF_CLIENT)
+            | (u8::from(is_remote) * REMOTE);
         let &OperationRef { id, sent_us, done_us, op, outcome, error, .. } = it;
         let (numbers, client) = (numbers.map(Option::unwrap_or_default), it.client.unwrap_or_default());
         Self { sent_us, done_us, at, op, outcome, error, id, shape, numbers, client, flags }
     }
 
+    /// A remote runner's operation gets the latest time at which it can have ended. So it proves no order, and its late
+    /// report does not join two chunks.
     #[inline(always)]
     pub(super) fn to_row(self, key: u32) -> Row {
         let Self { sent_us, id, numbers: [value, version, expected], .. } = self;
-        let (took_us, kind) =
-            (self.done_us.wrapping_sub(sent_us), self.shape << FLAG_BITS | u32::from(self.flags));
+        let took_us = self.done_us.wrapping_sub(sent_us).wrapping_add(self.clock_error_us());
+        let kind = self.shape << FLAG_BITS | u32::from(self.flags);
         [
             key.into(),
             self.at.into(),
@@ -121,6 +131,30 @@ impl KeyOp {
     /// Whether its node certainly led from before it was sent until after its response.
     pub fn is_by_leader(&self) -> bool {
         self.flags & BY_LEADER != 0
+    }
+
+    pub(crate) fn is_remote(&self) -> bool {
+        self.flags & REMOTE != 0
+    }
+
+    fn clock_error_us(&self) -> u64 {
+        u64::from(self.is_remote()) * REMOTE_CLOCK_ERROR_US
+    }
+
+    pub(crate) fn earliest_sent_us(&self) -> u64 {
+        self.sent_us.saturating_sub(self.clock_error_us())
+    }
+
+    /// Whether it reads the value or the metadata of its secret.
+    pub(crate) fn asks_for_a_secret(&self) -> bool {
+        self.op.reads_a_secret() || self.op == Workload::Kv2Metadata
+    }
+
+    /// Whether it is a read whose response says something about the secret, right or wrong.
+    pub(super) fn is_response_about_secret(&self) -> bool {
+        let has_content = self.is_ok() && (self.value().is_some() || self.version().is_some());
+        self.asks_for_a_secret()
+            && (has_content || matches!(self.error, Some(ErrorKind::NotFound | ErrorKind::Malformed)))
     }
 
     pub fn is_ok(&self) -> bool {

@@ -84,6 +84,7 @@ pub struct History {
     request_ids: Piles<3>,
     /// The place and the shape of those that [`Self::places`] can find.
     of_engines: Piles<2>,
+    has_responses_about_secrets: bool,
 }
 
 impl History {
@@ -135,6 +136,11 @@ impl History {
 
     pub fn count(&self, is_wanted: impl Fn(&Shape) -> bool) -> u64 {
         self.totals().filter(|(shape, _)| is_wanted(shape)).map(|(_, total)| total.count).sum()
+    }
+
+    /// Whether any read returned something of a secret, or said that it is missing.
+    pub fn has_responses_about_secrets(&self) -> bool {
+        self.has_responses_about_secrets
     }
 
     pub fn shape(&self, op: &KeyOp) -> &Shape {

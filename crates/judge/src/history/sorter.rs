@@ -171,6 +171,7 @@ pub struct Sorter {
     ciphertexts: Piles<COLUMNS>,
     request_ids: Piles<3>,
     of_engines: Piles<2>,
+    has_responses_about_secrets: bool,
     left_out: u64,
 }
 
@@ -191,6 +192,7 @@ impl Sorter {
             ciphertexts: Piles::new(piles, block),
             request_ids: Piles::new(piles, 2 * block),
             of_engines: Piles::new(1, sizes.block),
+            has_responses_about_secrets: false,
             left_out: 0,
         }
     }
@@ -224,6 +226,8 @@ impl Sorter {
             if let Some(key) = key {
                 let piles = if has_ciphertext(op.op) { &mut self.ciphertexts } else { &mut self.secrets };
                 piles.push(key, op.to_row(key), scratch);
+                self.has_responses_about_secrets =
+                    self.has_responses_about_secrets || op.is_response_about_secret();
             }
             if let Some(hash) = request {
                 self.request_ids.push(hash as u32, [hash, op.id, op.at.into()], scratch);
@@ -266,6 +270,7 @@ impl Sorter {
             ciphertexts,
             request_ids,
             of_engines,
+            has_responses_about_secrets: self.has_responses_about_secrets,
         }
     }
 }

@@ -39,6 +39,7 @@ mod of_secrets;
 mod pki_valid;
 mod renewal_unnoticed;
 mod replicas_equal;
+mod responses_genuine;
 mod retired_refused;
 mod running_clients;
 mod sealed_silent;
@@ -172,6 +173,7 @@ checkers! {
     AppBacksOff => backs_off,
     AppNoPileUp => no_pile_up,
     AppStarts => starts,
+    ResponsesGenuine => responses_genuine,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.

@@ -1,30 +1,34 @@
 //! The checkers that look at every secret, in one pass. Reading the history by secret takes longer than any of them.
 
 use super::no_lost_writes::{self, Compared};
-use super::{Checked, cas_exclusive, linearizable, why_incomplete};
+use super::{Checked, cas_exclusive, linearizable, responses_genuine, why_incomplete};
 use crate::facts::Facts;
-use vaultquake_model::InvariantId::{self, CasExclusive, Linearizable, NoLostWrites};
+use vaultquake_model::InvariantId::{self, CasExclusive, Linearizable, NoLostWrites, ResponsesGenuine};
 
 /// The same as each of the wanted checkers finds by itself.
 pub(crate) fn check_together<'a>(
     facts: &Facts<'a>,
     is_wanted: impl Fn(InvariantId) -> bool,
 ) -> Vec<(InvariantId, Checked)> {
-    type Found<'a> = (linearizable::Found, cas_exclusive::Found, Compared<'a>);
-    let [wants_orders, wants_winners, wants_writes] =
-        [Linearizable, CasExclusive, NoLostWrites].map(is_wanted);
-    let (is_incomplete, reads) = (why_incomplete(facts).is_some(), no_lost_writes::read_back(facts));
-    let found = facts.survey_with(|(orders, winners, compared): &mut Found<'a>, secret, reused| {
-        wants_orders.then(|| orders.add(facts, secret, is_incomplete));
-        wants_winners.then(|| winners.add(facts, secret));
-        wants_writes.then(|| compared.add(facts, secret, &reads, reused));
-    });
-    let (orders, winners, compared) = found.into_iter().collect();
+    type Found<'a> = (linearizable::Found, cas_exclusive::Found, Compared<'a>, responses_genuine::Found);
+    let [wants_orders, wants_winners, wants_writes, wants_responses] =
+        [Linearizable, CasExclusive, NoLostWrites, ResponsesGenuine].map(is_wanted);
+    let is_incomplete = why_incomplete(facts).is_some();
+    let reads = no_lost_writes::read_back(facts);
+    let found =
+        facts.survey_with(|(orders, winners, compared, responses): &mut Found<'a>, secret, reused| {
+            wants_orders.then(|| orders.add(facts, secret, is_incomplete));
+            wants_winners.then(|| winners.add(facts, secret));
+            wants_writes.then(|| compared.add(facts, secret, &reads, reused));
+            wants_responses.then(|| responses.add(facts, secret));
+        });
+    let (orders, winners, compared, responses) = found.into_iter().collect();
     let writes = || no_lost_writes::conclude(facts, no_lost_writes::sum_up(facts, &reads, compared));
     let checked = [
         wants_orders.then(|| (Linearizable, linearizable::conclude(facts, orders))),
         wants_winners.then(|| (CasExclusive, cas_exclusive::conclude(facts, winners))),
         wants_writes.then(|| (NoLostWrites, writes())),
+        wants_responses.then(|| (ResponsesGenuine, responses_genuine::conclude(facts, responses))),
     ];
     checked.into_iter().flatten().collect()
 }

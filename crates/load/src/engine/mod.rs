@@ -37,7 +37,8 @@ use vaultquake_client::{LoadClient, PreparedRequest};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{
-    Connections, ErrorKind, Event, Load, NodeId, Operation, Outcome, RatePlan, Route, Workload,
+    Connections, ErrorKind, Event, ForeignContent, ForeignResponse, Load, NodeId, Operation, Outcome,
+    RatePlan, Route, Workload,
 };
 
 /// The number of logical clients. Each of them takes part in every load and expects to read what it wrote.
@@ -74,6 +75,7 @@ pub struct LoadEngine {
     probe_attempts: AtomicU32,
     in_flight: AtomicUsize,
     lacks_stock: AtomicBool,
+    foreign_responses: AtomicUsize,
     /// Set once it is reported that this machine has no socket left, or that its proxy failed.
     exhausted: AtomicBool,
     /// The keys with an acknowledged write, and the newest acknowledged version of each.
@@ -161,6 +163,7 @@ impl LoadEngine {
             probe_attempts: AtomicU32::new(0),
             in_flight: AtomicUsize::new(0),
             lacks_stock: AtomicBool::new(false),
+            foreign_responses: AtomicUsize::new(0),
             exhausted: AtomicBool::new(false),
             written: Mutex::default(),
             last_write_ack_us: AtomicU64::new(0),
@@ -223,8 +226,10 @@ impl LoadEngine {
     pub async fn seed_ciphertexts_and_certs(&self, plan: &LoadPlan, leader: usize) -> usize {
         let works = self.works(plan);
         let (mut missing, client) = (0, self.clients[leader].waiting_for_quotas());
-        if plan.loads.iter().any(|load| load.program.is_some()) {
-            missing += program::seed(&self.keys, &client, DEADLINE).await;
+        if let Some(programs) = &plan.programs
+            && plan.loads.iter().any(|load| load.program.is_some())
+        {
+            missing += program::seed(&self.keys, programs, &client, DEADLINE).await;
         }
         for (op, count) in stock(&plan.loads) {
             let work = works.driver(op);
@@ -382,6 +387,9 @@ impl LoadEngine {
         };
         let issued = done.as_mut().and_then(|done| done.token.take());
         if let Some(done) = done {
+            if let Some(content) = done.foreign {
+                self.record_foreign(lane.op, node, content);
+            }
             // The upper half of the draw does not influence the choice of the key.
             let number = ((draw >> 32) % CLIENTS) as u16;
             let arrived = arrived.filter(|_| dialogue.is_none() && done.status.is_some());
@@ -435,6 +443,13 @@ impl LoadEngine {
             request: done.request,
             ttl_s: done.ttl_s,
             runner: None,
+        }
+    }
+
+    fn record_foreign(&self, op: Workload, node: Option<&NodeId>, content: ForeignContent) {
+        if self.foreign_responses.fetch_add(1, Ordering::Relaxed) < ForeignResponse::RECORDED_MAX {
+            let response = ForeignResponse { receiver: op.name().to_owned(), node: node.cloned(), content };
+            self.journal.write(Event::ForeignResponse(Box::new(response)));
         }
     }
 

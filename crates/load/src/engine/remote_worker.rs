@@ -81,7 +81,7 @@ struct Runner {
 
 impl Runner {
     fn new(briefing: WorkerConfig, nodes: &[Node], services: &[Node]) -> Result<Self> {
-        let WorkerConfig { number, nodes: ids, loads, seed, ramp_objective_us, mount, keys, tenants } =
+        let WorkerConfig { number, nodes: ids, loads, seed, ramp_objective_us, mount, keys, salt, tenants } =
             briefing;
         let clients = ids.iter().map(|id| client(nodes, "node", id.as_str())).collect::<Result<_, _>>()?;
         let services = loads.iter().filter_map(|load| match &load.route {
@@ -103,6 +103,7 @@ impl Runner {
         let tenant = |(tenant_id, token)| TenantAccess { tenant_id, token, ..TenantAccess::default() };
         let tenants = tenants.into_iter().map(tenant).collect();
         let keys = Keyspace::new(KeyspacePlan { shared: keys, cas: 0 }, mount, tenants, String::new());
+        let keys = keys.with_salt(salt);
         // The run sees every error of a read in its operation, and writes it to its own journal.
         let journal = Journal::create(Path::new("/dev/null"), Instant::now())?;
         let (recorded, history) = mpsc::channel();
@@ -141,13 +142,12 @@ impl Runner {
         self.sending.insert(load, stop);
     }
 
-    /// Without what was read, so that no checker compares it with writes on another clock.
+    /// Without the client and the Raft index, which only matter for the order of events.
     fn report(&self) -> WorkerMessage {
-        let timed =
-            |all| Operation { client: None, key: None, version: None, digest: None, index: None, ..all };
+        let unordered = |all| Operation { client: None, index: None, ..all };
         WorkerMessage::Sent {
             in_flight: self.engine.in_flight(),
-            operations: self.history.try_iter().map(timed).collect(),
+            operations: self.history.try_iter().map(unordered).collect(),
         }
     }
 }

@@ -207,7 +207,8 @@ async fn drained(engine: &LoadEngine) {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_read_of_a_remote_runner_is_recorded_on_the_clock_of_the_run() {
     let near = Scripted::start(|_, _| Some((503, json!({})))).await;
-    let far = Scripted::start(|_, _| Some((403, json!({})))).await;
+    let secret = json!({ "data": { "data": { "api_secret": "a value" }, "metadata": { "version": 3 } } });
+    let far = Scripted::start(move |_, _| Some((200, secret.clone()))).await;
     let (engine, history, folder) = engine(&near, KeyspacePlan { shared: 1, cas: 0 });
     let read = reads(Rate(100.0), Connections::Kept);
     let plan = shared_plan(vec![read.clone(), Load { workload: Workload::Kv2Write, ..read }]);
@@ -223,7 +224,8 @@ async fn every_read_of_a_remote_runner_is_recorded_on_the_clock_of_the_run() {
     assert!(!theirs.is_empty());
     assert_eq!(theirs.len(), far.count(&format!("GET {}", engine.keys.data_path(0))));
     for op in &theirs {
-        assert_eq!((op.op, op.status, op.key), (Workload::Kv2Read, Some(403), None));
+        assert_eq!((op.op, op.key, op.version), (Workload::Kv2Read, Some(0), Some(3)));
+        assert_eq!(op.digest, Some(engine.keys.digest("a value")));
         assert!(op.due_us > 400_000, "{op:?}");
     }
     let count = |kind| own.iter().filter(|op| op.op == kind).count();

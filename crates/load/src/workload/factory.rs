@@ -91,7 +91,7 @@ impl WorkloadFactory {
                 Arc::new(kv2_remove::Kv2Remove { keys, how })
             }
             Workload::ApproleLogin => {
-                Arc::new(approle_login::ApproleLogin { keys, mount: self.mounts.approle.clone() })
+                Arc::new(approle_login::ApproleLogin::new(keys, self.mounts.approle.clone()))
             }
             Workload::TransitEncrypt => Arc::new(TransitEncrypt(self.transit.clone())),
             Workload::TransitDecrypt => Arc::new(TransitDecrypt(self.transit.clone())),

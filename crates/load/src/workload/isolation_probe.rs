@@ -5,7 +5,8 @@
 //! them harms no load. Only reads are sent for a secret of the load.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, concluded};
+use super::secret_owner::foreign_secret;
+use crate::classify_response::{OperationResult, concluded_with};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -114,7 +115,13 @@ pub fn verb_of_probe(mount: &str, path: &str, operation: &str) -> Option<Verb> {
 impl WorkloadDriver for IsolationProbe {
     async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
         let probe = self.next(client.address())?;
-        let done = concluded(client.send(self.request(probe), deadline).await);
+        let sent = client.send(self.request(probe), deadline).await;
+        let done = concluded_with(sent, |response, done| match probe.verb {
+            Verb::Read => {
+                OperationResult { foreign: foreign_secret(response, u32::from(probe.owner - 1)), ..done }
+            }
+            _ => done,
+        });
         // Whether a tenant may use the other verbs on its own secrets depends on the policy.
         let is_due = probe.is_own() && probe.verb.is_indispensable();
         let error = match done.status {

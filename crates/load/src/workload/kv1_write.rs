@@ -2,6 +2,7 @@
 //! old value is gone.
 
 use super::driver_trait::WorkloadDriver;
+use super::secret_owner::api_key;
 use crate::classify_response::{OperationResult, concluded};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
@@ -24,7 +25,7 @@ impl Kv1Write {
 
 pub async fn write(keys: &Keyspace, client: &LoadClient, key: u32, deadline: Duration) -> OperationResult {
     let value = keys.fresh_value_for(key);
-    let body = json!({ "api_key": format!("key-{key}"), "api_secret": value });
+    let body = json!({ "api_key": api_key(key), "api_secret": value });
     let (path, token) = (keys.data_path(key), keys.writer_token(key));
     let done = concluded(client.post(&path, Some(token), &body.to_string(), deadline).await);
     OperationResult { digest: Some(keys.digest(&value)), ..done.with_key(key) }

@@ -26,10 +26,12 @@ impl WorkloadDriver for Kv2Metadata {
         };
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let done = of_status(&response);
-        Some(match response.status {
-            200 if !body["data"]["current_version"].is_u64() => malformed(done),
-            404 => of_missing(&response, done),
+        let done = match (response.status, body["data"]["current_version"].as_u64()) {
+            (200, None) => malformed(done),
+            (200, version) => OperationResult { version, ..done },
+            (404, _) => of_missing(&response, done),
             _ => done,
-        })
+        };
+        Some(done.with_key(key))
     }
 }

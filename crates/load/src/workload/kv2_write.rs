@@ -1,6 +1,7 @@
 //! `kv2.write`: a new version of a tenant's credential, with a value that was never used before.
 
 use super::driver_trait::WorkloadDriver;
+use super::secret_owner::api_key;
 use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
@@ -40,7 +41,7 @@ pub async fn write(
         version: u64,
     }
     let value = keys.fresh_value_for(key);
-    let mut body = json!({ "data": { "api_key": format!("key-{key}"), "api_secret": value } });
+    let mut body = json!({ "data": { "api_key": api_key(key), "api_secret": value } });
     if let Some(version) = cas {
         body["options"] = json!({ "cas": version });
     }

@@ -18,6 +18,7 @@ mod pki_revoke;
 pub(crate) mod plan;
 pub mod program;
 pub mod request;
+mod secret_owner;
 mod static_credentials;
 mod transit_decrypt;
 mod transit_encrypt;

@@ -10,7 +10,7 @@ use crate::classify_response::{OperationResult, concluded};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use serde_json::json;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::net::SocketAddr;
@@ -25,9 +25,9 @@ use vaultquake_client::{LoadClient, ProxySettings};
 use vaultquake_cluster::machine::{ProgramEnd, run_program};
 use vaultquake_cluster::server::NO_CALLS_OUT;
 use vaultquake_model::record::Journal;
-use vaultquake_model::{ErrorKind, Event, Outcome, Program};
+use vaultquake_model::{ErrorKind, Event, ForeignContent, Outcome, Program};
 
-/// The number of secrets that programs share. No checker uses them.
+/// The number of secrets that programs share. The history has none of their values.
 const SECRETS: u32 = 16;
 /// The maximum output of one run of a program.
 const KEPT_BYTES: usize = 2 << 10;
@@ -50,6 +50,8 @@ pub struct ProgramPlan {
     home: PathBuf,
     /// Set once it is reported that a program could not be started.
     unstartable: Arc<AtomicBool>,
+    /// The number of the secret for which each value was made.
+    values: Arc<Mutex<HashMap<String, u32>>>,
 }
 
 struct ProgramOutput {
@@ -66,7 +68,17 @@ impl ProgramPlan {
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path)?;
         let log = Arc::new(Mutex::new(ProgramOutput { file, left: KEPT_BYTES_TOTAL }));
         let (more, proxies, unstartable) = Default::default();
-        Ok(Self { urls, ca: None, identity: None, more, proxies, log, home, unstartable })
+        Ok(Self {
+            urls,
+            ca: None,
+            identity: None,
+            more,
+            proxies,
+            log,
+            home,
+            unstartable,
+            values: Arc::default(),
+        })
     }
 
     pub fn trusting(self, ca: Option<PathBuf>, identity: Option<(PathBuf, PathBuf)>) -> Self {
@@ -109,6 +121,13 @@ impl ProgramPlan {
         self.set_client_env(command, url, token)
     }
 
+    /// New content for one of the programs' secrets.
+    fn secret(&self, keys: &Keyspace, number: u32) -> serde_json::Value {
+        let value = keys.fresh_value();
+        self.values.lock().unwrap().insert(value.clone(), number);
+        json!({ "api_key": name_of(number), "api_secret": value })
+    }
+
     /// Saves the output of a program, below a line that says how it ended.
     pub fn keep(&self, at_ms: f64, what: &str, how: &str, output: &[u8]) {
         let mut log = self.log.lock().unwrap();
@@ -137,11 +156,11 @@ fn name_of(number: u32) -> String {
 }
 
 /// Writes the secrets that programs read. Returns the number of those that could not be written.
-pub async fn seed(keys: &Keyspace, client: &LoadClient, deadline: Duration) -> usize {
+pub async fn seed(keys: &Keyspace, plan: &ProgramPlan, client: &LoadClient, deadline: Duration) -> usize {
     let mut unwritten = 0;
     for number in 0..SECRETS {
         let path = keys.path_beside("data", number, &name_of(number));
-        let secret = secret(keys, number);
+        let secret = plan.secret(keys, number);
         let body = if keys.keeps_versions() { json!({ "data": secret }) } else { secret };
         let response = client.post(&path, Some(keys.writer_token(number)), &body.to_string(), deadline).await;
         unwritten += usize::from(concluded(response).outcome != Outcome::Ok);
@@ -149,11 +168,15 @@ pub async fn seed(keys: &Keyspace, client: &LoadClient, deadline: Duration) -> u
     unwritten
 }
 
-fn secret(keys: &Keyspace, number: u32) -> serde_json::Value {
-    json!({ "api_key": name_of(number), "api_secret": keys.fresh_value() })
-}
-
 impl ProgramWork {
+    /// Only a command with `{path}` is known to use the secret that it is given.
+    fn printed_foreign_value(&self, output: &[u8], number: u32) -> bool {
+        let values = self.plan.values.lock().unwrap();
+        let is_own = |value: &str| values.get(value) == Some(&number);
+        self.program.command.iter().any(|word| word.contains("{path}"))
+            && self.keys.shows_only_foreign_values(&String::from_utf8_lossy(output), is_own)
+    }
+
     fn command(&self, url: &str, number: u32) -> Command {
         let path = self.keys.below_mount(number, &name_of(number));
         let program = self.program.found.as_deref().unwrap_or(Path::new(""));
@@ -177,7 +200,7 @@ impl WorkloadDriver for ProgramWork {
         let number = (draw % u64::from(SECRETS)) as u32;
         let subject = Some(name_of(number).into());
         let url = self.plan.urls.get(&client.address()).map_or("", String::as_str);
-        let input = secret(&self.keys, number).to_string().into_bytes();
+        let input = self.plan.secret(&self.keys, number).to_string().into_bytes();
         let within = deadline.min(self.program.timeout.0);
         let (done, how, output) = match run_program(self.command(url, number), input, within, KEPT_BYTES)
             .await
@@ -201,7 +224,8 @@ impl WorkloadDriver for ProgramWork {
             &how,
             &output,
         );
-        Some(OperationResult { subject, ..done })
+        let foreign = self.printed_foreign_value(&output, number).then_some(ForeignContent::Secret);
+        Some(OperationResult { subject, foreign, ..done })
     }
 }
 
@@ -270,6 +294,13 @@ mod tests {
         assert_eq!((done.outcome, done.subject.as_deref()), (Outcome::Ok, Some("client-3")), "{log}");
         assert!(log.contains("exit code 0") && log.ends_with("read\n"), "{log}");
         assert!(!log.contains("s.secret"));
+    }
+
+    #[tokio::test]
+    async fn a_printed_value_must_be_one_of_the_programs_secret() {
+        assert_eq!(ran("cat", vec![]).await.0.foreign, None);
+        let other = format!("echo canary-{:032x}", 1);
+        assert_eq!(ran(&other, vec![]).await.0.foreign, Some(ForeignContent::Secret));
     }
 
     #[tokio::test]

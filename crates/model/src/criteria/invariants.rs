@@ -288,6 +288,13 @@ criteria! {
         requires: &[APPLICATIONS, APPLICATION_START],
         applies: Applies::IfExpected,
     }
+    ResponsesGenuine {
+        id: "responses-genuine",
+        title: "Every node returns only what was written",
+        meaning: "a read through any node may be old, but returns a value that was written to its secret, \
+                  with the version of that write",
+        requires: &[READ_LOAD],
+    }
 }
 
 impl crate::Application {

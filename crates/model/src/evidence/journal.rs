@@ -596,4 +596,5 @@ pub enum Event {
         application: String,
         seen: Box<crate::ApplicationEvent>,
     },
+    ForeignResponse(Box<crate::ForeignResponse>),
 }

@@ -6,6 +6,7 @@ pub(crate) mod client_delivery;
 pub(crate) mod crash_log;
 pub(crate) mod damage;
 pub(crate) mod file_scan;
+pub(crate) mod foreign_response;
 pub(crate) mod isolation_probe;
 pub(crate) mod journal;
 pub(crate) mod node_agreement;

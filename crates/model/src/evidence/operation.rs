@@ -155,7 +155,7 @@ pub struct Operation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl_s: Option<u64>,
     /// The remote runner that sent it, counted from 2. Its times were taken on another clock, so they prove nothing
-    /// about the order of events. That is why it has no key, version or digest.
+    /// about the order of events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runner: Option<u8>,
 }

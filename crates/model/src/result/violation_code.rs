@@ -340,6 +340,22 @@ violation_codes! {
         /// A password was not rotated, although it was due and nothing was disturbed.
         StaticPasswordNotRotated = "static-password-not-rotated",
     }
+    InvariantId::ResponsesGenuine.name() => {
+        /// A read returned the value of another secret.
+        ForeignValueRead = "foreign-value-read",
+        /// A read returned a value that no request had sent.
+        UnwrittenValueRead = "unwritten-value-read",
+        /// A read returned the value of a rejected write.
+        RejectedValueRead = "rejected-value-read",
+        /// A read returned a version that is not that of its value, or that no write can have made.
+        WrongVersionRead = "wrong-version-read",
+        /// A node that had a secret returned it as missing or deleted, although nobody had deleted it.
+        SecretMissing = "secret-missing",
+        /// A read succeeded, but its response did not contain the secret.
+        EmptyResponse = "empty-response",
+        /// Two logins with the same role id got tokens of different roles.
+        LoginRoleChanged = "login-role-changed",
+    }
     ACTIONS_ROW => {
         /// An action got another status than the scenario expects.
         ActionWrongStatus = "action-wrong-status",
@@ -421,6 +437,8 @@ mod tests {
         app-lease-lost app-token-lost app-locked-out app-exited app-unhealthy app-not-served app-retry-storm
         app-pile-up app-not-started
         static-password-rejected static-password-not-rotated
+        foreign-value-read unwritten-value-read rejected-value-read wrong-version-read secret-missing
+        empty-response login-role-changed
         healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 
     #[test]

@@ -14,7 +14,7 @@ use vaultquake_input::{is_token, read_bytes};
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::Journal;
-use vaultquake_model::{ClientSeen, Event};
+use vaultquake_model::{ClientSeen, Event, ForeignContent, ForeignResponse};
 
 pub(super) const LOOK_EVERY: Duration = Duration::from_millis(100);
 const WRITE_EVERY: Duration = Duration::from_millis(500);
@@ -65,6 +65,8 @@ struct Seen {
     /// The number of each acknowledged value, and when it was sent.
     acknowledged: Vec<(u32, f64)>,
     delivered: Option<u32>,
+    /// How often it delivered a value that was not written to its secret.
+    foreign_values: usize,
     token: Option<String>,
     has_exited: bool,
 }
@@ -219,6 +221,9 @@ impl Watch {
                     self.record(ClientSeen::Delivered { value, previous_ms });
                     seen.delivered = Some(value);
                 }
+                if value.is_none() && self.keys.shows_only_foreign_values(text, |_| false) {
+                    self.record_foreign(&mut seen);
+                }
             }
             (previous_ms, previous) = (began_ms, text);
             // A pod sets the pace itself.
@@ -278,6 +283,15 @@ impl Watch {
         let proxy = if *adds_token { proxy.without_token() } else { proxy.with_token(&token?) };
         let response = timeout(REQUEST_WITHIN, proxy.get(&self.secret_path)).await.ok()?.ok()?;
         Some(response.body["data"].to_string())
+    }
+
+    fn record_foreign(&self, seen: &mut Seen) {
+        seen.foreign_values += 1;
+        if seen.foreign_values <= ForeignResponse::RECORDED_MAX {
+            let response =
+                ForeignResponse { receiver: self.id.clone(), node: None, content: ForeignContent::Secret };
+            self.journal.write(Event::ForeignResponse(Box::new(response)));
+        }
     }
 
     fn record(&self, seen: ClientSeen) {

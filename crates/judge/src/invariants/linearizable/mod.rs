@@ -4,7 +4,8 @@
 //! **Which responses count.** A read counts when polls saw its node active before it was sent and after it was
 //! answered, and no other node can have been active at any moment between ([`crate::facts::Leadership`]). All
 //! other reads (of standbys, of a leader that is being replaced) are left out, and the note counts them.
-//! `session` judges them. A standby's refusal of a check-and-set does not count either, nor does its response
+//! `session` judges their age, and `responses-genuine` their values.
+//! A standby's refusal of a check-and-set does not count either, nor does its response
 //! that there is nothing to delete: both come from its own, perhaps old, data. Acknowledged writes count
 //! whichever node took them, because there is one log. A request of unknown outcome may have taken effect at
 //! any time since, or never. A request that was refused for certain had no effect.

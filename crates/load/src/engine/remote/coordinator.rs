@@ -46,6 +46,7 @@ impl RemoteRunner {
             ramp_objective_us: plan.ramp_objective_us,
             mount: plan.mounts.kv.clone(),
             keys: engine.keys.shared().end,
+            salt: engine.keys.salt(),
             tenants: tenants.map(|tenant| (tenant.tenant_id.clone(), tenant.token.clone())).collect(),
         };
         let channel = Channel::new(input, output);

@@ -26,6 +26,8 @@ pub struct WorkerConfig {
     pub ramp_objective_us: u64,
     pub mount: KvMount,
     pub keys: u32,
+    /// The key of the digests, so that they can be compared with those of the writes.
+    pub salt: [u8; 16],
     /// The id and the token of each.
     pub tenants: Vec<(String, String)>,
 }

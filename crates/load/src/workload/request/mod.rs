@@ -11,6 +11,7 @@ pub use recorded::RecordedWork;
 
 use super::approle_login::token_of;
 use super::driver_trait::WorkloadDriver;
+use super::secret_owner::foreign_secret;
 use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
@@ -35,6 +36,7 @@ pub struct RequestWork {
     /// As a JSON pointer.
     returns: Option<String>,
     certificate: Option<ShownCertificate>,
+    reads_a_secret: bool,
     sent: AtomicU64,
     then: Vec<RequestWork>,
 }
@@ -57,6 +59,7 @@ impl RequestWork {
     ) -> Self {
         Self {
             then: spec.then.iter().map(|next| Self::new(keys.clone(), next, size, None)).collect(),
+            reads_a_secret: Self::reads_a_secret(&keys, spec),
             keys,
             // Some proxies refuse the method LIST.
             method: if spec.method == Method::List { Method::Get } else { spec.method }.name(),
@@ -124,7 +127,7 @@ impl RequestWork {
         deadline: Duration,
     ) -> Result<RawResponse, Failure> {
         let (keys, value_bytes) = (&*self.keys, self.value_bytes);
-        let key = (draw % u64::from(keys.shared().end)) as u32;
+        let key = self.key(draw);
         let draw = Draw { keys, key, counter: self.sent.fetch_add(1, Ordering::Relaxed), value_bytes };
         let token = match self.bearer {
             Bearer::Tenant => Some(keys.tenant(key).token.as_str()),
@@ -134,6 +137,16 @@ impl RequestWork {
         client
             .call(self.method, &self.target.fill(&draw), of_login.or(token), &self.body.fill(&draw), deadline)
             .await
+    }
+
+    fn key(&self, draw: u64) -> u32 {
+        (draw % u64::from(self.keys.shared().end)) as u32
+    }
+
+    /// Whether the request reads the load's secret with the number of its draw.
+    fn reads_a_secret(keys: &Keyspace, spec: &RequestSpec) -> bool {
+        let part = if keys.keeps_versions() { "/data" } else { "" };
+        spec.method == Method::Get && spec.path == format!("{}{part}/{{path}}", keys.mount())
     }
 
     fn conclude(&self, sent: Result<RawResponse, Failure>) -> OperationResult {
@@ -175,7 +188,11 @@ impl WorkloadDriver for RequestWork {
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let shown = self.certificate.as_ref().map(|certificate| certificate.instead_of(client));
         let (step, sent) = self.send_chain(shown.as_deref().unwrap_or(client), draw, deadline).await;
-        Some(self.step(step).conclude(sent))
+        let foreign = match &sent {
+            Ok(response) if self.step(step).reads_a_secret => foreign_secret(response, self.key(draw)),
+            _ => None,
+        };
+        Some(OperationResult { foreign, ..self.step(step).conclude(sent) })
     }
 }
 

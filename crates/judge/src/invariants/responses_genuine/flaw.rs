@@ -1,0 +1,50 @@
+//! What can be concluded about one response.
+
+pub enum Judgement {
+    Genuine,
+    /// Only a retry of its write by an Agent or a balancer explains it.
+    Repeated,
+    /// The secret was missing, on a node that may not have received it yet.
+    PossiblyEarly,
+    /// No request sent this value to the key. Only a look at all other keys shows whose it is.
+    Unwritten(u64),
+    Wrong(Flaw),
+}
+
+/// What is wrong with a response. `write` and `proof` are places in the history.
+#[derive(Clone, Copy)]
+pub enum Flaw {
+    Unwritten,
+    OfAnotherKey {
+        write: u32,
+    },
+    Rejected {
+        write: u32,
+    },
+    /// The value was returned before its write was sent.
+    FromTheFuture {
+        write: u32,
+    },
+    /// The value belongs to `version`, as its write or an earlier read shows.
+    OtherVersion {
+        version: u64,
+        proof: u32,
+    },
+    VersionTooHigh {
+        highest: u64,
+    },
+    DeletedUnasked,
+    /// The node had the secret, as an earlier write or read shows.
+    Missing {
+        proof: u32,
+    },
+    /// A success without the secret.
+    Empty,
+}
+
+impl Flaw {
+    /// Whether a request that the history lacks could explain it.
+    pub fn may_be_a_gap_in_the_history(self) -> bool {
+        matches!(self, Self::Unwritten | Self::VersionTooHigh { .. } | Self::DeletedUnasked)
+    }
+}

@@ -1,0 +1,188 @@
+//! Each kind of wrong response, and the legal ones that resemble it.
+
+use super::check;
+use crate::invariants::testing::*;
+use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::testing::{node, running_client};
+use vaultquake_model::*;
+
+/// After versions 1 and 2 of key 7, and the value 50 of key 8.
+fn run(later: &[Operation]) -> SavedRun {
+    let of_other = Operation { key: Some(8), ..valued(write(1, 10, 20), 50) };
+    let mut operations = [&[write(1, 10, 20), of_other, write(2, 30, 40)], later].concat();
+    operations.sort_by_key(|op| op.done_us);
+    run_of(operations)
+}
+
+fn with_event(mut run: SavedRun, t_ms: f64, event: Event) -> SavedRun {
+    let place = run.journal.partition_point(|entry| entry.t_ms <= t_ms);
+    run.journal.insert(place, Entry { t_ms, event });
+    run
+}
+
+fn standby(op: Operation) -> Operation {
+    via("n2", op)
+}
+
+fn metadata(version: u64, sent_ms: u64) -> Operation {
+    standby(Operation { op: Workload::Kv2Metadata, ..read_deleted(version, sent_ms, sent_ms + 1) })
+}
+
+#[track_caller]
+fn assert_genuine(run: &SavedRun) {
+    let (verdict, found) = verdict(check, run);
+    assert_eq!(verdict, Pass, "{found:?}");
+}
+
+#[track_caller]
+fn assert_wrong(run: &SavedRun, code: ViolationCode, words: &str) {
+    let (verdict, found) = verdict(check, run);
+    assert_eq!((verdict, found.violations.len()), (Fail, 1), "{found:?}");
+    let violation = &found.violations[0];
+    assert!(violation.code() == Some(code.name()) && violation.summary.contains(words), "{violation:?}");
+    assert_eq!(violation.outcome(), CheckOutcome::Violated);
+}
+
+#[test]
+fn a_standby_may_return_an_old_value_but_not_that_of_another_secret_or_of_nobody() {
+    assert_genuine(&run(&[standby(read(1, 4_000, 4_001))]));
+    let words = "a kv2.read of key 7 through n2 returned the value of another secret, key 8";
+    assert_wrong(&run(&[standby(valued(read(1, 100, 101), 50))]), ViolationCode::ForeignValueRead, words);
+    let invented = standby(valued(read(1, 100, 101), 99));
+    assert_wrong(&run(&[invented]), ViolationCode::UnwrittenValueRead, "no request sent");
+}
+
+#[test]
+fn values_without_versions_are_checked_too() {
+    let unversioned = |value| {
+        let mut run = run(&[standby(valued(read(1, 100, 101), value))]);
+        run.history = run.history.into_iter().map(of_version_1).collect();
+        run
+    };
+    assert_genuine(&unversioned(1));
+    assert_wrong(&unversioned(50), ViolationCode::ForeignValueRead, "kv1.read");
+}
+
+#[test]
+fn a_value_has_the_version_of_its_write_even_if_that_number_was_used_twice() {
+    let mislabelled = standby(valued(read(2, 100, 101), 1));
+    assert_wrong(&run(&[mislabelled]), ViolationCode::WrongVersionRead, "version 1 as version 2");
+    let again = valued(write(2, 200, 210), 9);
+    assert_genuine(&run(&[again, standby(read(2, 300, 301)), standby(valued(read(2, 400, 401), 9))]));
+}
+
+#[test]
+fn a_value_comes_neither_from_a_rejected_write_nor_from_the_future() {
+    let rejected = [conflict(1, 9, 50, 60), standby(valued(read(2, 100, 101), 9))];
+    assert_wrong(&run(&rejected), ViolationCode::RejectedValueRead, "rejected");
+    assert_genuine(&run(&[write(3, 100, 200), standby(read(3, 90, 110))]));
+    let early = [write(3, 100, 200), standby(read(3, 80, 90))];
+    assert_wrong(&run(&early), ViolationCode::UnwrittenValueRead, "before its write");
+}
+
+#[test]
+fn a_write_without_a_response_makes_one_version_at_most() {
+    let unknown = unanswered(write(9, 50, 60));
+    let found = |version, sent_ms| standby(valued(read(version, sent_ms, sent_ms + 1), 9));
+    assert_genuine(&run(&[unknown.clone(), found(3, 100), found(3, 200)]));
+    assert_wrong(&run(&[unknown.clone(), found(4, 100)]), ViolationCode::WrongVersionRead, "only 3");
+    let twice = [unknown, found(3, 100), found(2, 200)];
+    assert_wrong(&run(&twice), ViolationCode::WrongVersionRead, "version 3 as version 2");
+    let expecting = [unanswered(cas(2, 9, 50, 60)), found(2, 100)];
+    assert_wrong(&run(&expecting), ViolationCode::WrongVersionRead, "version 3 as version 2");
+}
+
+#[test]
+fn only_a_write_that_an_agent_had_reason_to_repeat_may_have_two_versions() {
+    let through_agent = |done_ms| {
+        let write = Operation { route: Route::Service("agent".into()), ..write(4, 100, done_ms) };
+        let mut run = run(&[write, standby(valued(read(3, 2_000, 2_001), 4))]);
+        run.info.scenario.deployment.client_path.clients.push(running_client("agent"));
+        run
+    };
+    assert_genuine(&through_agent(1_500));
+    assert!(verdict(check, &through_agent(1_500)).1.note.contains("seems to have repeated"));
+    assert_wrong(&through_agent(105), ViolationCode::WrongVersionRead, "version 4 as version 3");
+}
+
+#[test]
+fn metadata_names_no_version_before_its_write_was_sent() {
+    assert_genuine(&run(&[metadata(1, 100), write(3, 200, 900), metadata(3, 300)]));
+    assert_wrong(&run(&[metadata(3, 100), write(3, 200, 210)]), ViolationCode::WrongVersionRead, "only 2");
+}
+
+#[test]
+fn a_version_is_deleted_only_on_request() {
+    let deleted = standby(read_deleted(2, 100, 101));
+    assert_genuine(&run(&[unanswered(operation(Workload::Kv2Delete, 50, 60)), deleted.clone()]));
+    let too_late = [deleted, operation(Workload::Kv2Delete, 200, 210)];
+    assert_wrong(&run(&too_late), ViolationCode::SecretMissing, "as deleted");
+}
+
+#[test]
+fn a_secret_is_missing_only_where_it_may_not_have_arrived() {
+    let missing = standby(read_nothing(1_100, 1_101));
+    let on_other_node = via("n3", read(1, 1_000, 1_001));
+    let early = run(&[on_other_node, missing.clone()]);
+    assert_genuine(&early);
+    assert!(verdict(check, &early).1.note.contains("1 reads found no secret"));
+    assert_wrong(&run(&[read_nothing(1_100, 1_101)]), ViolationCode::SecretMissing, "through n1");
+    let again = run(&[standby(read(1, 1_000, 1_001)), missing]);
+    assert_wrong(&again, ViolationCode::SecretMissing, "through n2 returned 404");
+    let restore = Event::FaultRequested {
+        fault: "f1".into(),
+        kind: FaultKind::ForceRestore,
+        target: "all".into(),
+        nodes: vec![node("n1")],
+        link: None,
+        strain: None,
+    };
+    assert_genuine(&with_event(again, 1_050.0, restore));
+}
+
+#[test]
+fn a_secret_is_missing_behind_a_balancer_only_while_a_node_may_lack_it() {
+    let route = Route::Service("lb".into());
+    let missing = Operation { node: Some(node("service:lb")), route, ..read_nothing(1_100, 1_101) };
+    let found = |name| via(name, read(2, 1_000, 1_001));
+    assert_genuine(&run(&[found("n1"), found("n2"), missing.clone()]));
+    assert_wrong(&run(&[found("n1"), found("n2"), found("n3"), missing]), ViolationCode::SecretMissing, "lb");
+}
+
+#[test]
+fn a_success_without_the_secret_is_wrong() {
+    let error = Some(ErrorKind::Malformed);
+    let empty = Operation { outcome: Outcome::Unknown, error, status: Some(200), ..read_nothing(100, 101) };
+    assert_wrong(&run(&[standby(empty)]), ViolationCode::EmptyResponse, "without the secret");
+}
+
+#[test]
+fn a_remote_runner_proves_wrong_values_but_no_order() {
+    let remote = |op| Operation { runner: Some(2), client: None, ..op };
+    assert_wrong(&run(&[remote(valued(read(1, 100, 101), 50))]), ViolationCode::ForeignValueRead, "key 8");
+    let on_another_clock = run(&[remote(read(2, 20, 25)), remote(read(1, 100, 101))]);
+    assert_genuine(&on_another_clock);
+    for other in [crate::invariants::linearizable::check, crate::invariants::session::check] {
+        let found = verdict(other, &on_another_clock).1;
+        assert!(found.violations.is_empty() && !found.note.contains("were stale"), "{found:?}");
+    }
+}
+
+#[test]
+fn an_incomplete_history_still_proves_the_value_of_another_secret() {
+    let incomplete = |value| {
+        let problem = Event::HarnessError { reason: "the disk is full".into() };
+        with_event(run(&[standby(valued(read(1, 100, 101), value))]), 50.0, problem)
+    };
+    assert_eq!(verdict(check, &incomplete(99)).0, Inconclusive);
+    assert_wrong(&incomplete(50), ViolationCode::ForeignValueRead, "key 8");
+}
+
+#[test]
+fn what_the_load_found_itself_is_a_violation_and_nothing_read_is_no_pass() {
+    assert_eq!(verdict(check, &run(&[])).0, Inconclusive);
+    let response = ForeignResponse { receiver: "app".into(), node: None, content: ForeignContent::Secret };
+    let delivered = with_event(run(&[]), 100.0, Event::ForeignResponse(Box::new(response)));
+    assert_wrong(&delivered, ViolationCode::ForeignValueRead, "`app` got a value");
+}
