@@ -7,7 +7,8 @@
 //! * A client rejects a certificate that has not expired.
 //! * Other nodes stop serving. They need not, because nodes talk to each other with certificates of their own.
 //!
-//! A balancer may show or check the certificate of any node. So its clients may be rejected while one has expired.
+//! A balancer that only copies bytes shows the certificates of the nodes that it chooses. Its clients may be rejected
+//! while one of those has expired. Otherwise they must be served like the clients of any other node.
 
 use super::no_ack_window::{self, Labels, Sent, Silenced};
 use super::unserved_requests::Service;
@@ -16,7 +17,8 @@ use crate::facts::{Facts, FaultFact};
 use crate::history::Request;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    Connections, ErrorKind, FaultKind, NodeId, Violation, ViolationCode as Code, Workload,
+    BalancerKind, Connections, ErrorKind, FaultKind, NodeId, Role, Route, Violation, ViolationCode as Code,
+    Workload,
 };
 
 const WORDS: Labels = Labels {
@@ -70,21 +72,68 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
     expired(facts).flat_map(of).collect()
 }
 
+/// Whose certificate the clients of a service see.
+enum ShownCertificate {
+    /// It ends TLS itself, or has none.
+    Own,
+    /// It may still choose a node for this long after that has stopped leading.
+    OfLeader { lag_ms: f64 },
+    /// Also if its configuration does not show which nodes it chooses.
+    OfAnyNode,
+}
+
+impl ShownCertificate {
+    fn of_service(facts: &Facts, id: &str) -> Self {
+        let path = &facts.run.info.scenario.deployment.client_path;
+        match path.balancers.iter().find(|balancer| balancer.id == id).map(|balancer| &balancer.kind) {
+            Some(BalancerKind::Haproxy(check)) if check.path == "/v1/sys/health" && check.status == 200 => {
+                // Each check can take an interval and is followed by another.
+                Self::OfLeader { lag_ms: 2.0 * check.interval.as_ms() * (f64::from(check.fall) + 1.0) }
+            }
+            Some(BalancerKind::Nginx { .. }) => Self::Own,
+            None if path.clients.iter().any(|client| client.id == id) => Self::Own,
+            _ => Self::OfAnyNode,
+        }
+    }
+}
+
+/// Whether the request may have met the certificate of one of the fault's nodes.
+fn may_meet(facts: &Facts, op: &Request, fault: &FaultFact) -> bool {
+    let Route::Service(id) = &op.route else {
+        return op.node.as_ref().is_some_and(|node| fault.nodes.contains(node));
+    };
+    match ShownCertificate::of_service(facts, id) {
+        ShownCertificate::Own => false,
+        ShownCertificate::OfLeader { lag_ms } => {
+            may_have_led(facts, fault, op.sent_ms() - lag_ms, op.done_ms())
+        }
+        ShownCertificate::OfAnyNode => true,
+    }
+}
+
+/// Whether one of the fault's nodes may have led at some moment of this time. The polls may not reach a node whose
+/// certificate has expired, so only a time in which another node led all along rules it out.
+fn may_have_led(facts: &Facts, fault: &FaultFact, from_ms: f64, to_ms: f64) -> bool {
+    let others = facts.roles.iter().filter(|track| !fault.nodes.contains(&track.node));
+    let mut terms = others.flat_map(|track| track.seen_as(Role::Active));
+    !terms.any(|(start_ms, last_ms)| start_ms <= from_ms && to_ms <= last_ms)
+}
+
 /// Rejected handshakes while the node's certificate was valid, one violation for each node.
 fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
-    let has_cause = |op: &Request, node: &NodeId| {
-        let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
+    let has_cause = |op: &Request| {
         let ends = facts.faults.iter().filter(|fault| fault.kind == FaultKind::ExpireCertificate);
-        let mut of_node = ends.filter(|fault| op.route.is_service() || fault.nodes.contains(node));
+        let mut of_node = ends.filter(|fault| may_meet(facts, op, fault));
         of_node.any(|fault| {
-            fault.requested_ms <= done_ms && fault.healed_ms().is_none_or(|healed_ms| sent_ms <= healed_ms)
+            fault.requested_ms <= op.done_ms()
+                && fault.healed_ms().is_none_or(|healed_ms| op.sent_ms() <= healed_ms)
         })
     };
     // How many there were, and the first ones.
     let mut refused: BTreeMap<&NodeId, (usize, Vec<String>)> = BTreeMap::new();
     for op in Sent::of_loads(facts).all().filter(|op| op.error == Some(ErrorKind::Tls)) {
         if let Some(node) = &op.shape.node
-            && !has_cause(&op, node)
+            && !has_cause(&op)
         {
             let (count, evidence) = refused.entry(node).or_default();
             *count += 1;
@@ -117,7 +166,15 @@ fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation>
     let fresh = fresh
         .within(from_ms, until_ms)
         .filter(|op| op.node.as_ref().is_some_and(|node| !fault.nodes.contains(node)));
-    for op in kept.chain(fresh).filter(|op| !op.route.is_service()) {
+    // A service that ends TLS may itself reject the expired node, and its clients then see other errors.
+    let is_judged = |op: &Request| match &op.route {
+        Route::Service(id) => {
+            matches!(ShownCertificate::of_service(facts, id), ShownCertificate::OfLeader { .. })
+                && !may_meet(facts, op, fault)
+        }
+        _ => true,
+    };
+    for op in kept.chain(fresh).filter(is_judged) {
         if let Some(node) = &op.shape.node {
             asked.entry((node, op.op)).or_default().add(&op);
         }
@@ -151,7 +208,7 @@ mod tests {
     use crate::invariants::testing::verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Event, Operation, Outcome, Verdict};
+    use vaultquake_model::{Balancer, Event, HealthCheck, Operation, Outcome, Span, Verdict};
 
     /// n2 has an expired certificate from 12 s to 22 s. Reads use new connections, and writes go through n1 over an
     /// open one.
@@ -232,6 +289,32 @@ mod tests {
             let run = builder(expired).load("kv2.read", "service:balancer", 15.0).fresh();
             let (judged, found) = verdict(check, &run.traffic(2, 0.0, 30e3, refused).build());
             assert_eq!(judged, expected, "{:?}", found.violations);
+        }
+    }
+
+    #[test]
+    fn a_balancer_is_excused_only_for_a_certificate_that_it_can_show() {
+        let haproxy = |path: &str| {
+            let interval = Span::from_ms(500);
+            BalancerKind::Haproxy(HealthCheck { path: path.into(), status: 200, interval, fall: 2, rise: 1 })
+        };
+        let nginx = BalancerKind::Nginx { max_fails: 1, fail_timeout: Span::from_secs(10) };
+        for (kind, failure, expected) in [
+            (haproxy("/v1/sys/health?standbyok=true"), Response::untrusted(1.0), Verdict::Pass),
+            (haproxy("/v1/sys/health"), Response::ok(2.0), Verdict::Pass),
+            (haproxy("/v1/sys/health"), Response::untrusted(1.0), Verdict::Fail),
+            (haproxy("/v1/sys/health"), Response::timeout(), Verdict::Fail),
+            (nginx.clone(), Response::untrusted(1.0), Verdict::Fail),
+            (nginx, Response::timeout(), Verdict::Pass),
+        ] {
+            let response = |t_ms| if (12e3..18e3).contains(&t_ms) { failure } else { Response::ok(2.0) };
+            let run = builder(expired).load("kv2.read", "service:lb", 15.0).fresh();
+            let mut run = run.traffic(2, 0.0, 30e3, response).build();
+            let program = running_client("lb").program;
+            let balancer = Balancer { id: "lb".into(), kind: kind.clone(), program };
+            run.info.scenario.deployment.client_path.balancers.push(balancer);
+            let (judged, found) = verdict(check, &run);
+            assert_eq!(judged, expected, "{kind:?}: {found:?}");
         }
     }
 
