@@ -74,6 +74,7 @@ pub use rehearsal::restore::*;
 pub use rehearsal::storage_migration::*;
 pub use release_matcher::*;
 pub use result::chart_data::*;
+pub use result::client_failures::*;
 pub use result::comparison::*;
 pub use result::conformance::*;
 pub use result::error_budget::*;

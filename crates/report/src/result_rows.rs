@@ -2,7 +2,7 @@
 //! escaping and no markup here.
 
 use crate::{number_format, slo_labels, violations};
-use vaultquake_model::{Breakdown, InvariantRow, ObjectiveRow, RunResult, Verdict};
+use vaultquake_model::{Breakdown, InvariantRow, ObjectiveId, ObjectiveRow, RunResult, Unit, Verdict};
 
 /// A promise with the measured value.
 pub struct Row {
@@ -14,7 +14,7 @@ pub struct Row {
     pub source: String,
     /// For example `11.31 s`, or `no data`.
     pub measured: String,
-    /// For example `11.29 to 11.33 s`, or empty.
+    /// For example `4.1 to 4.6 ms` for many samples, `resolution 20 ms` for one event, or empty.
     pub interval: String,
     /// For example `12,000 samples`.
     pub samples: String,
@@ -74,6 +74,7 @@ pub fn invariants(result: &RunResult) -> Vec<&InvariantRow> {
 }
 
 pub fn objective(row: &ObjectiveRow) -> Row {
+    let precision: Precision = if is_time_of_one_event(row) { resolution } else { interval };
     Row {
         id: row.id.clone(),
         title: slo_labels::title(&row.id),
@@ -82,7 +83,7 @@ pub fn objective(row: &ObjectiveRow) -> Row {
         promised: row.target.clone(),
         source: row.source.clone(),
         measured: measured(row.measured, &row.unit, row.interval),
-        interval: interval(row.measured, row.interval, &row.unit),
+        interval: precision(row.measured, row.interval, &row.unit),
         samples: samples(row.samples),
         sample_count: number_format::count(row.samples),
         verdict: row.verdict,
@@ -91,16 +92,40 @@ pub fn objective(row: &ObjectiveRow) -> Row {
         note: row.note.clone(),
         parts: match &row.breakdown[..] {
             [only] if only.measured == row.measured && only.samples == row.samples => vec![],
-            parts => parts.iter().map(|part| breakdown(part, &row.unit)).collect(),
+            parts => parts.iter().map(|part| breakdown(part, &row.unit, precision)).collect(),
         },
     }
 }
 
-fn breakdown(part: &Breakdown, unit: &str) -> Part {
+/// Words for how exact a value is, from the value, its two ends and its unit.
+type Precision = fn(Option<f64>, Option<[f64; 2]>, &str) -> String;
+
+/// The two ends of such a time say how exactly it was read, and nothing about the next run.
+fn is_time_of_one_event(row: &ObjectiveRow) -> bool {
+    use ObjectiveId::{FailoverMttr, FailoverRto, FailoverTakeover, UpgradeRolling};
+    let is_worst_event = matches!(
+        ObjectiveId::from_id(&row.id),
+        Some(FailoverMttr | FailoverRto | FailoverTakeover | UpgradeRolling)
+    );
+    is_worst_event || row.samples == 1
+}
+
+fn resolution(value: Option<f64>, bounds: Option<[f64; 2]>, unit: &str) -> String {
+    let unit_ms = Unit::from_name(unit).and_then(Unit::as_ms);
+    match (value, bounds, unit_ms) {
+        (Some(value), Some([low, high]), Some(unit_ms)) if low < high && high.is_finite() => {
+            let ms = (high - value).max(value - low) * unit_ms;
+            format!("resolution {}", number_format::duration(ms.round().max(1.0)))
+        }
+        _ => interval(value, bounds, unit),
+    }
+}
+
+fn breakdown(part: &Breakdown, unit: &str, precision: Precision) -> Part {
     Part {
         name: part.part.clone(),
         measured: measured(part.measured, unit, part.interval),
-        interval: interval(part.measured, part.interval, unit),
+        interval: precision(part.measured, part.interval, unit),
         samples: samples(part.samples),
         verdict: part.verdict,
     }
@@ -121,7 +146,7 @@ fn samples(count: u64) -> String {
     number_format::counted(count, "sample")
 }
 
-/// The value of an objective in one line: `promised < 60 s, measured 11.31 s (11.29 to 11.33 s, 1 sample)`.
+/// The value of an objective in one line: `promised < 60 s, measured 11.31 s (resolution 20 ms, 1 sample)`.
 pub fn objective_line(row: &Row) -> String {
     let around = if row.interval.is_empty() {
         row.samples.clone()

@@ -3,14 +3,24 @@
 use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
-    Application, CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW,
-    OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, QUOTA_ROW, RunResult, Unit, Verdict,
+    Application, CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, LastingFailure,
+    OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, QUOTA_ROW, RunResult, Unit, Verdict,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
 /// The load and the failover probe see the end of one outage this far apart.
 const SAME_FIGURE_MS: f64 = 500.0;
 const ROUTES_DIFFER_MS: f64 = 2_000.0;
+/// The kinds of request that the sentence names, each with its workloads.
+const KINDS: [(&str, &[&str]); 4] = [
+    ("writes", &["kv2.write", "kv2.cas", "kv1.write", "request.write"]),
+    ("reads", &["kv2.read", "kv1.read", "request.read"]),
+    (
+        "logins",
+        &["approle.login", "userpass.login", "jwt.login", "cert.login", "kubernetes.login", "request.login"],
+    ),
+    ("token renewals", &["token.renew"]),
+];
 
 /// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
 /// 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
@@ -35,6 +45,7 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     findings.extend(violated_beside_the_verdict(result));
     if has_operations(result) {
         findings.push(service(result));
+        findings.extend(lasting_failures(result));
     }
     findings.extend(crate::alerts::headline(result));
     findings.extend(limited(result));
@@ -133,32 +144,16 @@ fn faults(faults: &[FaultRow], is_overloaded: bool) -> Option<String> {
 
 /// How long each kind of request had no success. If there was no such gap, the share that failed.
 fn service(result: &RunResult) -> String {
-    let kinds = [
-        ("writes", &["kv2.write", "kv2.cas", "kv1.write", "request.write"][..]),
-        ("reads", &["kv2.read", "kv1.read", "request.read"]),
-        (
-            "logins",
-            &[
-                "approle.login",
-                "userpass.login",
-                "jwt.login",
-                "cert.login",
-                "kubernetes.login",
-                "request.login",
-            ],
-        ),
-        ("token renewals", &["token.renew"]),
-    ];
+    let outages: Vec<&Outage> = outages_of_clients(result).collect();
     let up_to = if result.faults.len() > NAMED_FAULTS_MAX { "up to " } else { "" };
     let mut phrases = vec![];
     let mut any_failed = false;
-    for (noun, operations) in kinds {
+    for (noun, operations) in KINDS {
         let asked = |operation: &str| operations.contains(&labels::workload_of(operation));
         if !result.load.iter().any(|row| asked(&row.operation) && row.sent > 0) {
             continue;
         }
-        let worst = result
-            .outages
+        let worst = outages
             .iter()
             .filter(|outage| asked(&outage.operation))
             .max_by(|a, b| length_ms(a).total_cmp(&length_ms(b)));
@@ -167,6 +162,10 @@ fn service(result: &RunResult) -> String {
             let refused = row.failed.saturating_sub(row.conflicts);
             (failed + refused + row.unknown, attempted + row.ok + row.failed + row.unknown)
         });
+        let aimed = result.client_failures.aimed_at_dead_nodes.iter().filter(|it| asked(&it.operation));
+        let aimed: u64 = aimed.map(|it| it.count).sum();
+        let failed = failed.saturating_sub(aimed);
+        let attempted = attempted.saturating_sub(aimed);
         any_failed |= failed > 0;
         phrases.push(match worst {
             Some(outage) => {
@@ -192,12 +191,11 @@ fn service(result: &RunResult) -> String {
             None => format!("{noun} did not stop"),
         });
     }
-    let is_other =
-        |operation: &str| kinds.iter().all(|(_, all)| !all.contains(&labels::workload_of(operation)));
-    let others = result.outages.iter().filter(|outage| is_other(&outage.operation));
+    let is_other = |operation: &str| kind_of(operation).is_none();
+    let others = outages.iter().filter(|outage| is_other(&outage.operation));
     // The other kinds stand for those that stopped no longer.
     let named_ms =
-        result.outages.iter().filter(|it| !is_other(&it.operation)).map(length_ms).fold(0.0, f64::max);
+        outages.iter().filter(|it| !is_other(&it.operation)).map(|it| length_ms(it)).fold(0.0, f64::max);
     let longest = others.max_by(|a, b| length_ms(a).total_cmp(&length_ms(b)));
     if let Some(outage) = longest.filter(|outage| length_ms(outage) > named_ms) {
         phrases.push(format!(
@@ -208,13 +206,67 @@ fn service(result: &RunResult) -> String {
     }
     match phrases.len() {
         0 => "no outage could be measured".to_owned(),
-        _ if result.outages.is_empty() && !any_failed => "no outage was seen".to_owned(),
+        _ if outages.is_empty() && !any_failed => "no outage was seen".to_owned(),
         _ => phrases.join(", "),
     }
 }
 
+fn kind_of(operation: &str) -> Option<&'static str> {
+    let workload = labels::workload_of(operation);
+    KINDS.iter().find(|(_, workloads)| workloads.contains(&workload)).map(|(noun, _)| *noun)
+}
+
+/// Without the outages of a load that was aimed at a dead node.
+fn outages_of_clients(result: &RunResult) -> impl Iterator<Item = &Outage> {
+    result.outages.iter().filter(|outage| {
+        !result.client_failures.aimed_at_dead_nodes.iter().any(|aimed| {
+            aimed.operation == outage.operation
+                && aimed.route == outage.route
+                && aimed.outages_ms.contains(&outage.start_ms)
+        })
+    })
+}
+
+/// Without those that are the longest outage of their route, which has a phrase of its own.
+fn shares_that_failed(result: &RunResult) -> impl Iterator<Item = &LastingFailure> {
+    result.client_failures.lasting.iter().filter(|lasting| {
+        let of_route =
+            result.outages.iter().filter(|it| it.operation == lasting.operation && it.route == lasting.route);
+        let longest = of_route.max_by(|a, b| length_ms(a).total_cmp(&length_ms(b)));
+        longest.is_none_or(|outage| {
+            lasting.start_ms < outage.start_ms - SAME_FIGURE_MS || lasting.end_ms > outage.end_ms
+        })
+    })
+}
+
+/// For each kind of request, the worst time in which a share went on failing. Other operations count as one kind.
+fn lasting_failures(result: &RunResult) -> Option<String> {
+    let cost = |it: &LastingFailure| it.failed_percent() * it.length_ms();
+    let kinds = KINDS.iter().map(|(noun, _)| Some(*noun)).chain([None]);
+    let phrases: Vec<String> = kinds
+        .filter_map(|kind| {
+            let of_kind = shares_that_failed(result).filter(|it| kind_of(&it.operation) == kind);
+            let worst =
+                of_kind.max_by(|a, b| a.until_heal.cmp(&b.until_heal).then(cost(a).total_cmp(&cost(b))))?;
+            Some(format!(
+                "{} of {} via {} went on failing for {}{}",
+                number_format::percent(worst.failed_percent()),
+                kind.unwrap_or(&worst.operation),
+                worst.route,
+                number_format::duration(worst.length_ms()),
+                if worst.until_heal { ", until the heal" } else { "" }
+            ))
+        })
+        .collect();
+    (!phrases.is_empty()).then(|| phrases.join("; "))
+}
+
 /// The figure of `failover.mttr` if the outage is that of a failover, so that the sentence agrees with the table below it.
+/// That figure includes the time in which only a share of the writes failed, which has its own phrase.
 fn write_recovery_ms(result: &RunResult, outage: &Outage) -> Option<f64> {
+    if shares_that_failed(result).any(|it| kind_of(&it.operation) == kind_of(&outage.operation)) {
+        return None;
+    }
     result.failovers.iter().find(|failover| outage.fault.as_ref() == Some(&failover.fault))?;
     let row = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverMttr.name())?;
     Some(row.measured? * Unit::from_name(&row.unit)?.as_ms()?)

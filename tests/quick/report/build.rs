@@ -8,6 +8,7 @@ pub fn base(scenario: &str, summary: &str) -> RunResult {
     RunResult {
         twin: None,
         excuses: Vec::new(),
+        client_failures: ClientFailures::default(),
         version: 1,
         scenario: scenario.into(),
         summary: summary.into(),

@@ -3,7 +3,10 @@
 use super::fixtures;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus};
 use unicode_width::UnicodeWidthStr;
-use vaultquake_model::{InvariantRow, NodeId, Rehearsal, RunResult, SnapshotFirst, Verdict, Violation};
+use vaultquake_model::{
+    AimedRequests, InvariantRow, LastingFailure, NodeId, Rehearsal, RunResult, SnapshotFirst, Verdict,
+    Violation,
+};
 use vaultquake_report as report;
 
 #[test]
@@ -66,6 +69,38 @@ fn the_headline_tells_of_failures_even_where_nothing_stopped() {
         (row.conflicts, row.unknown) = (row.failed, 0);
     }
     assert!(headline(&result).contains("no outage was seen"), "{}", headline(&result));
+}
+
+#[test]
+fn the_headline_gives_the_share_that_went_on_failing_and_for_how_long() {
+    let (mut result, _) = fixtures::leader_kill();
+    result.client_failures.lasting.push(LastingFailure {
+        operation: "kv2.write".into(),
+        route: "service:balancer".into(),
+        fault: "f1".into(),
+        start_ms: 24e3,
+        end_ms: 62e3,
+        requests: 600,
+        failed: 222,
+        until_heal: true,
+    });
+    let headline = report::terminal(&result, false).replace("\n  ", " ");
+    let expected = "37 % of writes via service:balancer went on failing for 38 s, until the heal";
+    assert!(headline.contains("writes stopped for") && headline.contains(expected), "{headline}");
+}
+
+#[test]
+fn the_headline_leaves_out_requests_that_were_aimed_at_a_dead_node() {
+    let (mut result, _) = fixtures::leader_kill();
+    let reads = result.load.iter().find(|row| row.operation == "kv2.read" && row.phase == "all").unwrap();
+    result.client_failures.aimed_at_dead_nodes.push(AimedRequests {
+        operation: reads.operation.clone(),
+        route: reads.route.clone(),
+        count: reads.failed + reads.unknown,
+        outages_ms: Vec::new(),
+    });
+    let headline = report::terminal(&result, false).replace("\n  ", " ");
+    assert!(headline.contains("reads did not stop"), "{headline}");
 }
 
 #[test]

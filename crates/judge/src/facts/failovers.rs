@@ -115,9 +115,8 @@ fn failover(
     let redundant_ms = fault.over_ms().and_then(|over_ms| facts.redundancy.full_from(over_ms, until_ms));
 
     let back_ms = first_write.map(|op| op.done_ms());
-    let (is_notice, heal_ms) = (is_notice(facts, fault), fault.heal_requested_ms);
-    let aftermath =
-        Aftermath { fault: &fault.id, applied_ms, heal_ms, led_ms, back_ms, until_ms, is_notice, outages };
+    let is_notice = is_notice(facts, fault);
+    let aftermath = Aftermath { fault, applied_ms, led_ms, back_ms, until_ms, is_notice, outages };
     let failover = Failover {
         fault: fault.id.clone(),
         resolution_ms: resolution_ms(facts, &survivors, applied_ms, first_write),

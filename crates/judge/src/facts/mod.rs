@@ -18,6 +18,8 @@ pub mod confidence_interval;
 mod control_probe;
 mod cpu_contention;
 mod deliveries;
+mod down_nodes;
+mod failing_periods;
 #[cfg(test)]
 mod failover_tests;
 mod failovers;
@@ -66,6 +68,7 @@ pub(crate) use clocks::{Clocks, Skew};
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
 pub(crate) use cpu_contention::cpu_seconds;
 pub use deliveries::{Deliveries, deliveries};
+pub(crate) use failing_periods::{FailingPeriod, LASTING_MS, UNDER_WAY_MS};
 pub use faults::FaultFact;
 pub use file_scan::{audit_doubts, not_read, search_doubts};
 pub use forwarding::AppliedIndex;
@@ -98,7 +101,8 @@ use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Role, Route, Workload,
+    ClientFailures, Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Role, Route,
+    Workload,
 };
 
 /// A cluster that lost its leader needs about this long to elect another. So a fault can be felt this long after its end.
@@ -129,6 +133,9 @@ pub struct Facts<'a> {
     pub parts: Vec<Part>,
     /// Sorted by start. Only outages of at least [`LISTED_OUTAGE_MS`].
     pub outages: Vec<Outage>,
+    /// One list for each part.
+    failing_periods: Vec<Vec<FailingPeriod>>,
+    down_nodes: Spans<NodeId>,
     /// One for each applied fault that hit the leader.
     pub failovers: Vec<Failover>,
     /// One for each failover and each part that writes.
@@ -177,6 +184,8 @@ impl<'a> Facts<'a> {
             parts: history_by_load::parts(run, &loads, &index.history),
             loads,
             outages: Vec::new(),
+            failing_periods: Vec::new(),
+            down_nodes: std::iter::empty().collect(),
             failovers: Vec::new(),
             route_recoveries: Vec::new(),
             stages: Vec::new(),
@@ -187,6 +196,8 @@ impl<'a> Facts<'a> {
             survey: OnceLock::new(),
             growth: OnceLock::new(),
         };
+        facts.down_nodes = down_nodes::down_nodes(&facts);
+        facts.failing_periods = failing_periods::failing_periods(&facts);
         (facts.outages, facts.stages) = rayon::join(|| outages::outages(&facts), || ramp::stages(&facts));
         (facts.failovers, facts.route_recoveries) = failovers::failovers(&facts, &facts.outages);
         facts
@@ -253,6 +264,10 @@ impl<'a> Facts<'a> {
     /// The parts of one route, or all of them.
     pub fn parts_via(&self, route: Option<&Route>) -> impl Iterator<Item = &Part> {
         self.parts.iter().filter(move |part| route.is_none_or(|route| part.route == *route))
+    }
+
+    pub(crate) fn client_failures(&self) -> ClientFailures {
+        ClientFailures { lasting: self.lasting_failures(), aimed_at_dead_nodes: self.aimed_requests() }
     }
 
     pub fn leadership(&self) -> &Leadership {

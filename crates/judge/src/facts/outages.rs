@@ -8,11 +8,13 @@
 //! The outage starts when the first waiting request is due, but not before `s0` completed. It ends when `s1`
 //! completes, or with the last request if nothing was served any more. Healthy traffic also has such time spans, as
 //! long as a latency. Only longer ones are listed.
+//!
+//! An outage ends with one success. `failing_periods` measures for how long a share of the requests goes on failing.
 
 use super::{Facts, FaultFact, Part, Spans};
 use crate::history::{Request, Requests, Served};
 use rayon::prelude::*;
-use vaultquake_model::{Outage, Workload};
+use vaultquake_model::{Outage, Route, Workload};
 
 /// Shorter time spans count as latency. This is also the resolution for "no downtime".
 pub const LISTED_OUTAGE_MS: f64 = Served::PAUSE_US as f64 / 1e3;
@@ -30,6 +32,7 @@ pub(super) fn outages(facts: &Facts) -> Vec<Outage> {
             .map(|window| if is_logged { until_last_failure(ops, window) } else { window })
             .filter(|(start_ms, end_ms)| end_ms - start_ms >= LISTED_OUTAGE_MS)
             .filter(|window| !is_our_delay(ops, *window))
+            .filter(|window| !is_turn_of_a_dead_node(facts, part, *window))
             .filter(|window| part.op != Workload::Program || is_outage_of_a_program(ops, *window))
             .map(|(start_ms, end_ms)| Outage {
                 operation: part.operation(facts),
@@ -68,6 +71,23 @@ fn is_our_delay(ops: &Requests, (start_ms, end_ms): (f64, f64)) -> bool {
     let due = || ops.within(start_ms, end_ms);
     due().all(|op| op.is_served && op.done_ms() - op.sent_ms() < LISTED_OUTAGE_MS)
         && due().any(|op| op.sent_ms() - op.due_ms() >= LISTED_OUTAGE_MS)
+}
+
+/// Whether a route that goes round the nodes only had a gap because it was the turn of a dead one.
+fn is_turn_of_a_dead_node(facts: &Facts, part: &Part, (start_ms, end_ms): (f64, f64)) -> bool {
+    let due = || facts.of_part(part).within(start_ms, end_ms);
+    let was_served_at_once = |op: &Request| op.is_served && op.done_ms() - op.due_ms() < LISTED_OUTAGE_MS;
+    matches!(part.route, Route::Any | Route::Standby)
+        && due().all(|op| was_served_at_once(&op) || facts.was_aimed_at_dead_node(&op))
+        && due().any(|op| facts.was_aimed_at_dead_node(&op))
+}
+
+impl Facts<'_> {
+    pub(crate) fn outages_of(&self, part: &Part) -> impl Iterator<Item = &Outage> {
+        let operation = part.operation(self);
+        let route = part.route.to_string();
+        self.outages.iter().filter(move |outage| outage.operation == operation && outage.route == route)
+    }
 }
 
 /// The longest outage of one operation and route, or 0 if none was long enough to be listed.

@@ -1,20 +1,18 @@
 //! When the writes of each route worked again after a fault on the leader.
 //!
-//! * **A route to nodes** differs from the cluster only if a surviving node failed one of its writes after the cluster
-//!   was back. Otherwise the failover probe has measured the same moment more precisely.
-//! * **A service** is always measured by its own requests. A balancer can let some writes through before its health
-//!   checks take every node out. So its writes work again after their longest run of failures. If only the heal brings
-//!   that run, the time in which the route worked before it is no outage.
+//! * **Writes work again when they stop failing:** at the first acknowledged one after the last failing period of the fault.
+//!   If only the heal brings a period, the time in which the route worked before it is no outage.
+//! * **A route to nodes** differs from the cluster only if its writes failed after the cluster was back. Otherwise the
+//!   failover probe has measured the same moment more precisely.
+//! * **A service** is always measured by its own requests.
 //! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That time is no outage,
 //!   as far as the route's own writes show it.
 
-use super::{Facts, Part, longest_outage_ms};
+use super::{Facts, FailingPeriod, FaultFact, LASTING_MS, Part, UNDER_WAY_MS, longest_outage_ms};
 use crate::history::{Request, Requests, Shape};
 use std::ops::Range;
 use vaultquake_model::{Outage, Route};
 
-/// A shorter run of failures between acknowledged writes counts as errors, not as an outage.
-const RELAPSE_MS: f64 = 1_000.0;
 /// Acknowledged writes that are further apart say nothing about the time between them.
 const UNSEEN_MS: f64 = 1_000.0;
 
@@ -27,8 +25,9 @@ pub struct RouteRecovery {
     pub load: String,
     /// Whether it says more than the cluster's first write.
     pub differs: bool,
-    /// When the last write before the first acknowledged one was sent in vain; 0 if none was.
+    /// When the last write before `first_write_ms` was sent in vain; 0 if none was.
     pub last_failure_ms: f64,
+    /// The first acknowledged write after the route had stopped failing.
     pub first_write_ms: Option<f64>,
     /// For how long after the fault the old leader went on acknowledging its writes.
     pub served_ms: f64,
@@ -38,9 +37,8 @@ pub struct RouteRecovery {
 
 /// The time after one fault on the leader.
 pub(super) struct Aftermath<'f> {
-    pub fault: &'f str,
+    pub fault: &'f FaultFact,
     pub applied_ms: f64,
-    pub heal_ms: Option<f64>,
     /// Writes that were sent earlier may have been served by the old leader.
     pub led_ms: f64,
     /// The first acknowledged write through a surviving node.
@@ -59,18 +57,17 @@ impl Aftermath<'_> {
     }
 
     fn route(&self, facts: &Facts, part: &Part, is_to_survivor: &impl Fn(&Shape) -> bool) -> RouteRecovery {
-        let (ops, is_service) = (&facts.of_part(part), part.route.is_service());
-        let relapse_ms =
-            is_service.then(|| longest_failure(ops.within(self.applied_ms, self.until_ms))).flatten();
-        let from_ms = relapse_ms.map_or(self.led_ms, |(_, end_ms)| end_ms.max(self.led_ms));
-        let interlude = relapse_ms
-            .zip(self.heal_ms)
-            .filter(|((start_ms, _), heal_ms)| *start_ms > self.led_ms.max(heal_ms - RELAPSE_MS));
+        let ops = &facts.of_part(part);
+        let mut periods = facts.failing_after(self.fault, part);
+        periods.retain(|period| period.length_ms() >= LASTING_MS);
+        let failed_until_ms = periods.last().map_or(f64::NEG_INFINITY, |period| period.end_ms);
+        let from_ms = failed_until_ms.max(self.led_ms);
         let is_after = |op: &Request| op.due_ms() >= self.applied_ms;
+        let is_recovery = |op: &Request| op.is_ok() && is_after(op) && op.due_ms() > failed_until_ms;
         let last_ms = |is_wanted: fn(&Shape) -> bool| ops.last_ms(is_wanted, |total| total.last_sent_us);
         let first = last_ms(Shape::is_ok)
             .filter(|last_ms| *last_ms >= from_ms)
-            .and_then(|_| ops.first_done(from_ms, |op| op.is_ok() && is_after(op), |_| ()));
+            .and_then(|_| ops.first_done(from_ms, is_recovery, |_| ()));
         let before_ms = first.map_or(f64::INFINITY, |first| first.sent_ms());
         let failures = |from_ms: f64, until_ms: f64| {
             ops.sent_within(from_ms, until_ms.min(before_ms).next_down())
@@ -81,12 +78,16 @@ impl Aftermath<'_> {
         // If the route never worked again, the rest of the run need not be searched after each fault.
         let very_last_ms = last_ms(|op| !op.is_served).filter(|_| first.is_none()).and_then(last_failure_ms);
         let last_failure_ms = very_last_ms.or_else(|| last_failure_ms(self.applied_ms));
-        let fails_late = |back_ms| failures(back_ms, self.until_ms).any(|op| is_to_survivor(&op));
+        let avoids_dead_nodes = matches!(part.route, Route::Leader | Route::Healthy);
+        let fails_late = |back_ms: f64| {
+            avoids_dead_nodes && failed_until_ms > back_ms + LASTING_MS
+                || failures(back_ms, self.until_ms).any(|op| is_to_survivor(&op))
+        };
         RouteRecovery {
-            fault: self.fault.to_owned(),
+            fault: self.fault.id.clone(),
             route: part.route.clone(),
             load: part.name.clone(),
-            differs: is_service || self.back_ms.is_some_and(fails_late),
+            differs: part.route.is_service() || self.back_ms.is_some_and(fails_late),
             last_failure_ms: last_failure_ms.map_or(0.0, |sent_ms| (sent_ms - self.applied_ms).max(0.0)),
             first_write_ms: first.map(|op| op.done_ms() - self.applied_ms),
             served_ms: if self.is_notice {
@@ -94,9 +95,23 @@ impl Aftermath<'_> {
             } else {
                 0.0
             },
-            interlude_ms: interlude
-                .map_or(0.0, |((start_ms, _), _)| self.served_ms(facts, part, ops, self.led_ms..start_ms)),
+            interlude_ms: self.interlude_ms(facts, part, &periods),
         }
+    }
+
+    /// For how long the route worked before each period that began with the heal, or after it.
+    fn interlude_ms(&self, facts: &Facts, part: &Part, periods: &[FailingPeriod]) -> f64 {
+        let Some(heal_ms) = self.fault.heal_requested_ms else { return 0.0 };
+        let ops = facts.of_part(part);
+        let mut worked_from_ms = self.led_ms;
+        let mut interlude_ms = 0.0;
+        for period in periods {
+            if period.start_ms > worked_from_ms.max(heal_ms - UNDER_WAY_MS) {
+                interlude_ms += self.served_ms(facts, part, &ops, worked_from_ms..period.start_ms);
+            }
+            worked_from_ms = worked_from_ms.max(period.end_ms);
+        }
+        interlude_ms
     }
 
     /// The time between consecutive writes that were both acknowledged within this span. A stall among them does
@@ -107,7 +122,7 @@ impl Aftermath<'_> {
         let is_its = |outage: &&Outage| outage.operation == operation && outage.route == route;
         let is_in_time = |outage: &&Outage| span_ms.start < outage.end_ms && outage.start_ms < span_ms.end;
         let mut outages: Vec<&Outage> = self.outages.iter().filter(is_its).filter(is_in_time).collect();
-        let least_ms = longest_outage_ms(outages.iter().copied()).min(RELAPSE_MS);
+        let least_ms = longest_outage_ms(outages.iter().copied()).min(LASTING_MS);
         outages.retain(|outage| outage.end_ms - outage.start_ms >= least_ms);
         let is_acknowledged = |op: &Request| op.is_ok() && op.done_ms() <= span_ms.end;
         let ops = || ops.within(span_ms.start, span_ms.end);
@@ -119,16 +134,4 @@ impl Aftermath<'_> {
             .map(|(from_ms, to_ms)| to_ms - from_ms)
             .sum()
     }
-}
-
-/// When the first and the last request of the longest run of failures were sent, if that run was long enough.
-fn longest_failure<'h>(ops: impl Iterator<Item = Request<'h>>) -> Option<(f64, f64)> {
-    let mut ops = ops.peekable();
-    let runs = std::iter::from_fn(|| {
-        let op = ops.find(|op| !op.is_served)?;
-        let last = std::iter::from_fn(|| ops.next_if(|op| !op.is_served)).last().unwrap_or(op);
-        Some((op.sent_ms(), last.sent_ms()))
-    });
-    let longest = runs.max_by(|a, b| (a.1 - a.0).total_cmp(&(b.1 - b.0)));
-    longest.filter(|(start_ms, end_ms)| end_ms - start_ms >= RELAPSE_MS)
 }

@@ -130,7 +130,12 @@ impl<'h> Requests<'h> {
         self.sorted(us_from(start_ms)..us_from(end_ms))
     }
 
-    /// The same in no order, which is faster.
+    /// Those of them that were not served. Reads only the blocks that have one.
+    pub fn unserved_within(&self, start_ms: f64, end_ms: f64) -> impl Iterator<Item = Request<'h>> + use<'h> {
+        Sorted { skips_served_blocks: true, ..self.within(start_ms, end_ms) }.filter(|op| !op.is_served)
+    }
+
+    /// [`Self::within`] in no order, which is faster.
     pub fn unsorted_within(&self, start_ms: f64, end_ms: f64) -> impl Iterator<Item = Request<'h>> + use<'h> {
         let (us, shapes, scratch) = (us_from(start_ms)..us_from(end_ms), self.shapes, self.scratch);
         let closed: Vec<_> = self.timelines.iter().map(|timeline| timeline.blocks_within(&us)).collect();
@@ -220,7 +225,16 @@ impl<'h> Requests<'h> {
     fn sorted(&self, us: Range<u64>) -> Sorted<'h> {
         let closed: Vec<_> = self.timelines.iter().map(|timeline| timeline.blocks_within(&us)).collect();
         let (shapes, scratch) = (self.shapes, self.scratch);
-        Sorted { us, closed, closed_from_us: 0, open: Vec::new(), heads: BinaryHeap::new(), shapes, scratch }
+        Sorted {
+            us,
+            closed,
+            closed_from_us: 0,
+            open: Vec::new(),
+            heads: BinaryHeap::new(),
+            shapes,
+            scratch,
+            skips_served_blocks: false,
+        }
     }
 }
 
@@ -245,6 +259,7 @@ pub struct Sorted<'h> {
     heads: BinaryHeap<Reverse<(u64, u64, usize)>>,
     shapes: &'h [Shape],
     scratch: &'h Scratch,
+    skips_served_blocks: bool,
 }
 
 impl Sorted<'_> {
@@ -261,6 +276,9 @@ impl Sorted<'_> {
             let is_needed = self.heads.peek().is_none_or(|head| head.0.0 >= self.closed_from_us);
             let Some((summary, later)) = blocks.split_first().filter(|_| is_needed) else { return };
             *blocks = later;
+            if self.skips_served_blocks && summary.counts.unserved == 0 {
+                continue;
+            }
             if let Some((block, rows)) = open(summary, &self.us, self.scratch) {
                 let free = self.open.iter().position(Option::is_none).unwrap_or(self.open.len());
                 self.open.resize_with(self.open.len().max(free + 1), || None);

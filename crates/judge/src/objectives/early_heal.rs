@@ -79,7 +79,8 @@ impl<'f> Heal<'f> {
     }
 }
 
-fn needs_the_end(figure: &Measurement, bound: &Bound) -> bool {
+/// Whether the figure passes only if nothing lasted longer than was measured.
+pub fn needs_the_end(figure: &Measurement, bound: &Bound) -> bool {
     figure.verdict == Verdict::Pass && !bound.holds(f64::INFINITY)
 }
 

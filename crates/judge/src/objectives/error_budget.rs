@@ -53,10 +53,11 @@ fn burned_ms(facts: &Facts, part: &Part) -> f64 {
         .flat_map(|it| [Some(it.requested_ms), it.heal_requested_ms, it.healed_ms()]);
     let causes_ms = Vec::from_iter(causes_ms.flatten());
     let from_ms = (causes_ms.iter().copied().fold(f64::INFINITY, f64::min) / 1e3).floor() * 1e3;
-    let seconds = by_second(facts.of_part(part).within(from_ms, facts.watched_until_ms()), |_| None);
-    let (operation, route) = (part.operation(facts), part.route.to_string());
-    let pauses = facts.outages.iter().filter(|it| it.operation == operation && it.route == route);
-    disruption(&Vec::from_iter(&seconds), &Vec::from_iter(pauses), &causes_ms, None).seconds * 1e3
+    let ops = facts.of_part(part).within(from_ms, facts.watched_until_ms());
+    let seconds = by_second(ops.filter(|op| !facts.was_aimed_at_dead_node(op)), |_| None);
+    let pauses: Vec<_> =
+        facts.outages_of(part).filter(|outage| !facts.is_outage_of_dead_node(outage)).collect();
+    disruption(&seconds.iter().collect::<Vec<_>>(), &pauses, &causes_ms, None).seconds * 1e3
 }
 
 /// Why the projected month of [`budget`] does not show that the promise is kept; `None` if nothing speaks against it.
@@ -123,7 +124,8 @@ fn route(facts: &Facts, part: &Part, promised: &Bound) -> Measurement {
     let Some(last_ms) = last_sent_ms.filter(|last_ms| faults_ms().all(|fault_ms| fault_ms < *last_ms)) else {
         return Measurement::unknown("no request was sent after the last fault");
     };
-    if ops.sent_within(last_ms - BACK_FOR_MS, f64::INFINITY).any(|op| !op.is_served) {
+    let mut last_requests = ops.sent_within(last_ms - BACK_FOR_MS, f64::INFINITY);
+    if last_requests.any(|op| !op.is_served && !facts.was_aimed_at_dead_node(&op)) {
         return Measurement::unknown(format!(
             "a request failed in the last {} s of the run",
             BACK_FOR_MS / 1e3

@@ -2,8 +2,9 @@
 
 use super::early_heal::{Heal, cut_short, cut_short_by_a_follower};
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
+use super::unended_failures::{STILL_FAILING, Unended, unless_unended};
 use super::verdict_of;
-use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, longest_outage_ms};
+use crate::facts::{Facts, FailingPeriod, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, longest_outage_ms};
 use crate::history::Counts;
 use crate::invariants::sentences;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,7 +24,7 @@ pub struct LostWrites<'a> {
     pub lost: u64,
 }
 
-/// The longest outage that a fault explains, for the worst operation and route.
+/// The longest outage that a fault explains, for the worst operation and route. It lasts until requests stop failing.
 pub fn rto(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     longest_outage(facts, bound, route, |_| true, "no fault was applied")
 }
@@ -63,26 +64,34 @@ fn longest_outage(
         heals.get(outage.fault.as_ref()?).copied().filter(|heal| heal.may_have_ended(outage))
     };
     let of_part = |part: &Part| {
-        let (operation, route) = (part.operation(facts), part.route.to_string());
-        let is_its =
-            |outage: &&Outage| is_explained(outage) && outage.operation == operation && outage.route == route;
-        let outages: Vec<&Outage> = facts.outages.iter().filter(is_its).collect();
-        let figure =
-            outage_of(facts, &bound, part, longest_outage_ms(outages.iter().copied()), applied_ms, unit);
+        // A promise that names a node is about that node, even while it is down.
+        let is_finding = |outage: &&Outage| route.is_some() || !facts.is_outage_of_dead_node(outage);
+        let outages: Vec<&Outage> =
+            facts.outages_of(part).filter(|outage| is_explained(outage)).filter(is_finding).collect();
+        let periods = faults.iter().flat_map(|fault| facts.failing_after(fault, part));
+        let longest_ms = longest_outage_ms(outages.iter().copied()).max(longest_period_ms(periods));
+        let figure = outage_of(facts, &bound, part, longest_ms, applied_ms, unit);
         let figure = cut_short_by_a_follower(figure, &bound, facts, &outages);
         let served_until_ms = facts.of_part(part).last_ms(|op| op.is_served, |total| total.last_done_us);
         let is_open = |outage: &&Outage| {
             outage.end_ms - outage.start_ms >= OPEN_OUTAGE_MS
                 && served_until_ms.is_none_or(|until_ms| until_ms < outage.end_ms)
         };
-        match figure.verdict == Verdict::Pass && outages.last().is_some_and(is_open) {
-            true => figure
-                .doubted("requests still failed when the load ended; make `recovery.hold` longer".into()),
-            false => cut_short(figure, &bound, outages.iter().find_map(early_heal)),
-        }
+        let figure = if figure.verdict == Verdict::Pass && outages.last().is_some_and(is_open) {
+            figure.doubted(STILL_FAILING.into())
+        } else {
+            cut_short(figure, &bound, outages.iter().find_map(early_heal))
+        };
+        let unended = faults.iter().filter_map(|fault| Unended::of(facts, fault, part)).max();
+        unless_unended(figure, &bound, unended)
     };
     let parts = facts.parts_via(route).map(|part| (part.name.clone(), of_part(part))).collect();
     Judged::worst_route(&bound, parts, &format!("the scenario has no load{}", via(route)))
+}
+
+/// 0 if none is long enough to be an outage.
+fn longest_period_ms(periods: impl Iterator<Item = FailingPeriod>) -> f64 {
+    periods.map(|period| period.length_ms()).filter(|ms| *ms >= LISTED_OUTAGE_MS).fold(0.0, f64::max)
 }
 
 /// Judges the longest outage of one operation and route after the first fault.
@@ -96,8 +105,14 @@ fn outage_of(
 ) -> Measurement {
     let seconds = (facts.load_end_ms - applied_ms).max(0.0) / 1e3;
     // Nothing is seen while the harness sends nothing.
-    let Counts { all: samples, unserved: failed, lag_max_ms: unseen_ms } =
+    let Counts { all: samples, unserved, lag_max_ms: unseen_ms } =
         facts.of_part(part).counts_within(applied_ms, f64::INFINITY);
+    // Where all requests go to one node, those that fail there leave nothing to judge.
+    let aimed = match part.route {
+        Route::Node(_) => 0,
+        _ => facts.aimed_at_dead_nodes(part, applied_ms, f64::INFINITY),
+    };
+    let failed = unserved - aimed;
     let spacing_ms = seconds * 1e3 / samples.max(1) as f64;
     // The start of an outage is not seen before the first failed request, and an outage that is too short to
     // be listed is not seen at all.

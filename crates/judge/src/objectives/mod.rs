@@ -29,6 +29,7 @@ mod takeover;
 #[cfg(test)]
 mod tests;
 mod throughput;
+mod unended_failures;
 mod unseal;
 mod write_recovery;
 

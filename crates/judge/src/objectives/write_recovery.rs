@@ -1,9 +1,10 @@
-//! `failover.mttr`: the time from a fault on the leader until writes work again. The cluster can be back long before a
+//! `failover.mttr`: the time from a fault on the leader until writes stop failing. The cluster can be back long before a
 //! load balancer notices it, so every route that writes is measured, and the worst one counts. The time in which
 //! an evicted or stopped leader still acknowledges writes does not count.
 
 use super::early_heal::{Heal, cut_short};
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
+use super::unended_failures::{Unended, unless_unended};
 use super::verdict_of;
 use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, RouteRecovery};
 use std::collections::BTreeMap;
@@ -27,7 +28,11 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
             failover.phases_ms.first_write.is_none() && routes.iter().any(|it| it.first_write_ms.is_some());
         let of_routes: Vec<_> = routes
             .iter()
-            .filter(|it| route.map_or(it.differs || is_split, |route| *route == it.route))
+            .map(|it| (*it, unended(facts, failover, it)))
+            .filter(|(it, unended)| match route {
+                Some(route) => *route == it.route,
+                None => it.differs || is_split || unended.as_ref().is_some_and(Unended::is_miss),
+            })
             .collect();
         has_routes |= !of_routes.is_empty();
         if route.is_none() && !is_split {
@@ -36,15 +41,16 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
             let figure = cut_short(of_cluster(facts, &bound, failover, routes, unit), &bound, early_heal);
             parts.push((format!("{}{through}", failover.fault), figure));
         }
-        let by_route = |it: &&&RouteRecovery| {
+        let by_route = |(it, unended): (&RouteRecovery, Option<Unended>)| {
             let early_heal = heal.filter(|heal| heal.is_early_for_route(it));
-            let mut figure = cut_short(of_route(&bound, it, unit), &bound, early_heal);
+            let figure = cut_short(of_route(&bound, it, unit), &bound, early_heal);
+            let mut figure = unless_unended(figure, &bound, unended);
             if it.first_write_ms.is_none() {
                 figure.note += &other_routes(routes);
             }
             (format!("{}, {}", it.fault, it.load), figure)
         };
-        parts.extend(of_routes.iter().map(by_route));
+        parts.extend(of_routes.into_iter().map(by_route));
     }
     let none = match facts.failovers.is_empty() {
         true => "no applied fault hit the leader".to_owned(),
@@ -54,6 +60,11 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     let mut judged = worst(&bound, parts, &none);
     judged.figure.samples = facts.failovers.len() as u64;
     judged
+}
+
+fn unended(facts: &Facts, failover: &Failover, recovery: &RouteRecovery) -> Option<Unended> {
+    let part = facts.parts_via(Some(&recovery.route)).find(|part| part.name == recovery.load)?;
+    Unended::of(facts, facts.fault_of(failover)?, part)
 }
 
 /// The end of the note of a route whose writes never worked again.
@@ -76,9 +87,17 @@ fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
     Some(Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(why) })
 }
 
-/// Whether a fault left no node that could take over. No speed of the machine changes that.
+/// Whether a fault left no node that could take over, or the writes of a route failed until its heal. Such a failover has no
+/// length, so no speed of the machine changes it.
 pub fn had_no_failover(facts: &Facts) -> bool {
-    facts.failovers.iter().any(|failover| without_failover(facts, failover).is_some())
+    let never_ended = |failover: &Failover| {
+        let mut routes = facts.route_recoveries.iter().filter(|it| it.fault == failover.fault);
+        routes.any(|it| unended(facts, failover, it).is_some_and(|unended| unended.is_miss()))
+    };
+    facts
+        .failovers
+        .iter()
+        .any(|failover| without_failover(facts, failover).is_some() || never_ended(failover))
 }
 
 /// The first acknowledged write through any surviving node, which the failover probe finds.
@@ -119,8 +138,10 @@ fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
     let last_failure_ms = (last_failure_ms - served_ms - interlude_ms).max(0.0);
     let Some(first_ms) = first_write_ms.map(|ms| ms - served_ms - interlude_ms) else {
         let verdict = if bound.holds(last_failure_ms * unit) { Verdict::Inconclusive } else { Verdict::Fail };
-        let why =
-            format!("no write was acknowledged, and they still failed after {:.1} s", last_failure_ms / 1e3);
+        let why = format!(
+            "no write was acknowledged in the end: they still failed after {:.1} s",
+            last_failure_ms / 1e3
+        );
         return Measurement { samples: 1, verdict, ..Measurement::unknown(why) };
     };
     let doubt = format!("known only to {:.0} ms; write at a higher rate", first_ms - last_failure_ms);

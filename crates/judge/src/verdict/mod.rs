@@ -190,6 +190,7 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
         command: info.command.clone(),
         failovers: facts.failovers.clone(),
         outages: facts.outages.clone(),
+        client_failures: facts.client_failures(),
     }
 }
 

@@ -82,7 +82,7 @@ criteria! {
     FailoverRto {
         id: "failover.rto",
         title: "Longest outage",
-        meaning: "longest time without a successful request, for the worst workload and route",
+        meaning: "longest time in which requests kept failing, for the worst workload and route",
         units: &Unit::TIMES,
         requires: &[NODE_FAULT],
         depends_on_host_speed: true,
@@ -90,7 +90,7 @@ criteria! {
     FailoverMttr {
         id: "failover.mttr",
         title: "Time until writes work again",
-        meaning: "time from the fault to the first acknowledged write, for the worst route",
+        meaning: "time from the fault until writes stop failing, for the worst route",
         units: &Unit::TIMES,
         requires: &[WRITE_LOAD, NODE_FAULT, LEADER_FAULT],
         applies: Applies::When(|scenario, _| scenario.timeline.iter().any(takes_the_leader_away)),
@@ -259,7 +259,7 @@ criteria! {
     UpgradeRolling {
         id: "upgrade.rolling",
         title: "Longest outage during an upgrade",
-        meaning: "longest time without a successful request during a rolling upgrade",
+        meaning: "longest time in which requests kept failing during a rolling upgrade",
         units: &Unit::TIMES,
         requires: &[UPGRADE],
         depends_on_host_speed: true,

@@ -1,6 +1,7 @@
 //! `result.json`, version 1: a public contract. Fields may be added, never renamed.
 
 pub(crate) mod chart_data;
+pub(crate) mod client_failures;
 pub(crate) mod comparison;
 pub(crate) mod conformance;
 pub(crate) mod error_budget;
@@ -12,8 +13,8 @@ pub(crate) mod violation_code;
 mod violation_outcome;
 
 use crate::{
-    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers, Target, UsedExcuse,
-    Verdict,
+    AlertRow, ClientFailures, DelayMs, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers, Target,
+    UsedExcuse, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -50,6 +51,8 @@ pub struct RunResult {
     pub actions: Vec<ActionRow>,
     pub failovers: Vec<Failover>,
     pub outages: Vec<Outage>,
+    #[serde(default, skip_serializing_if = "ClientFailures::is_empty")]
+    pub client_failures: ClientFailures,
     /// Empty unless a fault cut nodes off from the majority.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stale_reads: Vec<StaleReads>,

@@ -2,6 +2,7 @@
 
 mod error_budget_tests;
 mod incident_tests;
+mod lasting_tests;
 mod notice_tests;
 mod own_files_tests;
 mod ramp_tests;
@@ -499,6 +500,9 @@ fn failures_without_an_outage_burn_too_and_several_faults_are_averaged() {
     let facts = Facts::of(&reads);
     assert!(!facts.outages.iter().any(|outage| outage.operation == "kv2.read"));
     reads.history.retain(|op| !op.op.stores_a_version());
+    assert_eq!(budget(&Facts::of(&reads)).unwrap().burned_ms, 0.0, "the route `any` aims at it on purpose");
+    reads.info.scenario.load[0].route = vaultquake_model::Route::Healthy;
+    reads.history.iter_mut().for_each(|op| op.route = vaultquake_model::Route::Healthy);
     let budget = budget(&Facts::of(&reads)).unwrap();
     assert!((budget.burned_ms - 5_000.0).abs() < 20.0, "{budget:?}");
     let mut twice = RunBuilder::new()
