@@ -46,7 +46,7 @@ twin! {
 
     #[derive(Debug)]
     SavedRun = record::SavedRun {
-        journal: Vec<Entry>, history: Vec<Operation>, damage: Vec<String>, logs: Vec<(NodeId, String)>; info: RunInfo
+        journal: Vec<Entry>, history: Vec<Operation>, logs: Vec<(NodeId, String)>; info: RunInfo, damage: Vec<String>
     };
 
     #[derive(Clone, Debug)]
@@ -56,6 +56,19 @@ twin! {
     Smallest = shrink::Smallest { rate: shrink::Rate; steps: Vec<Step> };
 }
 serde_as_inner!(Violation, KnownFinding, InvariantRow, RunResult, RunInfo);
+
+/// The released `SavedRun` has what could not be read only as text.
+impl Twin for String {
+    type Inner = record::ReadProblem;
+
+    fn inner(&self) -> Self::Inner {
+        self.as_str().into()
+    }
+
+    fn from_inner(inner: &Self::Inner) -> Self {
+        inner.to_string()
+    }
+}
 
 /// The reason of an accepted finding is a comment after its command.
 const ACCEPTED_FOR: &str = " # accepted for: ";

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_configcheck::Subject;
 use vaultquake_intake::{Code, Event, Finding, Harm, MentioningFile, Place, SheetRow, TakenFile};
-use vaultquake_model::{Provenance, Verdict};
+use vaultquake_model::{Provenance, UsedExcuse, Verdict};
 
 pub const VERSION: u32 = 1;
 
@@ -45,6 +45,9 @@ pub struct Assessment {
     pub statements: Vec<Statement>,
     /// What keeps the deployment from being on track even without a risk, each with a way out.
     pub undecided: Vec<String>,
+    /// What was seen and does not count for the standing, each with its excuse, check and evidence.
+    #[schemars(with = "Vec<serde_json::Map<String, serde_json::Value>>")]
+    pub excuses: Vec<UsedExcuse>,
     /// What did not run as the files have it. Those that can change a result come first.
     pub differences: Vec<Difference>,
     pub forecast: Forecast,
@@ -142,6 +145,9 @@ pub struct Risk {
     pub object: Option<Subject>,
     #[serde(skip)]
     pub shown_by: Option<Event>,
+    /// Whether it stands for a safety violation in a drill.
+    #[serde(skip)]
+    pub is_safety_violation: bool,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -181,7 +187,11 @@ impl Risk {
 
     /// Whether it puts the deployment at risk whatever the forecast says.
     pub fn is_grave(&self) -> bool {
-        (self.harm <= Harm::BreaksPromise || self.code == Code::FileDoesNotWork) && self.is_established()
+        self.has_grave_harm() && self.is_established()
+    }
+
+    pub fn has_grave_harm(&self) -> bool {
+        self.harm <= Harm::BreaksPromise || self.code == Code::FileDoesNotWork || self.is_safety_violation
     }
 
     /// With its question or the reason for accepting it.
@@ -389,7 +399,7 @@ pub struct Patch {
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Change {
-    /// `at-risk` if something is worse.
+    /// `at-risk` if something is worse, or if a drill with the new files shows a safety violation.
     pub standing: Standing,
     pub headline: String,
     /// Everything that is worse, in sentences.
@@ -397,11 +407,14 @@ pub struct Change {
     /// The changed lines that reached no drill, and the differences that bear on the comparison.
     pub untested: Vec<Difference>,
     pub comparisons: Vec<Comparison>,
-    /// The ids of the risks that only the new files have.
+    /// The ids of the risks that only the new files have, and of their safety violations.
     pub new_risks: Vec<String>,
     /// The sentences of the risks that only the old files have.
     pub gone_risks: Vec<String>,
     pub undecided: Vec<String>,
+    /// What was seen and does not count for the standing of the change.
+    #[schemars(with = "Vec<serde_json::Map<String, serde_json::Value>>")]
+    pub excuses: Vec<UsedExcuse>,
 }
 
 /// One metric of one drill, with the files before and after a change. Less is better.

@@ -181,6 +181,10 @@ impl Bench {
         let seed = rand::random_range(1..1_000_000);
         let run =
             self.laboratory.run(&variant.folder.join(file_name(event)), &variant.twin, seed, siblings, stop);
+        if let Ok(LaboratoryOutcome::Judged(run)) = &run {
+            let folder = Path::new("runs").join(run.folder.file_name().unwrap_or_default());
+            variant.violations.record(event, &folder, &run.result);
+        }
         let is_ours = |why: &str| [GAVE_WAY, OUT_OF_TIME, FILE_FAILS].contains(&why);
         if self.interrupts.caught()
             || matches!(stop.reason(), Some(StopReason::Aborted(why)) if is_ours(&why))

@@ -1,11 +1,12 @@
 //! The standing of a deployment, and its cause. A guess carries no verdict, neither a good nor a bad one.
 
-use crate::assessment::{EventCost, Forecast, Risk, Standing};
+use crate::assessment::{Difference, EventCost, Forecast, Risk, Standing};
 use crate::doubts::NO_DRILL_SHOWS;
 use crate::events::describe;
 use crate::words::{availability, duration};
 use vaultquake_intake::{Basis, Code, FactName, Harm, SheetRow, open_questions};
-use vaultquake_model::counted;
+use vaultquake_model::{CheckOutcome, Excuse, UsedExcuse, counted};
+use vaultquake_policy::{Observation, decide};
 
 /// The facts with which the expected outage can grow.
 const OF_FORECAST: [FactName; 8] = {
@@ -13,13 +14,101 @@ const OF_FORECAST: [FactName; 8] = {
     [Nodes, Storage, Seal, Configuration, Unseal, Route, Audit, Monitoring]
 };
 
-/// The standing, with a sentence that names its cause and one about the budget.
+pub struct Conclusion {
+    pub standing: Standing,
+    /// A sentence that names the cause of the standing, and one about the budget.
+    pub headline: String,
+    pub excuses: Vec<UsedExcuse>,
+}
+
+/// `excused` is what is neither a risk nor undecided, because an excuse is claimed for it.
 pub fn conclude(
     sheet: &[SheetRow],
     forecast: &Forecast,
     risks: &[Risk],
     undecided: &[String],
-) -> (Standing, String) {
+    excused: Vec<Observation>,
+) -> Conclusion {
+    let budget = budget_outcome(sheet, forecast);
+    let questions = open_questions(sheet).len() as u64;
+    let mut observations = vec![Observation::new("the budget", budget)];
+    if questions > 0 {
+        observations.push(Observation::new("the facts", CheckOutcome::Undecided));
+    }
+    observations.extend(risks.iter().filter_map(Risk::observation));
+    observations.extend(undecided.iter().map(|doubt| Observation::new(doubt, CheckOutcome::Undecided)));
+    observations.extend(excused);
+    let decision = decide(&observations);
+    Conclusion {
+        standing: decision.verdict.into(),
+        headline: headline(forecast, budget, questions, risks, undecided),
+        excuses: decision.excuses,
+    }
+}
+
+fn budget_outcome(sheet: &[SheetRow], forecast: &Forecast) -> CheckOutcome {
+    let Forecast { budget_s, month_s, events, .. } = forecast;
+    let rests_on_guess =
+        sheet.iter().any(|row| row.basis == Basis::Guessed && OF_FORECAST.contains(&row.fact));
+    let is_upper_bound = events.iter().any(|cost| cost.is_upper_bound);
+    if events.is_empty() {
+        CheckOutcome::Undecided
+    } else if month_s.typical > *budget_s && !is_upper_bound && !rests_on_guess {
+        CheckOutcome::Missed
+    } else if month_s.typical.max(month_s.high) > *budget_s {
+        CheckOutcome::Undecided
+    } else {
+        CheckOutcome::Held
+    }
+}
+
+impl Risk {
+    /// `None` if it counts only through the forecast or a doubt, or not at all.
+    fn observation(&self) -> Option<Observation> {
+        if self.accepted.is_some() {
+            self.acceptance()
+        } else if self.is_grave() {
+            Some(Observation::new(&self.id, self.outcome()))
+        } else if self.is_safety_violation {
+            // Its drill ran on a guess.
+            Some(Observation::new(&self.id, CheckOutcome::Undecided))
+        } else {
+            None
+        }
+    }
+
+    pub fn outcome(&self) -> CheckOutcome {
+        if self.is_safety_violation { CheckOutcome::Violated } else { CheckOutcome::Missed }
+    }
+
+    /// `None` unless it is accepted.
+    pub fn acceptance(&self) -> Option<Observation> {
+        let mut observation = Observation::new(&self.id, self.outcome());
+        observation.claim(Excuse::Accepted, self.accepted.as_ref()?);
+        Some(observation)
+    }
+}
+
+impl Difference {
+    /// `None` unless it can change a result and is accepted.
+    pub fn acceptance(&self) -> Option<Observation> {
+        if !self.can_change_result {
+            return None;
+        }
+        let check = format!("{} {}", self.code.name(), self.place());
+        let mut observation = Observation::new(check.trim_end(), CheckOutcome::Undecided);
+        observation.claim(Excuse::Accepted, self.accepted.as_ref()?);
+        Some(observation)
+    }
+}
+
+fn headline(
+    forecast: &Forecast,
+    budget: CheckOutcome,
+    questions: u64,
+    risks: &[Risk],
+    undecided: &[String],
+) -> String {
     let Forecast { slo_percent, budget_s, month_s, availability_percent, events, .. } = forecast;
     let allows = format!("your SLO of {slo_percent} % allows {}", duration(*budget_s));
     if let Some(risk) = risks.iter().find(|risk| risk.is_grave()) {
@@ -29,7 +118,7 @@ pub fn conclude(
         let cost = worst_s.map(|seconds| {
             format!(" One such outage costs up to {}, and {allows} a month.", duration(seconds))
         });
-        return (Standing::AtRisk, cause(risk) + &cost.unwrap_or_default());
+        return cause(risk) + &cost.unwrap_or_default();
     }
     let by_month = |a: &&EventCost, b: &&EventCost| a.month_s.typical.total_cmp(&b.month_s.typical);
     let Some(costliest) = events.iter().max_by(by_month) else {
@@ -37,47 +126,29 @@ pub fn conclude(
             .iter()
             .filter(|doubt| doubt.starts_with(NO_DRILL_SHOWS))
             .find_map(|doubt| doubt.split_once(": "));
-        return (
-            Standing::Undecided,
-            format!("No drill gave a result{}", why.map_or(".".into(), |(_, why)| format!(": {why}"))),
-        );
+        return format!("No drill gave a result{}", why.map_or(".".into(), |(_, why)| format!(": {why}")));
     };
-    let rests_on_guess =
-        sheet.iter().any(|row| row.basis == Basis::Guessed && OF_FORECAST.contains(&row.fact));
-    let questions = open_questions(sheet).len() as u64;
     let is_upper_bound = events.iter().any(|cost| cost.is_upper_bound);
-    let (standing, cause) = if month_s.typical > *budget_s && is_upper_bound {
-        (Standing::Undecided, "The machine was overloaded, so run again when nothing else runs.".to_owned())
-    } else if month_s.typical > *budget_s && !rests_on_guess {
-        (
-            Standing::AtRisk,
-            format!("Outages exceed the budget, and {} costs the most.", describe(costliest.event).subject),
-        )
+    let cause = if month_s.typical > *budget_s && is_upper_bound {
+        "The machine was overloaded, so run again when nothing else runs.".to_owned()
+    } else if budget == CheckOutcome::Missed {
+        format!("Outages exceed the budget, and {} costs the most.", describe(costliest.event).subject)
     } else if questions > 0 {
-        (
-            Standing::Undecided,
-            format!("The verdict depends on {} about the deployment.", counted(questions, "open question")),
-        )
+        format!("The verdict depends on {} about the deployment.", counted(questions, "open question"))
     } else if let Some(doubt) = undecided.first() {
-        (Standing::Undecided, first_sentence(doubt).to_owned())
-    } else if month_s.high > *budget_s {
-        (Standing::Undecided, "The verdict depends on how often things fail, so state your rates.".to_owned())
+        first_sentence(doubt).to_owned()
+    } else if budget == CheckOutcome::Undecided {
+        "The verdict depends on how often things fail, so state your rates.".to_owned()
     } else {
         let accepted = risks.iter().filter(|risk| risk.accepted.is_some()).count() as u64;
         let cause = match accepted {
             0 => "The service came back by itself after every drill".to_owned(),
             _ => format!("Apart from {} nothing grave was found", counted(accepted, "accepted risk")),
         };
-        (
-            Standing::OnTrack,
-            format!("{cause}, and the forecast is {}.", availability(availability_percent.typical)),
-        )
+        format!("{cause}, and the forecast is {}.", availability(availability_percent.typical))
     };
     let at_most = if is_upper_bound { "at most " } else { "" };
-    (
-        standing,
-        format!("{cause} The tested events cost {at_most}{} a month, and {allows}.", month_s.as_duration()),
-    )
+    format!("{cause} The tested events cost {at_most}{} a month, and {allows}.", month_s.as_duration())
 }
 
 fn cause(risk: &Risk) -> String {
@@ -117,8 +188,9 @@ mod tests {
             &forecast(&variant, Some(slo)),
             risks,
             &undecided(&variant, &variant.not_run()),
+            Vec::new(),
         )
-        .0
+        .standing
     }
 
     /// Every drill has a short outage.
@@ -129,7 +201,7 @@ mod tests {
         let risks = crate::risks::risks(&variant, &forecast, Vec::new());
         let mut doubts = undecided(&variant, &variant.not_run());
         doubts.extend(unmeasured(&variant, &risks));
-        conclude(&variant.deployment.facts.sheet(), &forecast, &risks, &doubts).0
+        conclude(&variant.deployment.facts.sheet(), &forecast, &risks, &doubts, Vec::new()).standing
     }
 
     fn with_sheet(sheet: &str) -> Standing {

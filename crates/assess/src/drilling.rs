@@ -1,9 +1,10 @@
 //! The part of an assessment that has a laboratory: runs the drills, tries fixes or the user's change, and writes the page.
 
-use crate::assessment::{Assessment, Change, Metric, Patch, Risk, TriedFix, VERSION};
+use crate::assessment::{Assessment, Change, Difference, Metric, Patch, Risk, TriedFix, VERSION};
 use crate::bench::Bench;
 use crate::change::{Reach, Side, judge_change, lost_backup};
 use crate::comparison::PAIRS_MIN;
+use crate::conclusion::Conclusion;
 use crate::equipment::other_server;
 use crate::experiments::{compare_drills, doubtful, try_fixes};
 use crate::forecast::forecast;
@@ -17,6 +18,7 @@ use crate::total_loss::{Evidence, Restore, has_seal_key};
 use crate::variant::Variant;
 use crate::{
     collecting, conclusion, differences, doubts, inputs, page, rollout, running, scope, takeover, trend,
+    violations,
 };
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -40,10 +42,20 @@ pub fn risks_so_far(
     setting: &Setting,
     accepted: &[AcceptedFinding],
 ) -> Vec<Risk> {
+    risks_with(variant, Vec::new(), options, setting, accepted)
+}
+
+fn risks_with(
+    variant: &Variant,
+    of_change: Vec<Risk>,
+    options: &AssessOptions,
+    setting: &Setting,
+    accepted: &[AcceptedFinding],
+) -> Vec<Risk> {
     let forecast = forecast(variant, options.slo);
     let mut statements = Statements::new(&variant.deployment, &forecast, &None, setting.traffic.as_ref());
     running::judge(variant, &forecast, &[], &mut statements);
-    let mut all = risks(variant, &forecast, statements.risks);
+    let mut all = risks(variant, &forecast, [of_change, statements.risks].concat());
     accept(&mut all, accepted);
     all
 }
@@ -137,10 +149,14 @@ impl Session<'_> {
         let mut undecided = doubts::undecided(&current, &not_run);
         undecided.extend(differences::doubt(&differences));
         undecided.extend(doubts::unmeasured(&current, &risks));
+        undecided.extend(violations::doubts(&current.violations, &risks));
         undecided.extend(other_server(&deployment.facts, server, options.server.is_some()));
         undecided.extend(statements.undecided);
         let facts = deployment.facts.sheet();
-        let (standing, headline) = conclusion::conclude(&facts, &forecast, &risks, &undecided);
+        let mut excused = current.violations.excused();
+        excused.extend(differences.iter().filter_map(Difference::acceptance));
+        let Conclusion { standing, headline, excuses } =
+            conclusion::conclude(&facts, &forecast, &risks, &undecided, excused);
         let other_version = deployment.facts.version.value().filter(|version| **version != server.version);
         let other_version = other_version
             .map(|version| format!("You run version {version}, and the drills ran on {}.", server.version));
@@ -162,6 +178,7 @@ impl Session<'_> {
             risks,
             statements: statements.all,
             undecided,
+            excuses,
             differences,
             forecast,
             not_run,
@@ -216,7 +233,8 @@ impl Session<'_> {
         let mut runs = Vec::new();
         for (trial, label) in self.sizes.iter().zip([None, Some("smaller store"), Some("smallest store")]) {
             let setting = Setting { takeover: Some(*trial), ..self.setting.clone() };
-            let sized = self.variant_in(&setting, label, current.deployment.clone())?;
+            let mut sized = self.variant_in(&setting, label, current.deployment.clone())?;
+            sized.violations = current.violations.clone();
             self.bench.run(&format!("a takeover with {}", trial.fill.words()), [(&sized, Event::Takeover)]);
             let reading =
                 sized.readings(Event::Takeover).pop().ok_or_else(|| sized.why_not_run(Event::Takeover));
@@ -252,8 +270,9 @@ impl Session<'_> {
         let comparisons =
             differs.then(|| compare_drills(&self.bench, "comparing", [old, new], events, PAIRS_MIN));
         self.run_drills(new);
-        let mut new_risks = [risks_of_change(old, new), self.risks(new)].concat();
-        accept(&mut new_risks, &self.accepted);
+        new.violations.adopt_rollout(&old.violations);
+        let new_risks =
+            risks_with(new, risks_of_change(old, new), self.options, &self.setting, &self.accepted);
         let paths = [&self.options.against[..], &self.options.paths];
         let reach = Reach { variants: [old, new], paths, setting: &self.setting, accepted: &self.accepted };
         judge_change(
@@ -269,6 +288,7 @@ impl Session<'_> {
             let mut variant =
                 self.variant(Some(label), inputs::edited(&current.deployment, &self.paths, edits)?)?;
             variant.takeover.clone_from(&current.takeover);
+            variant.violations = current.violations.with_fix();
             Ok(variant)
         };
         let trials = try_fixes(&self.bench, current, &self.risks(current), edited)?;

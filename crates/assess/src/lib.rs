@@ -38,6 +38,7 @@ mod takeover;
 mod total_loss;
 mod trend;
 mod variant;
+mod violations;
 mod words;
 
 #[cfg(test)]

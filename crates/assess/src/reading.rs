@@ -257,9 +257,7 @@ fn paged(run: &LaboratoryRun, deployment: &Deployment) -> Option<Paged> {
         })
     });
     // One that fires all the time also does so anew after a fault has interrupted it.
-    let firings = firings.filter(|firing| {
-        run.files.monitoring.iter().all(|failure| !failure.what.contains(&format!("alert {} ", firing.alert)))
-    });
+    let firings = firings.filter(|firing| !run.files.constant_alerts.contains(&firing.alert));
     // The second rule of a name is called `NAME#2`.
     let fired = firings.filter_map(|firing| {
         let (name, number) = firing.alert.split_once('#').unwrap_or((&firing.alert, "1"));

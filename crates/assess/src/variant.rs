@@ -4,6 +4,7 @@ use crate::assessment::{Metric, NotRun, Paged, Takeover};
 use crate::events::describe;
 use crate::plan::{Plan, Setting};
 use crate::reading::DrillResult;
+use crate::violations::Violations;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -23,6 +24,7 @@ pub struct Variant {
     /// The differences as its runs have reported them.
     pub differences: Mutex<BTreeSet<FileDifference>>,
     pub failures: Mutex<Vec<FailedSetup>>,
+    pub violations: Violations,
     /// Set once it was measured at the size of the running cluster.
     pub takeover: OnceLock<Takeover>,
 }
@@ -60,6 +62,7 @@ impl Variant {
             results: Mutex::default(),
             differences: Mutex::default(),
             failures: Mutex::default(),
+            violations: Violations::default(),
             takeover: OnceLock::new(),
         }
     }

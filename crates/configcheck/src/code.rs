@@ -106,6 +106,7 @@ macro_rules! with_codes {
             /// Found only by `assess`.
             ASSESSMENT {
                 LostWrites "lost-writes" lost_writes,
+                SafetyViolation "safety-violation" safety_violation,
                 NoFailover "no-failover" no_failover,
                 ServerBreaksDown "server-breaks-down" server_breaks_down,
                 AuditBlocked "audit-blocked" audit_blocked,

@@ -12,6 +12,8 @@ pub struct FileRecords {
     pub differences: Vec<FileDifference>,
     pub failure: Option<FileFailure>,
     pub monitoring: Vec<FileFailure>,
+    /// The alerts that fire for a healthy cluster too.
+    pub constant_alerts: Vec<String>,
     /// Whether the folder of every Raft store was empty at the end.
     pub are_stores_empty: bool,
     pub has_probe_restarted: bool,
@@ -36,13 +38,15 @@ impl FileRecords {
             .into_iter()
             .flat_map(|file| BufReader::new(file).lines().map_while(Result::ok));
         // A long run has millions of other events.
-        let lines = lines
-            .filter(|line| ["\"file\"", "\"replicas\"", "probe\""].iter().any(|word| line.contains(word)));
+        let lines = lines.filter(|line| {
+            ["\"file\"", "\"replicas\"", "probe\"", "always_fires\""].iter().any(|word| line.contains(word))
+        });
         for entry in lines.filter_map(|line| serde_json::from_str::<Entry>(&line).ok()) {
             match entry.event {
                 Event::FileDiffers(difference) => records.differences.push(*difference),
                 Event::FileFailed(failure) => records.failure = Some(*failure),
                 Event::MonitoringFailed(failure) => records.monitoring.push(*failure),
+                Event::AlertAlwaysFires { alert } => records.constant_alerts.push(alert),
                 Event::ReplicasCompared(stores) if !stores.replicas.is_empty() => {
                     records.are_stores_empty =
                         stores.replicas.iter().all(|store| store.state == ReplicaState::Empty);
@@ -52,5 +56,24 @@ impl FileRecords {
             }
         }
         records
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_alert_that_always_fires_is_known_by_its_event_and_not_by_a_sentence() {
+        let place = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(place.path());
+        let what = "the alert Sealed fires all the time".to_owned();
+        let failure =
+            FileFailure { file: "rules.yaml".into(), what, cause: String::new(), may_be_ours: false };
+        let events =
+            [Event::MonitoringFailed(failure.into()), Event::AlertAlwaysFires { alert: "Down".into() }];
+        let lines = events.map(|event| serde_json::to_string(&Entry { t_ms: 0.0, event }).unwrap() + "\n");
+        std::fs::write(folder.journal(), lines.concat()).unwrap();
+        assert_eq!(FileRecords::read(&folder).constant_alerts, ["Down"]);
     }
 }

@@ -91,8 +91,13 @@ impl Laboratory {
         find_programs(&mut planned.scenario, self.target.program.as_deref(), &SearchPath::of_this_machine())?;
         let job = Job { place: 0, planned: &planned, seed };
         match execute_run(&self.options, &job, &self.target, None, &Console::silent(), siblings, stop) {
-            RunOutcome::Judged { harness_failed: Some(why), .. }
-            | RunOutcome::HarnessError(HarnessError { cause: why, .. })
+            // What a run has violated counts, even if it measures nothing.
+            RunOutcome::Judged { harness_failed: Some(why), result, .. }
+                if result.invariants.iter().all(|row| row.violations.is_empty()) =>
+            {
+                Err(why.into())
+            }
+            RunOutcome::HarnessError(HarnessError { cause: why, .. })
             | RunOutcome::WrongKeys(why)
             | RunOutcome::Unsupported(why) => Err(why.into()),
             RunOutcome::FileFailed(_, records) => Ok(LaboratoryOutcome::FileFailed(records)),

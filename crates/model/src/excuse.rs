@@ -157,6 +157,14 @@ excuses! {
         evidence: "You have not promised that limit.",
         bound: "Ten times the limit.",
     }
+    NotGated {
+        name: "not-gated",
+        outcomes: &[Undecided, Missed],
+        leaves: Verdict::Pass,
+        covers: "Access that a rehearsed change takes away or grants.",
+        evidence: "`--fail-on` does not name its list.",
+        bound: "Never a doubt whether a client breaks.",
+    }
     Accepted {
         name: "accepted",
         outcomes: &[Undecided, Missed, Violated],

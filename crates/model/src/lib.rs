@@ -39,6 +39,7 @@ pub use evidence::file_scan::*;
 pub use evidence::foreign_response::*;
 pub use evidence::isolation_probe::*;
 pub use evidence::journal::*;
+pub use evidence::link_probe::*;
 pub use evidence::node_agreement::*;
 pub use evidence::node_exit::*;
 pub use evidence::operation::*;

@@ -5,6 +5,10 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod of_runs;
+
+pub use of_runs::{SafetyViolation, safety_violations};
+
 use vaultquake_model::{CheckOutcome, Excuse, UsedExcuse, Verdict};
 
 /// What one check saw, and the excuses that are claimed for it.

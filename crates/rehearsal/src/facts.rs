@@ -10,10 +10,11 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_model::record::{RunFolder, RunSource, SavedRun};
 use vaultquake_model::{
-    Aborted, Cause, ConfigChange, CopyFacts, CopyLoad, CopyStage, CopyStep, Deployment, Event, InvariantId,
-    NodeId, RehearsalFacts, Role, RunResult, ServerConfig, ServerDefect, SnapshotFacts, StageLogs,
-    UpgradePlan, UpgradeStep, Verdict, exit_reason,
+    Aborted, Cause, CheckOutcome, ConfigChange, CopyFacts, CopyLoad, CopyStage, CopyStep, Deployment, Event,
+    InvariantId, NodeId, RehearsalFacts, Role, RunResult, ServerConfig, ServerDefect, SnapshotFacts,
+    StageLogs, UpgradePlan, UpgradeStep, Verdict, exit_reason,
 };
+use vaultquake_policy::{Observation, SafetyViolation, decide, safety_violations};
 
 /// The judged run that has upgraded the copy under load.
 pub struct UpgradeRun {
@@ -106,7 +107,9 @@ fn add_run(
     let steps = result.rehearsal.iter().flat_map(|rehearsal| &rehearsal.steps);
     let lasting = steps.filter(|step| undone.iter().all(|fault| fault.id != step.fault));
     facts.steps.extend(lasting.map(|step| copy_step(step, &facts.to.version, saved, copied, *zero)));
-    facts.load = (facts.control.is_some() || copied.is_none()).then(|| load(result, read));
+    let is_unsafe = read.different > 0 || gravest_violation(result).is_some();
+    facts.load = (facts.control.is_some() || copied.is_none() || is_unsafe).then(|| load(result, read));
+    seen.excuses_of_run.clone_from(&result.excuses);
     let is_of_old_version = saved.is_some_and(|run| fails_by_old_defects(result, run));
     if let Some(load) = facts.load.as_mut().filter(|_| is_of_old_version && read.different == 0) {
         load.verdict = Verdict::Inconclusive;
@@ -240,8 +243,14 @@ fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
         .iter()
         .find(|row| row.id == InvariantId::NoLostWrites.name())
         .map_or(0, |row| row.checked);
-    let mut summary = match result.verdict {
-        Verdict::Pass => format!("Clients were served, and none of {kept} acknowledged writes was lost."),
+    let violation = gravest_violation(result);
+    let mut summary = match &violation {
+        Some(seen) if seen.observation.verdict() > result.verdict => {
+            format!("{}: {}.", seen.row, seen.violation.summary)
+        }
+        _ if result.verdict == Verdict::Pass => {
+            format!("Clients were served, and none of {kept} acknowledged writes was lost.")
+        }
         _ => format!("{}.", result.reasons.join("; ")),
     };
     let ReadSoFar { secrets, same, different, unanswered } = read;
@@ -252,8 +261,19 @@ fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
             same + different + unanswered
         );
     }
-    let verdict = if different > 0 { Verdict::Fail } else { result.verdict };
-    CopyLoad { verdict, said: summary }
+    let mut observations = vec![Observation::judged("the run", result.verdict)];
+    observations.extend(violation.map(|seen| seen.observation));
+    if different > 0 {
+        observations.push(Observation::new("the secrets of the cluster", CheckOutcome::Violated));
+    }
+    CopyLoad { verdict: decide(&observations).verdict, said: summary }
+}
+
+/// Of the safety violations that nothing excuses.
+fn gravest_violation(result: &RunResult) -> Option<SafetyViolation> {
+    let open =
+        safety_violations(result).into_iter().filter(|seen| seen.observation.verdict() != Verdict::Pass);
+    open.max_by_key(|seen| seen.observation.verdict())
 }
 
 #[cfg(test)]
@@ -275,6 +295,26 @@ mod tests {
             "{}",
             wrong.said
         );
+    }
+
+    #[test]
+    fn a_safety_violation_fails_the_load_whatever_the_run_says() {
+        let lines = vec!["http: panic serving".to_owned()];
+        let defect =
+            ServerDefect { node: node("n1"), kind: DefectKind::Panic, after_ms: None, times: 1, lines };
+        let mut result = judge_run(&RunBuilder::new().event(20e3, Event::ServerDefect(defect)).build());
+        result.invariants.iter_mut().for_each(|row| row.gating = false);
+        for verdict in [Verdict::Pass, Verdict::Inconclusive] {
+            result.verdict = verdict;
+            let load = load(&result, ReadSoFar::default());
+            assert_eq!(load.verdict, Verdict::Fail);
+            assert!(load.said.starts_with("server-sound: n1"), "{}", load.said);
+        }
+        result.verdict = Verdict::Pass;
+        for violation in result.invariants.iter_mut().flat_map(|row| &mut row.violations) {
+            violation.known = Some("a-panic".into());
+        }
+        assert_eq!(load(&result, ReadSoFar::default()).verdict, Verdict::Pass);
     }
 
     #[test]

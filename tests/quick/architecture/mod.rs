@@ -141,12 +141,12 @@ fn no_field_of_a_scenario_is_always_skipped() {
 
 /// Its crate is live, so Cargo does not keep clients and servers away from it.
 #[test]
-fn the_verdict_of_a_rehearsal_uses_only_the_model() {
+fn the_verdict_of_a_rehearsal_uses_only_the_model_and_the_policy() {
     let verdict: Vec<_> = code().into_iter().filter(|source| source.is_in("rehearsal::verdict")).collect();
     assert!(!verdict.is_empty());
     for Source { path, code, .. } in verdict {
         let (code, parent) = (
-            code.replace("vaultquake_model", ""),
+            code.replace("vaultquake_model", "").replace("vaultquake_policy", ""),
             if path.ends_with("mod.rs") { "super::" } else { "super::super" },
         );
         for live in ["vaultquake_", "crate::", parent, "tokio", "reqwest", "rustix", "tempfile"] {

@@ -9,13 +9,15 @@ mod reach_tests;
 pub use facts::lost_backup;
 pub use reach::Reach;
 
-use crate::assessment::{Change, Comparison, Difference, NotRun, Outcome, Risk, Standing};
+use crate::assessment::{Change, Comparison, Difference, NotRun, Outcome, Risk};
 use crate::events::describe;
 use crate::rollout::{self, Rollout};
 use crate::variant::Variant;
+use crate::violations;
 use std::collections::BTreeSet;
 use vaultquake_intake::{Code, Harm, MentioningFile};
-use vaultquake_model::counted;
+use vaultquake_model::{CheckOutcome, counted};
+use vaultquake_policy::{Observation, decide};
 
 pub struct Side<'s> {
     pub variant: &'s Variant,
@@ -33,7 +35,7 @@ pub fn judge_change(
     // An outage that ends by itself varies between runs, so the comparisons decide on it.
     let is_certain = |risk: &&Risk| {
         let needs_no_run = risk.events.is_empty() && risk.code != Code::FileDoesNotWork;
-        risk.accepted.is_none() && (needs_no_run || both_ran && risk.harm <= Harm::BreaksPromise)
+        needs_no_run || both_ran && risk.harm <= Harm::BreaksPromise
     };
     let only_in = |side: &Side, other: &Side| {
         let is_known =
@@ -47,9 +49,18 @@ pub fn judge_change(
             side.risks.iter().filter(is_certain).filter(|risk| risk.events.is_empty() || other_saw(risk));
         Vec::from_iter(certain.filter(|risk| !is_known(risk)).cloned())
     };
-    let (new_risks, new_questions): (Vec<_>, Vec<_>) =
-        only_in(new, old).into_iter().partition(Risk::is_established);
-    let gone_risks = only_in(old, new);
+    let mut counting = only_in(new, old);
+    // That the old files have it too is no excuse for a safety violation.
+    for risk in new.risks.iter().filter(|risk| risk.is_safety_violation) {
+        if counting.iter().all(|other| other.id != risk.id) {
+            counting.push(risk.clone());
+        }
+    }
+    let mut observations: Vec<Observation> = counting.iter().filter_map(Risk::acceptance).collect();
+    counting.retain(|risk| risk.accepted.is_none());
+    let (new_risks, new_questions): (Vec<_>, Vec<_>) = counting.into_iter().partition(Risk::is_established);
+    let mut gone_risks = only_in(old, new);
+    gone_risks.retain(|risk| risk.accepted.is_none());
     let comparisons = comparisons.unwrap_or_default();
     let sentence = |comparison: &Comparison| {
         format!("After {}, {}.", describe(comparison.event).subject, comparison.in_words())
@@ -82,6 +93,7 @@ pub fn judge_change(
             }));
         }
     }
+    undecided.extend(violations::doubts(&new.variant.violations, new.risks));
     undecided.extend(new.variant.plan.gaps.iter().cloned());
     let (old_files, new_files) = (&old.variant.deployment, &new.variant.deployment);
     undecided.extend(new_questions.iter().map(Risk::in_words));
@@ -109,33 +121,33 @@ pub fn judge_change(
         }),
     );
 
+    observations.push(Observation::new("the files", CheckOutcome::Held));
+    observations.extend(new_risks.iter().map(|risk| Observation::new(&risk.id, risk.outcome())));
+    let worse = comparisons.iter().filter(|comparison| comparison.outcome == Outcome::Worse);
+    observations.extend(worse.map(|it| Observation::new(it.event.name(), CheckOutcome::Missed)));
+    observations.extend(undecided.iter().map(|doubt| Observation::new(doubt, CheckOutcome::Undecided)));
+    observations.extend(untested.iter().filter_map(Difference::acceptance));
+    observations.extend(new.variant.violations.excused());
+    let decision = decide(&observations);
+
     let first = |outcome| comparisons.iter().find(|comparison| comparison.outcome == outcome).map(sentence);
-    let (standing, headline) =
-        if let Some(worse) = new_risks.first().map(|risk| risk.what.clone()).or(first(Outcome::Worse)) {
-            (Standing::AtRisk, worse)
-        } else if let Some(doubt) = undecided.first() {
-            (Standing::Undecided, doubt.clone())
-        } else if both_ran {
-            let drills = counted(new.variant.events().count() as u64, "drill");
-            (
-                Standing::OnTrack,
-                format!("In {drills}, nothing got worse. {}", first(Outcome::Better).unwrap_or_default())
-                    .trim_end()
-                    .to_owned(),
-            )
-        } else {
-            (
-                Standing::OnTrack,
-                "The files show no new risk, and the drills get the same files as before.".to_owned(),
-            )
-        };
+    let against = new_risks.first().map(|risk| risk.what.clone()).or(first(Outcome::Worse));
+    let headline = if let Some(cause) = against.or(undecided.first().cloned()) {
+        cause
+    } else if both_ran {
+        let drills = counted(new.variant.events().count() as u64, "drill");
+        let better = first(Outcome::Better).unwrap_or_default();
+        format!("In {drills}, nothing got worse. {better}").trim_end().to_owned()
+    } else {
+        "The files show no new risk, and the drills get the same files as before.".to_owned()
+    };
     let with_causes = |risk: &Risk| [std::slice::from_ref(&risk.what), &risk.causes].concat().join(" ");
     let is_explained = |event| new_risks.iter().any(|risk| risk.events.contains(&event));
     let measured = comparisons
         .iter()
         .filter(|comparison| comparison.outcome == Outcome::Worse && !is_explained(comparison.event));
     Change {
-        standing,
+        standing: decision.verdict.into(),
         headline,
         worse: new_risks.iter().map(with_causes).chain(measured.map(sentence)).collect(),
         untested,
@@ -143,6 +155,7 @@ pub fn judge_change(
         new_risks: new_risks.into_iter().map(|risk| risk.id).collect(),
         gone_risks: gone_risks.into_iter().map(|risk| risk.what).collect(),
         undecided,
+        excuses: decision.excuses,
     }
 }
 
@@ -164,7 +177,7 @@ fn changes_not_understood(old: &[MentioningFile], new: &[MentioningFile]) -> Vec
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::assessment::Metric;
+    use crate::assessment::{Metric, Standing};
     use crate::comparison::compare;
     use crate::equipment::Equipment;
     use crate::testing::{HAPROXY, RAFT, SOUND, equipped, outage, variant, variant_on};

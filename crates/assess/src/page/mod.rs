@@ -36,6 +36,7 @@ pub fn html(assessment: &Assessment) -> String {
         summary::undecided(assessment, Format::Html),
         assessment.cluster.as_ref().map(cluster::section),
         details::risks(assessment),
+        excuses(assessment),
         details::fixes(assessment),
         details::forecast(assessment),
         differences::section(&assessment.differences, Format::Html),
@@ -55,6 +56,7 @@ pub fn markdown(assessment: &Assessment) -> String {
         trend::since(assessment.since.as_ref(), Format::Markdown),
         summary::undecided(assessment, Format::Markdown),
         twin(assessment, Format::Markdown),
+        excuses(assessment),
         details::fixes(assessment),
         differences::section(&assessment.differences, Format::Markdown),
         document::SectionKind::Folded.titled("Facts", facts::sheet(&assessment.facts, Format::Markdown)),
@@ -80,6 +82,12 @@ pub fn terminal(assessment: &Assessment, colour: bool) -> String {
 
 fn losses(assessment: &Assessment, format: Format) -> Option<Block> {
     assessment.change.is_none().then(|| total_loss::section(&assessment.total_loss, format, false))
+}
+
+/// Those of the standing that the exit code follows.
+fn excuses(assessment: &Assessment) -> Option<Block> {
+    let used = assessment.change.as_ref().map_or(&assessment.excuses, |change| &change.excuses);
+    vaultquake_report::excuses_section(used)
 }
 
 fn twin(assessment: &Assessment, format: Format) -> Option<Block> {

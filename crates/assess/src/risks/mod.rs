@@ -13,6 +13,7 @@ pub use dead_voters::removal_of_voters;
 
 use crate::assessment::{Forecast, Risk};
 use crate::variant::Variant;
+use crate::violations;
 use crate::words::listed;
 use vaultquake_configcheck::Severity;
 use vaultquake_driver::accept_file::AcceptedFinding;
@@ -60,6 +61,7 @@ pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> V
     risks.extend(others);
     dead_voters::add_evidence(&mut risks, variant, forecast);
     foreseen::add_evidence(&mut risks, variant, forecast);
+    violations::add_to_risks(&mut risks, &variant.violations);
 
     risks.iter_mut().for_each(|risk| warn_of_edit(risk, variant));
     sort(&mut risks);
@@ -128,6 +130,7 @@ impl From<&Finding> for Risk {
             stands_for: Vec::new(),
             object: finding.object.clone(),
             shown_by: finding.shown_by,
+            is_safety_violation: false,
         }
     }
 }

@@ -13,8 +13,8 @@ fn assessed(variant: &Variant, earlier: &[&Record]) -> (Standing, String) {
     let mut doubts = [crate::doubts::undecided(variant, &variant.not_run()), statements.undecided].concat();
     doubts.extend(crate::doubts::unmeasured(variant, &risks));
     doubts.extend(crate::differences::doubt(&crate::differences::list(variant, &[])));
-    let (standing, _) =
-        crate::conclusion::conclude(&variant.deployment.facts.sheet(), &forecast, &risks, &doubts);
+    let sheet = variant.deployment.facts.sheet();
+    let standing = crate::conclusion::conclude(&sheet, &forecast, &risks, &doubts, Vec::new()).standing;
     (
         standing,
         risks

@@ -68,6 +68,10 @@ pub trait Progress: Send + Sync {
     /// The first election was shorter than the configuration says.
     #[doc(hidden)]
     fn started_quickly(&self) {}
+
+    /// The restore of a snapshot hung, and begins again.
+    #[doc(hidden)]
+    fn restore_hung(&self) {}
 }
 
 /// Reports nothing.

@@ -38,7 +38,7 @@ use rayon::prelude::*;
 use sorter::{Batch, Shapes, Sorter};
 use std::sync::Mutex;
 use timeline::Timeline;
-use vaultquake_model::record::{HistoryFile, OperationRef, Scratch};
+use vaultquake_model::record::{HistoryFile, OperationRef, ReadProblem, Scratch};
 use vaultquake_model::{Operation, RunInfo, Workload};
 
 /// They change how much memory and time judging takes. Tests make them tiny.
@@ -105,7 +105,7 @@ impl History {
         scratch: Scratch,
         context: &Context,
         progress: &(dyn Fn(f64) + Sync),
-    ) -> (Self, Vec<String>) {
+    ) -> (Self, Vec<ReadProblem>) {
         let shapes = Mutex::new(Shapes::default());
         let mut sorter = Sorter::new(context, scratch, file.estimated_operations());
         let mut damage = file.scan(
@@ -116,7 +116,7 @@ impl History {
                 progress(share);
             },
         );
-        damage.extend(sorter.left_out());
+        damage.extend(sorter.left_out().into_iter().map(ReadProblem::Damage));
         (sorter.finish(shapes.into_inner().unwrap(), Some(file)), damage)
     }
 

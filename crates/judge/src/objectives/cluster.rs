@@ -139,7 +139,10 @@ fn health_of(polls: &[(u16, f64)], bound: &Bound, unit: f64, seconds: f64) -> Me
     Measurement { measured, interval, samples, verdict, note }
 }
 
-pub fn token_ttl(facts: &Facts, bound: Bound, words: &str) -> Judged {
+/// The token must also be renewable, unless the blueprint's role leaves no time for a renewal.
+pub fn token_ttl(facts: &Facts, bound: Bound) -> Judged {
+    let role = &facts.run.info.scenario.blueprint.approle;
+    let must_be_renewable = role.token_max_ttl.is_none_or(|most| most > role.token_ttl);
     let lookups: Vec<(f64, bool)> = facts
         .events()
         .filter_map(|(_, event)| match event {
@@ -161,7 +164,7 @@ pub fn token_ttl(facts: &Facts, bound: Bound, words: &str) -> Judged {
             let measured = Some(ttl_ms * unit);
             let note = String::new();
             let mut figure = Measurement { measured, interval: Some(interval), samples: 1, verdict, note };
-            if !renewable && words.contains("renewable") {
+            if must_be_renewable && !renewable {
                 figure = Measurement { verdict: Verdict::Fail, note: "not renewable".into(), ..figure };
             }
             (format!("token {}", i + 1), figure)

@@ -64,8 +64,6 @@ pub struct Promise {
     pub target: Option<Bound>,
     /// The target as reports show it.
     pub shown: String,
-    /// The words of the document.
-    words: String,
 }
 
 /// All objectives of the blueprint, then the metrics that only the scenario expects.
@@ -76,19 +74,18 @@ pub fn promises(facts: &Facts) -> Vec<Promise> {
         .blueprint
         .objectives
         .iter()
-        .map(|objective @ Objective { id, target, words, .. }| Promise {
+        .map(|objective @ Objective { id, target, .. }| Promise {
             id: id.clone(),
             gating: expected(id),
             source: scenario.source_of_limit(objective).to_owned(),
             target: Some(*target),
             shown: target.to_string(),
-            words: words.clone().unwrap_or_default(),
         })
         .collect();
     let mut add = |id: &str, target: Option<Bound>, shown: String| {
         if !promises.iter().any(|promise| promise.id == id) {
-            let (source, words) = ("scenario".into(), String::new());
-            promises.push(Promise { id: id.into(), gating: expected(id), source, target, shown, words });
+            let source = "scenario".into();
+            promises.push(Promise { id: id.into(), gating: expected(id), source, target, shown });
         }
     };
     if expected(ObjectiveId::RecoveryRedundancy.name()) || facts.disturbing_faults().next().is_some() {
@@ -157,7 +154,7 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::ClusterInit => cluster::init(facts, bound),
         ObjectiveId::NodeJoin => cluster::join(facts, bound),
         ObjectiveId::HealthLatency => cluster::health(facts, bound),
-        ObjectiveId::TokenTtl => cluster::token_ttl(facts, bound, &promise.words),
+        ObjectiveId::TokenTtl => cluster::token_ttl(facts, bound),
         ObjectiveId::DbTtl => credential_lifetimes::credentials_ttl(facts, bound),
         ObjectiveId::PkiTtl => credential_lifetimes::certificate_ttl(facts, bound),
         ObjectiveId::Rotation => credential_lifetimes::rotation(facts, bound),
@@ -272,6 +269,6 @@ fn verdict_of(bound: &Bound, interval: [f64; 2]) -> Verdict {
 /// A row that only informs: it has no limit and never decides the verdict.
 pub(crate) fn informative_row(id: &str, source: &str, unit: Unit, figure: Measurement) -> ObjectiveRow {
     let (id, source, shown) = (id.into(), source.into(), "nothing".into());
-    let promise = Promise { id, gating: false, source, target: None, shown, words: String::new() };
+    let promise = Promise { id, gating: false, source, target: None, shown };
     ObjectiveRow { unit: unit.name().into(), ..row(&promise, figure.into()) }
 }

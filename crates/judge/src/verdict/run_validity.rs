@@ -7,6 +7,7 @@ use crate::facts::{Facts, FaultFact};
 use crate::history::Total;
 use crate::objectives;
 use std::collections::BTreeMap;
+use vaultquake_model::record::ReadProblem;
 use vaultquake_model::{Arrivals, Event, FaultKind, Load, Phase, SUCCESSES_MIN, Span, Target, Verdict};
 
 /// If a smaller share of a load was recorded, it did not run as planned.
@@ -85,10 +86,12 @@ fn harness(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<String> {
         });
         reasons.extend(unfinished.map(|_| NOT_JUDGED.to_owned()));
     }
-    // The last line of a run in progress is just being written. The released `SavedRun` has its damage only as text.
+    // The last line of a run in progress is just being written.
     let is_alive = unfinished == Some(Unfinished::InProgress);
-    let damage =
-        run.damage.iter().filter(|damage| !(is_alive && damage.ends_with("the last line is cut off")));
+    let damage = run
+        .damage
+        .iter()
+        .filter(|damage| !(is_alive && matches!(damage, ReadProblem::LastLineCutOff { .. })));
     reasons.extend(damage.map(|damage| format!("the run folder is damaged: {damage}")));
     for (_, event) in facts.events() {
         if let Event::HarnessError { reason } = event {

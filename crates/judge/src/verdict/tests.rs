@@ -150,6 +150,21 @@ fn too_few_operations_on_either_side_are_inconclusive() {
 }
 
 #[test]
+fn only_a_last_line_that_is_being_written_is_no_damage() {
+    use vaultquake_model::record::ReadProblem;
+    let is_damaged = |problem: ReadProblem, unfinished| {
+        let mut run = without(passing(), |event| *event == Event::Ended);
+        run.damage.push(problem);
+        let reasons = run_validity::reasons(&Facts::of(&run), Some(unfinished));
+        reasons.iter().any(|reason| reason.text.contains("damaged"))
+    };
+    let cut_off = ReadProblem::LastLineCutOff { file: "history.jsonl".into() };
+    assert!(!is_damaged(cut_off.clone(), Unfinished::InProgress));
+    assert!(is_damaged(ReadProblem::Damage(cut_off.to_string()), Unfinished::InProgress));
+    assert!(is_damaged(cut_off, Unfinished::Killed));
+}
+
+#[test]
 fn a_run_that_did_not_end_well_is_inconclusive() {
     inconclusive(&without(passing(), |event| *event == Event::Ended), "did not finish");
     inconclusive(&without(passing(), |_| true), "the journal is missing");

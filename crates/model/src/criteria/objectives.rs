@@ -140,7 +140,7 @@ criteria! {
     TokenTtl {
         id: "token.ttl",
         title: "TTL of a token",
-        meaning: "TTL of a fresh AppRole token, as looked up",
+        meaning: "TTL of a fresh AppRole token, as looked up; it must be renewable unless `token_max_ttl` leaves no time for that",
         units: &Unit::TIMES,
     }
     TokenRenewal {

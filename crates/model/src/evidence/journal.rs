@@ -3,9 +3,9 @@
 
 use crate::{
     ActionEnded, AlertForm, AlertState, AuditRead, ComparisonDetails, ConfigurationChange, Credential,
-    FaultKind, Impairment, LinkFault, LoadedRule, LogsRead, NodeAnswered, NodeDifference, NodeEnded, NodeId,
-    Phase, PlaintextSearch, RecoveryFailure, ResourceFault, Role, ServerDefect, SettingsRead, SnapshotFirst,
-    Target,
+    DelayMs, FaultKind, Impairment, LinkFault, LoadedRule, LogsRead, NodeAnswered, NodeDifference, NodeEnded,
+    NodeId, Phase, PlaintextSearch, ProbeWhen, RecoveryFailure, ResourceFault, Role, ServerDefect,
+    SettingsRead, SnapshotFirst, Target,
 };
 use serde::{Deserialize, Serialize};
 
@@ -15,22 +15,6 @@ pub struct Entry {
     pub t_ms: f64,
     #[serde(flatten)]
     pub event: Event,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ProbeWhen {
-    Before,
-    During,
-    After,
-}
-
-/// Delays of probe packets in milliseconds.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct DelayMs {
-    pub min: f64,
-    pub median: f64,
-    pub max: f64,
 }
 
 /// What ends a credential apart from its time to live.
@@ -589,6 +573,10 @@ pub enum Event {
     },
     /// A scrape job or an alert of the user does not work with a healthy cluster. The run goes on.
     MonitoringFailed(Box<crate::FileFailure>),
+    /// An alert of the user fires for a healthy cluster too, so it tells of no outage.
+    AlertAlwaysFires {
+        alert: String,
+    },
     /// What the plan of an upgrade needs beside its faults.
     Procedure(Box<crate::ProcedureEvent>),
     /// Something was seen of an application, or of a client whose requests are recorded.

@@ -9,6 +9,7 @@ pub(crate) mod file_scan;
 pub(crate) mod foreign_response;
 pub(crate) mod isolation_probe;
 pub(crate) mod journal;
+pub(crate) mod link_probe;
 pub(crate) mod node_agreement;
 pub(crate) mod node_exit;
 pub(crate) mod operation;

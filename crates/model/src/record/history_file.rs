@@ -1,6 +1,7 @@
 //! The history of a run folder, for readers that cannot hold it in memory. They scan it once and remember the number of each
 //! line, by which they get the few operations back that they need as evidence.
 
+use super::ReadProblem;
 use super::history_line_parser::{OperationRef, with_next_operation};
 use super::jsonl_reader::{Block, LineFile, Lines};
 use crate::Operation;
@@ -58,7 +59,7 @@ impl HistoryFile {
         &mut self,
         parse: impl Fn(&mut W, u32, &OperationRef) + Sync,
         mut take: impl FnMut(&mut W, u64, f64),
-    ) -> Vec<String> {
+    ) -> Vec<ReadProblem> {
         let bytes = self.bytes() as f64;
         let parse = |parsed: &mut W, lines: &mut Lines, text: &mut &[u8]| {
             let line = lines.count;

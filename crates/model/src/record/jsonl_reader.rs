@@ -1,6 +1,7 @@
 //! Reads a file with one JSON object per line. It is read in blocks, so that the text of a long run is never in memory
 //! as a whole, and several cores parse.
 
+use super::ReadProblem;
 use super::compression::{Start, Text};
 use super::cursor::Cursor;
 use std::collections::BTreeMap;
@@ -106,7 +107,7 @@ impl LineFile {
         &mut self,
         parse: impl Fn(&mut Lines, &mut &[u8]) -> Option<T> + Sync,
         mut take: impl FnMut(T),
-    ) -> Vec<String> {
+    ) -> Vec<ReadProblem> {
         let parse =
             |values: &mut Vec<T>, lines: &mut Lines, text: &mut &[u8]| values.extend(parse(lines, text));
         self.scan(parse, |values, _| values.drain(..).for_each(&mut take))
@@ -118,11 +119,11 @@ impl LineFile {
         &mut self,
         parse: impl Fn(&mut W, &mut Lines, &mut &[u8]) + Sync,
         mut take: impl FnMut(&mut W, Block),
-    ) -> Vec<String> {
+    ) -> Vec<ReadProblem> {
         let name = &self.name;
         let text = match &mut self.text {
             Ok(text) => text,
-            Err(error) => return vec![format!("{name}: {error}")],
+            Err(error) => return vec![ReadProblem::Damage(format!("{name}: {error}"))],
         };
         let unread = Mutex::new(Unread { text, number: 0, rest: Default::default(), error: None });
         let parse_next = |mut values: W, buffer: &mut Vec<u8>, thread: usize| {
@@ -167,11 +168,13 @@ impl LineFile {
         let Unread { rest: (rest, _), error, .. } = unread.into_inner().unwrap();
         let Taken { lines, broken, unlisted, .. } = taken;
         let end = match error {
-            Some(error) => Some(format!("{name}: nothing can be read after line {lines} ({error})")),
-            None => (!rest.is_empty()).then(|| format!("{name}: the last line is cut off")),
+            Some(error) => {
+                Some(ReadProblem::Damage(format!("{name}: nothing can be read after line {lines} ({error})")))
+            }
+            None => (!rest.is_empty()).then(|| ReadProblem::LastLineCutOff { file: name.to_string() }),
         };
         let more = (unlisted > 0).then(|| format!("{name}: {unlisted} more lines cannot be read"));
-        end.into_iter().chain(broken).chain(more).collect()
+        end.into_iter().chain(broken.into_iter().chain(more).map(ReadProblem::Damage)).collect()
     }
 }
 
@@ -245,7 +248,7 @@ mod tests {
             |lines, text| lines.parse(text, |line| serde_json::from_slice(line)),
             |value| values.push(value),
         );
-        (values, damage)
+        (values, damage.iter().map(ToString::to_string).collect())
     }
 
     #[test]

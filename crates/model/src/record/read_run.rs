@@ -4,7 +4,7 @@
 use super::history_line_parser::with_next_operation;
 use super::journal_line_parser::next_entry;
 use super::jsonl_reader::LineFile;
-use super::{HistoryFile, RunFolder, Scratch, find_run_folders};
+use super::{HistoryFile, ReadProblem, RunFolder, Scratch, find_run_folders};
 use crate::{Entry, Event, NodeId, Operation, RunInfo};
 use aho_corasick::AhoCorasick;
 use serde::Deserialize;
@@ -19,7 +19,7 @@ pub struct SavedRun {
     /// In the order in which the operations finished.
     pub history: Vec<Operation>,
     /// What could not be read; empty for an intact folder.
-    pub damage: Vec<String>,
+    pub damage: Vec<ReadProblem>,
     /// The captured log of each node's server.
     pub logs: Vec<(NodeId, String)>,
 }
@@ -79,7 +79,7 @@ impl RunSource {
     }
 
     /// Calls `take` for each entry, in order. Returns what could not be read.
-    pub fn journal(&self, take: impl FnMut(Entry)) -> Vec<String> {
+    pub fn journal(&self, take: impl FnMut(Entry)) -> Vec<ReadProblem> {
         LineFile::open(&self.folder.journal()).values(next_entry, take)
     }
 

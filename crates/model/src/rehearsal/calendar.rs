@@ -23,6 +23,8 @@ pub struct Calendar {
     /// What would end, but is renewed or replaced.
     pub routine: Vec<CalendarEntry>,
     pub gaps: Vec<CalendarGap>,
+    #[serde(default)]
+    pub excuses: Vec<crate::UsedExcuse>,
 }
 
 /// What a calendar was made from.

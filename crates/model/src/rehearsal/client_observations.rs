@@ -32,6 +32,8 @@ pub struct RehearsalFacts {
     pub lacks_snapshot: bool,
     /// Without its instructions.
     pub plan: Option<crate::UpgradePlan>,
+    /// The excuses that the verdict of the run under load has used.
+    pub excuses_of_run: Vec<crate::UsedExcuse>,
 }
 
 /// What lies between before and after.

@@ -30,6 +30,9 @@ pub struct RehearsalReport {
     /// Present for an upgrade.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<crate::UpgradePlan>,
+    /// Those of the rehearsal, then those of its run under load.
+    #[serde(default)]
+    pub excuses: Vec<crate::UsedExcuse>,
     /// The entries of `--accept` that would settle the findings, each with what it is about.
     #[serde(skip)]
     pub to_accept: Vec<(Accepted, String)>,
@@ -47,6 +50,7 @@ impl From<UpgradeReport> for RehearsalReport {
             undecided: 0,
             twin: None,
             plan: None,
+            excuses: Vec::new(),
             to_accept: Vec::new(),
         }
     }

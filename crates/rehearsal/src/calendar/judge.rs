@@ -8,8 +8,9 @@ use vaultquake_cluster::machine::Sha256;
 use vaultquake_model::EndingUsage::{Ambiguous, Configured, InUse, Presumed, Unknown};
 use vaultquake_model::{
     AcceptedEnding, CALENDAR_VERSION, Calendar, CalendarEntry, CalendarGap, CalendarScope, Ending,
-    EndingCause, EndingKind, EndingProof, Verdict, fits_glob, utc_date,
+    EndingCause, EndingKind, EndingProof, Excuse, Verdict, fits_glob, utc_date,
 };
+use vaultquake_policy::{Decision, Observation, decide};
 
 /// More entries that differ only in their role become one.
 const ALIKE_MAX: usize = 5;
@@ -27,6 +28,19 @@ pub fn judge_calendar(
 ) -> Calendar {
     let mut acceptances = Acceptances { entries: accepted, used: BTreeSet::new() };
     let (mut entries, mut routine, mut names) = (Vec::new(), Vec::new(), HashMap::new());
+    let mut observations = Vec::new();
+    if !scope.examined.is_empty() {
+        observations.push(Observation::judged("what was examined", Verdict::Pass));
+    }
+    let mut observe = |check: String, verdict, accepted: Option<&str>| {
+        let mut observation = Observation::judged(check, verdict);
+        if let Some(reason) = accepted {
+            observation.claim(Excuse::Accepted, reason);
+        }
+        let verdict = observation.verdict();
+        observations.push(observation);
+        verdict
+    };
     // An issuer is due with the first role that it refuses.
     let mut due_by_issuer = HashMap::new();
     let endings = endings.into_iter().map(|ending| (acceptances.for_ending(&ending), ending));
@@ -45,10 +59,13 @@ pub fn judge_calendar(
             _ if ending.kind == EndingKind::Issuer => due = *due_by_issuer.get(&ending.at).unwrap_or(&due),
             _ => {}
         }
+        let check = format!("{date} {} {}", ending.kind.name(), ending.path);
+        let verdict =
+            if is_routine { verdict(&ending) } else { observe(check, verdict(&ending), accepted.as_deref()) };
         if is_routine { &mut routine } else { &mut entries }.push(CalendarEntry {
             id: Sha256::of(format!("{name} {number}"))[..16].to_owned(),
             date,
-            verdict: if accepted.is_some() { Verdict::Pass } else { verdict(&ending) },
+            verdict,
             what: wording::what(&ending),
             evidence: wording::evidence(&ending, &scope),
             advice: wording::advice(&ending).to_owned(),
@@ -59,13 +76,22 @@ pub fn judge_calendar(
     }
     for gap in &mut gaps {
         gap.accepted = acceptances.reason(None, &gap.path, None);
-        gap.verdict = if gap.accepted.is_some() { Verdict::Pass } else { gap.verdict };
+        gap.verdict = observe(gap.path.clone(), gap.verdict, gap.accepted.as_deref());
     }
     gaps.extend(acceptances.unused());
-    let verdicts = entries.iter().map(|entry| entry.verdict).chain(gaps.iter().map(|gap| gap.verdict));
-    let verdict = Verdict::worst(verdicts.chain((!scope.examined.is_empty()).then_some(Verdict::Pass)));
+    let Decision { verdict, excuses } = decide(&observations);
     let headline = wording::headline(&scope, &entries, &gaps);
-    Calendar { twin: None, version: CALENDAR_VERSION, verdict, headline, scope, entries, routine, gaps }
+    Calendar {
+        twin: None,
+        version: CALENDAR_VERSION,
+        verdict,
+        headline,
+        scope,
+        entries,
+        routine,
+        gaps,
+        excuses,
+    }
 }
 
 /// Each ending comes with the reason for which it is accepted.
@@ -192,7 +218,9 @@ mod tests {
             reason: "retired".into(),
         });
         assert_eq!(judge_calendar(facts(InUse), &accepted[..1]).verdict, Verdict::Fail);
-        assert_eq!(judge_calendar(facts(InUse), &accepted).verdict, Verdict::Pass);
+        let calendar = judge_calendar(facts(InUse), &accepted);
+        assert_eq!(calendar.verdict, Verdict::Pass);
+        assert!(matches!(&calendar.excuses[..], [used] if used.evidence == "retired"), "{calendar:?}");
     }
 
     #[test]

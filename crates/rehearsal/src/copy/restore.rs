@@ -70,6 +70,7 @@ pub async fn restore(
             return Err(BootstrapError::Unexpected(why));
         };
         retries += 1;
+        progress.restore_hung();
         progress.step(&format!("{hung}; trying again, {retries} of {RETRIES}"), began.elapsed());
         cluster.signal(&node.id, Signal::Kill).await?;
         let wiped = store.wipe().await;

@@ -12,6 +12,7 @@ use crate::sandbox::RestoreDrill;
 use vaultquake_model::{
     CopyServer, EntryProblem, RESTORE_VERSION, RestoreCheck, RestoreReport, Verdict, thousands,
 };
+use vaultquake_policy::{Observation, decide};
 
 const NAMED_MAX: usize = 3;
 
@@ -69,9 +70,16 @@ pub fn judge_restore(
     let with =
         |verdict| report.checks.iter().filter(move |it| it.verdict == verdict).map(|it| it.text.clone());
     report.findings = with(Verdict::Fail).chain(with(Verdict::Inconclusive)).collect();
-    report.verdict = Verdict::worst(report.checks.iter().map(|check| check.verdict));
+    report.verdict = verdict_of_checks(&report.checks);
     report.headline = headline(&report, &loss);
     report
+}
+
+/// No excuse applies to a restore drill or a storage migration.
+pub(crate) fn verdict_of_checks(checks: &[RestoreCheck]) -> Verdict {
+    let observations: Vec<Observation> =
+        checks.iter().map(|check| Observation::judged(&check.name, check.verdict)).collect();
+    decide(&observations).verdict
 }
 
 fn headline(report: &RestoreReport, loss: &Loss) -> String {

@@ -22,6 +22,7 @@ pub(crate) mod wording;
 
 pub use facts::{DrillFacts, NotRestored, UNREAD_KEYS};
 pub use judge::judge_restore;
+pub(crate) use judge::verdict_of_checks;
 pub use runbook::{RUNBOOK, runbook};
 
 use crate::copy::{Joining, SingleNode, first_end, prepare_nodes, try_each_share};
@@ -32,6 +33,7 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::Cluster;
@@ -135,7 +137,7 @@ async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Serve
     let mut scenario = job.run.scenario.clone();
     scenario.blueprint.nodes = VOTERS;
     let (cluster, _ports) = prepare_nodes(copied, job.run.from.program(), None, &scenario, &place)?;
-    let steps = Steps { progress, finished: Mutex::default() };
+    let steps = Steps::new(progress);
     progress.step(&format!("restore it again, into {VOTERS} voters, and time that"), Duration::ZERO);
     let took = refusal::unless_refused(&cluster, async {
         let began = Instant::now();
@@ -150,21 +152,36 @@ async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Serve
     });
     let took = took.await;
     cluster.shut_down().await;
-    let (took_ms, mut steps) = (took?.as_secs_f64() * 1e3, steps.finished.into_inner().unwrap());
-    let has_hung = steps.iter().any(|step| step.what.starts_with("the restore hangs"));
-    let rest_ms = took_ms - steps.iter().map(|step| step.took_ms).sum::<f64>();
-    let what = "start and initialise the empty node, make a root token, and ask each voter".to_owned();
-    steps.push(RestoreStep { what, took_ms: rest_ms.max(0.0) });
-    Ok(Served { took_ms, steps, has_hung })
+    Ok(steps.served_after(took?))
 }
 
 /// Shows the steps, and keeps those that have ended.
 struct Steps<'p> {
     progress: &'p dyn Progress,
     finished: Mutex<Vec<RestoreStep>>,
+    has_hung: AtomicBool,
+}
+
+impl<'p> Steps<'p> {
+    fn new(progress: &'p dyn Progress) -> Self {
+        Self { progress, finished: Mutex::default(), has_hung: AtomicBool::new(false) }
+    }
+
+    fn served_after(self, took: Duration) -> Served {
+        let took_ms = took.as_secs_f64() * 1e3;
+        let mut steps = self.finished.into_inner().unwrap();
+        let rest_ms = took_ms - steps.iter().map(|step| step.took_ms).sum::<f64>();
+        let what = "start and initialise the empty node, make a root token, and ask each voter".to_owned();
+        steps.push(RestoreStep { what, took_ms: rest_ms.max(0.0) });
+        Served { took_ms, steps, has_hung: self.has_hung.into_inner() }
+    }
 }
 
 impl Progress for Steps<'_> {
+    fn restore_hung(&self) {
+        self.has_hung.store(true, Ordering::Relaxed);
+    }
+
     fn step(&self, step: &str, took: Duration) {
         self.progress.step(step, took);
         if !step.ends_with('…') {

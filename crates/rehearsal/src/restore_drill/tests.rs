@@ -167,3 +167,20 @@ fn a_share_that_does_not_work_fails_although_enough_others_do() {
     assert_eq!(with(Vec::new()).verdict, Pass);
     assert_finding(&with(vec![2, 5]), Fail, "shares 2 and 5 in --keys do not open");
 }
+
+#[test]
+fn a_hang_is_known_by_its_signal_and_not_by_a_line_of_progress() {
+    use std::time::Duration;
+    use vaultquake_cluster::bootstrap::{Progress, Quiet};
+    let verdict = |tell: fn(&dyn Progress)| {
+        let steps = super::Steps::new(&Quiet);
+        tell(&steps);
+        let report = judged(|plan, facts| {
+            plan.rto = Some(vaultquake_model::Span::from_secs(60));
+            facts.served = Some(steps.served_after(Duration::from_secs(90)));
+        });
+        report.verdict
+    };
+    assert_eq!(verdict(|progress| progress.restore_hung()), Verdict::Inconclusive);
+    assert_eq!(verdict(|progress| progress.step("the restore hangs", Duration::ZERO)), Verdict::Fail);
+}

@@ -3,14 +3,35 @@
 use crate::backups::folder_of;
 use crate::old_store::Entries;
 use crate::restore_drill::refusal::{classify, gives_up, trouble_of_machine};
+use crate::restore_drill::verdict_of_checks;
 use crate::restore_drill::wording::{check, entries, first_sentence, time};
 use std::collections::BTreeSet;
-use vaultquake_cluster::backend::ClusterError;
+use vaultquake_cluster::backend::{ClusterError, UnexpectedExit};
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_model::error::Error;
 use vaultquake_model::{MigrationReport, RestoreCheck, Verdict, exit_reason, thousands};
 
 const NAMED_MAX: usize = 3;
+
+/// A server has exited by its own decision, and not by a signal.
+#[derive(Debug, thiserror::Error)]
+#[error("the server ended with `{reason}`")]
+struct ServerExited {
+    reason: String,
+}
+
+/// Blames the server for an error that reports its end, unless `exit` shows that something killed it.
+pub(super) fn blame_exit(error: Error, exit: &UnexpectedExit) -> Error {
+    match (error.find(), error.find()) {
+        (Some(ClusterError::Ended { how, said, .. }), _)
+        | (_, Some(BootstrapError::Cluster(ClusterError::Ended { how, said, .. })))
+            if !exit.killed =>
+        {
+            ServerExited { reason: exit_reason(said).unwrap_or(how).to_owned() }.into()
+        }
+        _ => error,
+    }
+}
 
 /// Why a step did not work. It is a failure only if the server has said so itself.
 pub(super) struct Setback {
@@ -27,12 +48,7 @@ impl Setback {
 
     pub fn of(error: &Error) -> Self {
         match (error.find(), error.find()) {
-            (Some(ClusterError::Ended { how, said, .. }), _)
-            | (_, Some(BootstrapError::Cluster(ClusterError::Ended { how, said, .. })))
-                if how.contains("exit code") =>
-            {
-                Self::new(true, &format!("the server ended with `{}`", exit_reason(said).unwrap_or(how)))
-            }
+            (Some(exited @ ServerExited { .. }), _) => Self::new(true, &exited.to_string()),
             // The same keys have opened the control.
             (_, Some(BootstrapError::WrongKeys(why))) => Self::new(true, why),
             _ => Self::new(gives_up(&error.to_string()), &error.to_string()),
@@ -81,7 +97,7 @@ pub(super) fn arrival(mut old: Entries, new: Entries) -> RestoreCheck {
 
 /// Sets the verdict and the headline.
 pub(super) fn conclude(report: MigrationReport) -> MigrationReport {
-    let verdict = Verdict::worst(report.checks.iter().map(|check| check.verdict));
+    let verdict = verdict_of_checks(&report.checks);
     let headline = match report.downtime_ms.filter(|_| verdict == Verdict::Pass) {
         Some(ms) => format!(
             "The service is down for {} on this machine. No data is lost, and the second start works too.",

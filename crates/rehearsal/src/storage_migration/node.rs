@@ -1,6 +1,6 @@
 //! The one node of a storage migration: its starts, and `operator migrate` into its data folder.
 
-use super::findings::Setback;
+use super::findings::{Setback, blame_exit};
 use super::old_storage::OldStorage;
 use crate::bolt::{Database, malformed};
 use crate::copy::{
@@ -101,6 +101,10 @@ impl<'m> MigratedNode<'m> {
                 unless_refused(cluster, async { Err(first_end(cluster).await.into()) }).await
             }
             _ => read,
+        };
+        let read = match cluster.ended_by_itself(id).await {
+            Some(exit) => read.map_err(|error| blame_exit(error, &exit)),
+            None => read,
         };
         let began = Instant::now();
         let stopped = cluster.signal(id, if read.is_ok() { Signal::Stop } else { Signal::Kill }).await;

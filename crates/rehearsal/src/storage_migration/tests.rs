@@ -1,9 +1,9 @@
 //! Each check of a storage migration fails for its own reason, and never for the machine's.
 
-use super::findings::{Setback, arrival};
+use super::findings::{Setback, arrival, blame_exit};
 use super::served::compare;
 use crate::old_store::Entries;
-use vaultquake_cluster::backend::ClusterError;
+use vaultquake_cluster::backend::{ClusterError, UnexpectedExit};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::testing::copy_facts;
 use vaultquake_model::{Inventory, NodeId};
@@ -38,13 +38,15 @@ fn what_is_gone_fails_and_what_was_not_read_is_undecided() {
 
 #[test]
 fn only_the_servers_own_end_is_a_failure() {
-    let verdict = |how: &str, said: &str| {
+    let verdict = |code, how: &str, said: &str| {
         let ended = ClusterError::Ended { node: NodeId::new("n1"), how: how.into(), said: vec![said.into()] };
-        Setback::of(&ended.into()).verdict
+        Setback::of(&blame_exit(ended.into(), &UnexpectedExit::of_code(how.into(), code))).verdict
     };
-    assert_eq!(verdict("exit code 2", "panic: nil pointer"), Fail);
-    assert_eq!(verdict("exit code 2", "fatal error: out of memory"), Inconclusive);
-    assert_eq!(verdict("signal 9", ""), Inconclusive);
+    for how in ["exit code 2", "signal 9", "it is gone"] {
+        assert_eq!(verdict(2, how, "panic: nil pointer"), Fail);
+        assert_eq!(verdict(2, how, "fatal error: out of memory"), Inconclusive);
+        assert_eq!(verdict(128 + 9, how, ""), Inconclusive);
+    }
     let Setback { verdict, why } =
         Setback::of_command("Error migrating: too large for key logical/a/pay roll");
     assert!(verdict == Fail && why.contains("too large") && !why.contains("roll"), "{why}");

@@ -8,9 +8,10 @@ use ring::digest::{SHA256, digest};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    Acceptance, Accepted, ClientName, CopyFacts, Difference, Edit, Inventory, MountSecrets, Resource,
-    ResourceKind, SettingChange, SettingValue, Verdict, fits_glob,
+    Acceptance, Accepted, CheckOutcome, ClientName, CopyFacts, Difference, Edit, Effect, Excuse, Inventory,
+    MountSecrets, Resource, ResourceKind, SettingChange, SettingValue, Verdict, fits_glob,
 };
+use vaultquake_policy::Observation;
 
 pub(super) struct Acceptances<'a> {
     entries: &'a [Acceptance],
@@ -129,6 +130,33 @@ impl<'a> Acceptances<'a> {
                     || !paths.iter().any(|path| self.may_be_gone(path, None))
             });
         }
+    }
+
+    /// One observation for each entry that has taken something out of the findings.
+    pub fn observations(&self, names: &Names) -> Vec<Observation> {
+        let mut observations = Vec::new();
+        for (at, entry) in self.entries.iter().enumerate().filter(|(at, _)| self.is_used[*at]) {
+            let (outcome, check) = match &entry.what {
+                Accepted::Access { access, client, request, policy } => {
+                    let parts: Vec<&str> =
+                        [client, request, policy].into_iter().filter_map(Option::as_deref).collect();
+                    let (outcome, verb) = match access {
+                        Effect::Gained => (CheckOutcome::Violated, "gained"),
+                        _ => (CheckOutcome::Missed, "lost"),
+                    };
+                    (outcome, format!("{verb}: {}", parts.join(", ")))
+                }
+                Accepted::Gone { path, .. } => (CheckOutcome::Violated, format!("gone: {path}")),
+                Accepted::Change { path } => (CheckOutcome::Missed, format!("change: {path}")),
+                Accepted::Difference { name } => (CheckOutcome::Undecided, format!("difference: {name}")),
+            };
+            let (check, reason) =
+                if names.are_hidden() { ("…", "a hidden reason") } else { (&*check, &*entry.reason) };
+            let mut observation = Observation::new(check, outcome);
+            observation.claim(Excuse::Accepted, format!("Entry {} of `--accept`: {reason}", at + 1));
+            observations.push(observation);
+        }
+        observations
     }
 
     pub fn report(&self, names: &Names, found: &mut Findings) {

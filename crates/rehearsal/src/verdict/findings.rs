@@ -1,13 +1,16 @@
 //! What decides between GO and NO-GO, and what needs attention all the same.
 
+use super::counted::Counted;
+use super::inventory_changes::Loss;
 use super::redact::Names;
 use super::{inventory_changes, rollback, version_notes};
 use Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::{
-    Accepted, Cause, CauseEffect, ChangeLists, Consequence, CopyFacts, CopyFinding, CopyStage, Gate,
+    Accepted, Cause, CauseEffect, ChangeLists, Consequence, CopyFacts, CopyFinding, CopyStage, Excuse, Gate,
     ImpactKind, Inventory, LogLevel, RehearsalFacts, Rehearsed, ResourceKind, Seen, ThingRow, UpgradeReport,
     Verdict, is_restriction,
 };
+use vaultquake_policy::Observation;
 
 /// A step without an active node for longer than this deserves a word.
 const LONG_MS: f64 = 60_000.0;
@@ -55,20 +58,26 @@ pub(super) struct Findings {
     pub to_accept: Vec<(Accepted, String)>,
     pub gate: Gate,
     pub lists: ChangeLists,
+    /// What `--fail-on` lets through. In `all`, it only needs attention.
+    pub let_through: Vec<Observation>,
 }
 
 impl Findings {
     /// Adds it to its list, and as a finding. A doubt fails each gate that the certainty would fail.
     pub fn add_consequence(&mut self, kind: ImpactKind, mut entry: Consequence) {
         let Gate { breaks, gains, undecided } = self.gate;
-        let (list, verdict, fails) = match kind {
-            ImpactKind::Lost => (&mut self.lists.breaks, Fail, breaks),
-            ImpactKind::Gained => (&mut self.lists.gains, Fail, gains),
-            ImpactKind::MayGain => (&mut self.lists.undecided, Inconclusive, undecided || gains),
-            _ => (&mut self.lists.undecided, Inconclusive, true),
+        let (name, list, verdict, fails) = match kind {
+            ImpactKind::Lost => ("breaks", &mut self.lists.breaks, Fail, breaks),
+            ImpactKind::Gained => ("gains", &mut self.lists.gains, Fail, gains),
+            ImpactKind::MayGain => ("undecided", &mut self.lists.undecided, Inconclusive, undecided || gains),
+            _ => ("undecided", &mut self.lists.undecided, Inconclusive, true),
         };
         (entry.fails, entry.may_break) = (fails, !matches!(kind, ImpactKind::Gained | ImpactKind::MayGain));
         if !fails {
+            let check = entry.path.as_ref().unwrap_or(&entry.what);
+            let mut observation = Observation::judged(check, verdict);
+            observation.claim(Excuse::NotGated, format!("`--fail-on` does not name `{name}`."));
+            self.let_through.push(observation);
             entry.advice = format!("Review it: --fail-on lets it through. {}", entry.advice);
         }
         list.push(entry.clone());
@@ -236,15 +245,17 @@ fn held(
         found.add(Inconclusive, what, "Rehearse again.");
     }
     let compare = "Compare them on both versions before you upgrade.";
-    for (what, paths) in inventory_changes::lost(old, new, names) {
+    for (loss, paths) in inventory_changes::lost(old, new, names) {
         // What was not read only seems to be gone.
-        let verdict = if is_partial && what.ends_with("gone") { Inconclusive } else { Fail };
-        let advice = if what.contains(KEY_TWICE) { REMOVE_SECOND_KEY } else { compare };
-        found.add(verdict, format!("{what}: {}.", listed(&paths)), advice);
+        let verdict = if is_partial && matches!(loss, Loss::Gone(_)) { Inconclusive } else { Fail };
+        let advice = match &loss {
+            Loss::Unreadable(error) if error.contains(KEY_TWICE) => REMOVE_SECOND_KEY,
+            _ => compare,
+        };
+        found.add(verdict, format!("{}: {}.", loss.heading(), listed(&paths)), advice);
     }
-    for row in &report.counts {
-        // Leases end by themselves, and servers tidy up old certificates.
-        let is_steady = !row.what.starts_with("leases") && !row.what.starts_with("certificates");
+    for (count, row) in old.counts.iter().zip(&report.counts) {
+        let is_steady = !Counted::of(count).is_some_and(Counted::falls_by_itself);
         if is_steady && row.before.is_some() && row.after.is_none() {
             let what = format!("The number of {} could not be read after the upgrade.", row.what);
             found.add(Inconclusive, what, "Rehearse again.");

@@ -125,36 +125,59 @@ fn difference(before: Option<&SettingsAnswer>, after: Option<&SettingsAnswer>, n
     differing.join(", ")
 }
 
+/// What has happened to a policy, role, key or quota.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Loss {
+    Gone(ResourceKind),
+    OtherKeyType,
+    OtherPolicyText,
+    /// With the server's error.
+    Unreadable(String),
+}
+
+impl Loss {
+    pub fn heading(&self) -> String {
+        match self {
+            Self::Gone(ResourceKind::Policy) => "Policies that are gone".to_owned(),
+            Self::Gone(ResourceKind::Role) => "Roles that are gone".to_owned(),
+            Self::Gone(ResourceKind::Key) => "Encryption keys that are gone".to_owned(),
+            Self::Gone(_) => "Quotas that are gone".to_owned(),
+            Self::OtherKeyType => "Encryption keys that are taken for another type".to_owned(),
+            Self::OtherPolicyText => "Policies with another text".to_owned(),
+            Self::Unreadable(error) => format!("Still there, but the server cannot read it ({error})"),
+        }
+    }
+}
+
 /// Policies, roles, keys and quotas that are gone or cannot be read any more, and policies with another text.
-pub(super) fn lost(old: &Inventory, new: &Inventory, names: &Names) -> BTreeMap<String, Vec<String>> {
+pub(super) fn lost(old: &Inventory, new: &Inventory, names: &Names) -> BTreeMap<Loss, Vec<String>> {
     let (before, after, broken) = (by_key(old), by_key(new), broken(old, new));
-    let mut lost: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let mut lost: BTreeMap<Loss, Vec<String>> = BTreeMap::new();
     for (key, resource) in before {
         let is_broken = broken.iter().any(|mount| resource.full_path().starts_with(mount));
         if is_broken || !after.contains_key(&key) && new.unread.has_setting(&resource.settings_path()) {
             continue;
         }
-        let what = match (resource.kind, after.get(&key)) {
+        let loss = match (resource.kind, after.get(&key)) {
             _ if resource.is_broken() => continue,
             (
                 ResourceKind::Policy | ResourceKind::Role | ResourceKind::Key | ResourceKind::Quota,
                 Some(Resource { state: ThingState::Stuck { why }, .. }),
-            ) => &format!("Still there, but the server cannot read it ({})", names.text(why)),
-            (ResourceKind::Policy, None) => "Policies that are gone",
-            (ResourceKind::Role, None) => "Roles that are gone",
-            (ResourceKind::Key, None) => "Encryption keys that are gone",
-            (ResourceKind::Quota, None) => "Quotas that are gone",
+            ) => Loss::Unreadable(names.text(why)),
+            (ResourceKind::Policy | ResourceKind::Role | ResourceKind::Key | ResourceKind::Quota, None) => {
+                Loss::Gone(resource.kind)
+            }
             (ResourceKind::Policy, Some(after)) if after.settings != resource.settings => {
-                "Policies with another text"
+                Loss::OtherPolicyText
             }
             (ResourceKind::Key, Some(after))
                 if after.settings.get("type") != resource.settings.get("type") =>
             {
-                "Encryption keys that are taken for another type"
+                Loss::OtherKeyType
             }
             _ => continue,
         };
-        lost.entry(what.to_owned()).or_default().push(names.path(&resource.full_path()));
+        lost.entry(loss).or_default().push(names.path(&resource.full_path()));
     }
     lost
 }
@@ -217,6 +240,7 @@ fn compared(
     row
 }
 
+/// One row for each count of `old`, in its order.
 pub(super) fn counts(old: &Inventory, new: &Inventory, names: &Names) -> Vec<CountRow> {
     let row = |before: &Count| {
         let after = new.counts.iter().find(|after| after.what == before.what);

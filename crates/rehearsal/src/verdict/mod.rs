@@ -4,6 +4,7 @@
 
 mod accepted;
 mod clients;
+pub(crate) mod counted;
 mod coverage;
 mod edits;
 pub(crate) mod findings;
@@ -27,9 +28,10 @@ use accepted::Acceptances;
 use findings::Findings;
 use redact::Names;
 use vaultquake_model::{
-    Acceptance, Accepted, COPY_SHEET_VERSION, CopyFacts, CopyStep, KmsOpening, RehearsalFacts,
-    RehearsalReport, Rehearsed, Seen, UpgradeReport, Verdict,
+    Acceptance, Accepted, COPY_SHEET_VERSION, CheckOutcome, CopyFacts, CopyStep, KmsOpening, RehearsalFacts,
+    RehearsalReport, Rehearsed, Seen, UpgradeReport, UsedExcuse, Verdict,
 };
+use vaultquake_policy::{Observation, decide};
 
 /// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
 /// same in the whole report.
@@ -38,7 +40,7 @@ pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
         of_contents(facts, &RehearsalFacts::default(), &Names::new(facts, hide_paths));
     report.undecided = undecided.len() as u64;
     report.copy.findings.extend(obstacles.into_iter().chain(undecided).map(|(_, finding)| finding));
-    decide(&mut report);
+    conclude(&mut report, Vec::new());
     report.copy
 }
 
@@ -104,14 +106,27 @@ pub fn judge_rehearsal(
     // Whom it concerns comes before why.
     report.copy.findings.splice(..0, found.all);
     report.to_accept = if hide_paths { Vec::new() } else { found.to_accept };
-    decide(&mut report);
+    conclude(&mut report, [accepted.observations(&names), found.let_through].concat());
+    report.excuses.extend(
+        seen.excuses_of_run
+            .iter()
+            .map(|used| UsedExcuse { evidence: names.text(&used.evidence), ..used.clone() }),
+    );
     report
 }
 
-fn decide(report: &mut RehearsalReport) {
+/// `excused` is what the findings leave out or only mention, because the operator lets it pass.
+fn conclude(report: &mut RehearsalReport, excused: Vec<Observation>) {
     // Stable, so that findings of the same gravity keep their order.
     report.copy.findings.sort_by_key(|finding| std::cmp::Reverse(finding.verdict));
-    report.copy.verdict = report.copy.findings.first().map_or(Verdict::Pass, |finding| finding.verdict);
+    // What was not looked at is a finding, so a rehearsal without findings has seen everything hold.
+    let mut observations = vec![Observation::new("the copy", CheckOutcome::Held)];
+    let findings = report.copy.findings.iter();
+    observations.extend(findings.map(|finding| Observation::judged(&finding.what, finding.verdict)));
+    observations.extend(excused);
+    let decision = decide(&observations);
+    report.copy.verdict = decision.verdict;
+    report.excuses = decision.excuses;
     report.copy.headline = headline::headline(report);
 }
 

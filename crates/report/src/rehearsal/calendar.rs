@@ -131,7 +131,11 @@ fn body(calendar: &Calendar, format: Format) -> Block {
         Topic::new("Proofs", "", proofs),
         Topic::new("Examined", "These numbers include what ends later or never.", examined),
     ];
-    group![twin_lines(calendar.twin.as_ref(), format), each(topics, |topic| topic.section(format).into())]
+    group![
+        twin_lines(calendar.twin.as_ref(), format),
+        each(topics, |topic| topic.section(format).into()),
+        super::excuses(&calendar.excuses, format)
+    ]
 }
 
 fn date_row(entry: &CalendarEntry, format: Format) -> document::Row {

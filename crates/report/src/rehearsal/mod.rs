@@ -22,7 +22,7 @@ use crate::document::{self, Block, Format, banner, each, group, list};
 use crate::number_format::{bytes, duration};
 use crate::twin::twin_lines;
 use topic::{TIME, word};
-use vaultquake_model::{RehearsalReport, Rehearsed, UpgradeReport, Verdict};
+use vaultquake_model::{RehearsalReport, Rehearsed, UpgradeReport, UsedExcuse, Verdict};
 
 /// No instruction may be cut off.
 const STEP_CHARACTERS_MAX: usize = 1_000;
@@ -73,13 +73,19 @@ fn summary(whole: &RehearsalReport, format: Format) -> Option<Block> {
 
 fn body(whole: &RehearsalReport, format: Format) -> Block {
     if let Some(plan) = &whole.plan {
-        return plan::body(whole, plan, format);
+        return group![plan::body(whole, plan, format), excuses(&whole.excuses, format)];
     }
     group![
         twin_lines(whole.twin.as_ref(), format),
         sections::against(whole, "Why not").section(format),
-        each(sections::details(whole), |topic| topic.section(format).into())
+        each(sections::details(whole), |topic| topic.section(format).into()),
+        excuses(&whole.excuses, format)
     ]
+}
+
+/// A terminal has no room for the table, and already shows what was accepted or let through.
+fn excuses(used: &[UsedExcuse], format: Format) -> Option<Block> {
+    if format == Format::Terminal { None } else { crate::excuses_section(used) }
 }
 
 /// The report of a rehearsal without clients, as a page.

@@ -18,6 +18,12 @@ pub struct Review {
     knows_all_labels: bool,
 }
 
+/// Why one alert tells nothing.
+pub enum RuleFailure {
+    SelectsNoTarget(FileFailure),
+    AlwaysFires(FileFailure),
+}
+
 fn failure(file: &Path, what: String, cause: String) -> FileFailure {
     FileFailure { file: file.into(), what, cause, may_be_ours: false }
 }
@@ -68,7 +74,7 @@ impl Review {
         rule: &LoadedRule,
         extras: &RuleExtras,
         is_constant: bool,
-    ) -> Result<Option<FileFailure>, PrometheusError> {
+    ) -> Result<Option<RuleFailure>, PrometheusError> {
         let selectors = extras.selectors_behind(&rule.expr);
         let mut has_real_data = true;
         for selector in selectors.iter().filter(|selector| !extras.is_derived(&selector.metric)) {
@@ -99,7 +105,8 @@ impl Review {
                 && !prometheus.has_series(&format!("up{{{wanted}}}")).await?
             {
                 let what = format!("no target of Prometheus has the labels `{wanted}`, which alerts select");
-                return Ok(Some(self.of_jobs(what, format!("`{text}` of {} matches no series", rule.alert))));
+                let cause = format!("`{text}` of {} matches no series", rule.alert);
+                return Ok(Some(RuleFailure::SelectsNoTarget(self.of_jobs(what, cause))));
             }
         }
         if !is_constant || !has_real_data || !holds_without_leftover(prometheus, rule, &selectors).await? {
@@ -107,7 +114,7 @@ impl Review {
         }
         let what = format!("the alert {} fires all the time, so it tells of no outage", rule.alert);
         let cause = format!("`{}` holds for a healthy cluster", rule.expr);
-        Ok(Some(failure(&self.rule_file, what, cause)))
+        Ok(Some(RuleFailure::AlwaysFires(failure(&self.rule_file, what, cause))))
     }
 }
 

@@ -9,5 +9,5 @@ mod jobs;
 mod targets;
 
 pub(crate) use collector::collect;
-pub(crate) use failures::Review;
+pub(crate) use failures::{Review, RuleFailure};
 pub(crate) use jobs::Jobs;

@@ -1,6 +1,6 @@
 //! Asks Prometheus which alerts are pending or firing, and writes the changes to the journal.
 
-use crate::monitoring::Review;
+use crate::monitoring::{Review, RuleFailure};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -169,9 +169,16 @@ async fn watch(
                 is_back || *has_lasted && active.get(key) == Some(&AlertState::Firing)
             }) && sources.extras.lookback_ms(&rule.expr, 1.0) < (seen_ms - began_ms) / 2.0;
             match review.of_rule(&prometheus, rule, &sources.extras, is_constant).await {
-                Ok(found) => {
-                    failures.extend(found.filter(|new| failures.iter().all(|known| known.what != new.what)))
+                Ok(Some(RuleFailure::AlwaysFires(failure))) => {
+                    journal.write(Event::AlertAlwaysFires { alert: rule.alert.clone() });
+                    failures.push(failure);
                 }
+                Ok(Some(RuleFailure::SelectsNoTarget(failure))) => {
+                    if failures.iter().all(|known| known.what != failure.what) {
+                        failures.push(failure);
+                    }
+                }
+                Ok(None) => {}
                 Err(error) => note(error.to_string(), &mut errors),
             }
         }

@@ -459,10 +459,16 @@ fn token_ttl() {
     check(looked_up(1_800.0, true), "token.ttl", Fail, Some(0.5), "");
     check(steady_run(), "token.ttl", Inconclusive, None, "no token was looked up");
     let mut run = looked_up(3_600.0, false).build();
-    for objective in &mut run.info.scenario.blueprint.objectives {
-        objective.words = Some("Token TTL: 1 hour (renewable)".into());
+    let role = &run.info.scenario.blueprint.approle;
+    for (token_max_ttl, expected) in [(None, Fail), (Some(role.token_ttl), Pass)] {
+        run.info.scenario.blueprint.approle.token_max_ttl = token_max_ttl;
+        for words in ["Token TTL: 1 hour (renewable)", "can be renewed", "Not renewable"] {
+            for objective in &mut run.info.scenario.blueprint.objectives {
+                objective.words = Some(words.into());
+            }
+            assert_eq!(row(&run, "token.ttl").verdict, expected, "{words}");
+        }
     }
-    assert_eq!(row(&run, "token.ttl").verdict, Fail);
 }
 
 #[test]

@@ -1,29 +1,26 @@
 //! Counts of resources that are too many to list, or that come and go.
 
 use super::namespace_reader::NamespaceReader;
+use crate::verdict::counted::Counted;
 use vaultquake_model::{Count, Resource, ResourceKind};
 
 const DEPTH_MAX: usize = 6;
 
 pub(super) async fn read(reader: &NamespaceReader<'_>, resources: &[Resource]) -> Vec<Count> {
-    let at = |what: &str| match reader.namespace.as_str() {
-        "" => what.to_owned(),
-        namespace => format!("{what} in {namespace}"),
-    };
     let mut counts = Vec::new();
-    for (what, list) in [
-        ("entities", "identity/entity/id"),
-        ("entity aliases", "identity/entity-alias/id"),
-        ("groups", "identity/group/id"),
+    for (counted, list) in [
+        (Counted::Entities, "identity/entity/id"),
+        (Counted::EntityAliases, "identity/entity-alias/id"),
+        (Counted::Groups, "identity/group/id"),
     ] {
-        counts.push(Count { what: at(what), number: length(reader, list).await });
+        counts.push(counted.at(&reader.namespace, length(reader, list).await));
     }
-    counts.push(Count { what: at("leases"), number: below(reader, "sys/leases/lookup").await });
+    counts.push(Counted::Leases.at(&reader.namespace, below(reader, "sys/leases/lookup").await));
     let authorities =
         resources.iter().filter(|resource| resource.kind == ResourceKind::Mount && resource.plugin == "pki");
     for mount in authorities {
         let number = length(reader, &format!("{}/certs", mount.path)).await;
-        counts.push(Count { what: format!("certificates of {}/", mount.full_path()), number });
+        counts.push(Counted::Certificates.at(&format!("{}/", mount.full_path()), number));
     }
     counts
 }

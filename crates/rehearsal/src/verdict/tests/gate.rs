@@ -79,3 +79,18 @@ fn an_accepted_edit_cannot_carry_another_grant() {
         (Accepted::Change { path: "group".into() }, Edit { is_compound: true, ..joins.clone() });
     assert_eq!([&joins, &both].map(|edit| verdict(edit, &by_path)), [Pass, Fail]);
 }
+
+#[test]
+fn what_the_gate_or_an_acceptance_lets_pass_is_a_listed_excuse() {
+    let excuses = |report: RehearsalReport| report.excuses.iter().map(|used| used.excuse).collect::<Vec<_>>();
+    assert_eq!(excuses(judged(&change(edit(&[Tried]), &[]))), []);
+    assert_eq!(excuses(judged(&change(edit(&[Gained]), &[]))), [Excuse::NotGated]);
+    let accepted = ["group", "another"]
+        .map(|path| Acceptance { what: Accepted::Change { path: path.into() }, reason: "meant".into() });
+    let judged =
+        |hide_paths| judge_rehearsal(&copy_facts(), &change(edit(&[Lost]), &[]), &accepted, hide_paths);
+    assert_eq!(judged(false).excuses[0].check, "change: group");
+    assert_eq!(excuses(judged(false)), [Excuse::Accepted]);
+    let hidden = format!("{:?}", judged(true).excuses);
+    assert!(!hidden.contains("group") && !hidden.contains("meant"), "{hidden}");
+}

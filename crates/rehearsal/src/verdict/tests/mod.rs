@@ -191,3 +191,45 @@ fn a_new_name_that_displaces_another_from_a_long_list_loses_nothing() {
     facts.after.as_mut().unwrap().unread.cuts = cut("a".to_owned());
     assert_eq!(judge(&facts, false).verdict, Verdict::Pass);
 }
+
+#[test]
+fn after_a_partial_reading_only_what_is_gone_is_undecided() {
+    let verdict = |change: fn(&mut Inventory)| {
+        let mut facts = copy_facts();
+        let after = facts.after.as_mut().unwrap();
+        after.unread.some_settings = true;
+        change(after);
+        judge(&facts, false).verdict
+    };
+    assert_eq!(
+        verdict(|after| after.things.retain(|it| it.kind != ResourceKind::Policy)),
+        Verdict::Inconclusive
+    );
+    let unreadable = |after: &mut Inventory| {
+        let policy = after.things.iter_mut().find(|it| it.kind == ResourceKind::Policy).unwrap();
+        policy.state = ThingState::Stuck { why: "it is gone".into() };
+    };
+    assert_eq!(verdict(unreadable), Verdict::Fail);
+}
+
+#[test]
+fn what_is_counted_decides_whether_it_may_fall_and_not_the_words_of_its_row() {
+    for (falling, fails) in [("entities", true), ("leases", false), ("certificates of pki/", false)] {
+        let mut facts = copy_facts();
+        let counts = &mut facts.after.as_mut().unwrap().counts;
+        counts.iter_mut().find(|count| count.what == falling).unwrap().number = Some(1);
+        let mut report = judge(&facts, false);
+        for words in ["leases", "things"] {
+            report.counts.iter_mut().for_each(|row| row.what = words.into());
+            let names = Names::new(&facts, false);
+            let found = findings::findings(
+                &facts,
+                &RehearsalFacts::default(),
+                &report,
+                facts.control.as_ref(),
+                &names,
+            );
+            assert_eq!(found.all.iter().any(|finding| finding.verdict == Verdict::Fail), fails, "{falling}");
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! What rehearsals and assessments take over from their runs, which have a verdict on another question than theirs.
+
+use crate::Observation;
+use vaultquake_model::{CheckOutcome, Excuse, RunResult, Verdict, Violation};
+
+#[derive(Clone, Debug)]
+pub struct SafetyViolation {
+    /// The id of its row.
+    pub row: String,
+    pub violation: Violation,
+    /// With the excuses that the run had for it.
+    pub observation: Observation,
+}
+
+/// All of them, whatever the scenario expects and whatever the verdict of the run is.
+pub fn safety_violations(result: &RunResult) -> Vec<SafetyViolation> {
+    let mut all = Vec::new();
+    for row in &result.invariants {
+        for violation in row.violations.iter().filter(|it| it.outcome() == CheckOutcome::Violated) {
+            // A checker that lists a violation and does not fail its row doubts its own evidence.
+            let is_certain = row.verdict == Verdict::Fail || violation.known.is_some();
+            let outcome = if is_certain { CheckOutcome::Violated } else { CheckOutcome::Undecided };
+            let mut observation = Observation::new(&row.id, outcome);
+            if let Some(finding) = &violation.known {
+                observation.claim(Excuse::KnownFinding, finding);
+            } else if !(row.gating && row.verdict == Verdict::Fail) {
+                // A known finding covers only the violations that name it.
+                let of_row = result.excuses.iter().filter(|used| used.check == row.id);
+                for used in of_row.filter(|used| used.excuse != Excuse::KnownFinding) {
+                    observation.claim(used.excuse, &used.evidence);
+                }
+            }
+            all.push(SafetyViolation { row: row.id.clone(), violation: violation.clone(), observation });
+        }
+    }
+    all
+}
+
+impl Observation {
+    /// For a check that states its result as a verdict, because released reports have it so.
+    pub fn judged(check: impl Into<String>, verdict: Verdict) -> Self {
+        let outcome = match verdict {
+            Verdict::Pass => CheckOutcome::Held,
+            Verdict::Inconclusive => CheckOutcome::Undecided,
+            Verdict::Fail => CheckOutcome::Missed,
+        };
+        Self::new(check, outcome)
+    }
+
+    /// Names the run, among several, in which it was seen.
+    pub fn seen_in(self, run: &str) -> Self {
+        Self { check: format!("{run}: {}", self.check), ..self }
+    }
+}
