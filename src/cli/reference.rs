@@ -5,7 +5,9 @@ use super::args::help;
 use super::commands::scenarios::shipped;
 use serde_json::Value;
 use vaultquake_configcheck::Code;
-use vaultquake_model::{Criterion, FaultKind, InvariantId, ObjectiveId, ViolationCode, Workload};
+use vaultquake_model::{
+    CheckOutcome, Criterion, Excuse, FaultKind, InvariantId, ObjectiveId, ViolationCode, Workload,
+};
 
 const EXIT_CODES: &str = "\
 ## Exit codes
@@ -80,7 +82,13 @@ fn keys() -> String {
 fn faults() -> String {
     let fault = |kind: &FaultKind| {
         let (about, targets) = (prose(kind.description()), prose(kind.aims().description));
-        format!("\n## {kind}\n\n    - {{ at: 0s, {} }}\n\n{about} {targets}\n", kind.example())
+        let breaks: Vec<&str> = kind.breaks().iter().map(|breakage| breakage.description()).collect();
+        let nature = if breaks.is_empty() {
+            String::new()
+        } else {
+            format!(" [By its nature](excuses.md) it {}.", breaks.join(", and "))
+        };
+        format!("\n## {kind}\n\n    - {{ at: 0s, {} }}\n\n{about} {targets}{nature}\n", kind.example())
     };
     let workloads =
         Vec::from_iter(Workload::CATALOGUE.iter().map(|workload| format!("`{workload}`"))).join(", ");
@@ -94,11 +102,26 @@ fn faults() -> String {
 fn rows() -> String {
     let row = |it: &Criterion| item(it.id, &format!("{}: {}.", it.title, it.meaning));
     format!(
-        "A scenario lists the rows that decide its verdict in `expect`.\n\n## Invariants\n\n{}\n## \
+        "A scenario lists the rows that it must decide in `expect`. A violation of any invariant fails it.\n\n## Invariants\n\n{}\n## \
          Objectives\n\n{}",
         InvariantId::ALL.map(|id| row(id.criterion())).concat(),
         ObjectiveId::ALL.map(|id| row(id.criterion())).concat()
     )
+}
+
+fn excuses() -> String {
+    let mut page = "Something bad that was seen fails a run, a night, a rehearsal or an assessment, unless one of these \
+                    excuses applies. Pages list the excuses that were used, and JSON results have them under `excuses`. \
+                    Only those in bold can cover a [safety violation](../results.md#what-fails-a-run).\n\n\
+                    | excuse | covers | needs | bound | leaves |\n|---|---|---|---|---|\n"
+        .to_owned();
+    for rule in Excuse::ALL.iter().map(|excuse| excuse.rule()) {
+        let bold = if rule.outcomes.contains(&CheckOutcome::Violated) { "**" } else { "" };
+        let [covers, evidence, bound] = [rule.covers, rule.evidence, rule.bound].map(prose);
+        page +=
+            &format!("| {bold}`{}`{bold} | {covers} | {evidence} | {bound} | {} |\n", rule.name, rule.leaves);
+    }
+    page
 }
 
 fn rules() -> String {
@@ -151,6 +174,7 @@ fn the_reference_is_current() {
         ("faults", "Faults and workloads", faults()),
         ("rows", "Rows of a result", rows()),
         ("rules", "Rules", rules()),
+        ("excuses", "Excuses", excuses()),
         ("codes", "Codes", codes()),
         ("scenarios", "Built-in scenarios", scenarios()),
     ];

@@ -20,7 +20,7 @@ twin! {
     KnownFinding = model::KnownFinding {
         id: String, server: String, versions: Vec<String>, invariant: String, command: String, scenarios: Vec<String>,
         always: bool, when: FindingConditions;; matches: String
-    } inner { code: None, matches: None, accepted_for: None } by NewerFields;
+    } inner { code: None, matches: None, accepted_for: None, bounds: FindingBounds::default() } by NewerFields;
 
     #[derive(Clone, Debug, PartialEq)]
     InvariantRow = model::InvariantRow {
@@ -72,6 +72,8 @@ impl Twin for String {
 
 /// The reason of an accepted finding is a comment after its command.
 const ACCEPTED_FOR: &str = " # accepted for: ";
+/// So are the bounds of a finding, as JSON.
+const BOUNDS: &str = " # bounds: ";
 
 fn tag(code: &str) -> String {
     format!(r#"{{"code":"{code}"}}"#)
@@ -117,8 +119,10 @@ impl NewerFields for RunResult {
 
 impl NewerFields for Violation {
     fn pack(&mut self, inner: &model::Violation) {
-        if !inner.details.is_empty() {
-            self.evidence.push(format!("{OF_DETAILS}{}", serde_json::json!(inner.details)));
+        // A released violation is the same whether a checker or the judge returns it. The result lists the excuses.
+        let details = ViolationDetails { excused_by: None, ..inner.details.clone() };
+        if !details.is_empty() {
+            self.evidence.push(format!("{OF_DETAILS}{}", serde_json::json!(details)));
         }
         self.evidence.extend(inner.code().map(tag))
     }
@@ -157,10 +161,21 @@ impl NewerFields for KnownFinding {
         let code = inner.code.as_deref().or(inner.matches.is_none().then_some(""));
         self.matches = code.map(tag).unwrap_or_default() + inner.matches.as_deref().unwrap_or_default();
         self.command.extend(inner.accepted_for.iter().flat_map(|reason| [ACCEPTED_FOR, reason]));
+        if inner.bounds != FindingBounds::default() {
+            self.command += &format!("{BOUNDS}{}", serde_json::json!(inner.bounds));
+        }
     }
 
     fn unpack(&self, inner: &mut model::KnownFinding) {
-        if let Some((command, reason)) = self.command.split_once(ACCEPTED_FOR) {
+        let mut command = self.command.as_str();
+        if let Some((before, json)) = command.rsplit_once(BOUNDS)
+            && let Ok(bounds) = serde_json::from_str(json)
+        {
+            command = before;
+            inner.command = before.into();
+            inner.bounds = bounds;
+        }
+        if let Some((command, reason)) = command.split_once(ACCEPTED_FOR) {
             (inner.command, inner.accepted_for) = (command.into(), Some(reason.into()));
         }
         (inner.code, inner.matches) = match split_tag(&self.matches) {

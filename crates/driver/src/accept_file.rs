@@ -13,15 +13,15 @@ use vaultquake_input::line_and_message;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     Acceptance, Accepted, AcceptedCheck, AcceptedEnding, BenchmarkMetric, Bound, Criterion, Effect,
-    EndingKind, FindingKey, KnownFinding, ONLY, Product, Server, ServiceLevel, Version, ViolationCode, bail,
-    fits_glob,
+    EndingKind, FindingBounds, FindingKey, KnownFinding, ONLY, Product, Server, ServiceLevel, Version,
+    ViolationCode, bail, fits_glob,
 };
 use vaultquake_scenario::{FileErrors, read_yaml_with};
 
 /// The key that gives an entry its kind, and the keys that narrow it.
 const KINDS: [(&str, &[&str]); 11] = [
     ("code", &["object", "match"]),
-    ("violation", &["server", "match", "expectation", "until"]),
+    ("violation", &["server", "match", "expectation", "at_most", "until"]),
     ("case", &["server"]),
     ("access", &["client", "request", "policy"]),
     ("gone", &["setting"]),
@@ -160,6 +160,10 @@ impl AcceptFile {
                     code: Some(code.name().into()),
                     matches: Some(text).filter(|text| !text.is_empty()),
                     accepted_for: Some(reason.trim().replace('\n', " ")),
+                    bounds: FindingBounds {
+                        at_most: get("at_most").map(|text| violations_max(&text)).transpose()?,
+                        ..FindingBounds::default()
+                    },
                     ..KnownFinding::default()
                 });
             }
@@ -243,6 +247,13 @@ fn upper_bound(text: &str) -> Result<Bound> {
     match format!("<= {text}").parse::<Bound>() {
         Ok(bound) if bound.value > 0.0 => Ok(bound),
         _ => bail!("`at_most` is no size above zero; write it as the finding does, such as 90s, 0.5 % or 3"),
+    }
+}
+
+fn violations_max(text: &str) -> Result<u32> {
+    match text.trim().parse() {
+        Ok(count) if count > 0 => Ok(count),
+        _ => bail!("`at_most` is no count above zero; write how many violations one run may have, such as 3"),
     }
 }
 
@@ -391,8 +402,9 @@ mod tests {
     fn an_entry_holds_on_its_last_day_and_no_longer() {
         let text = "accept:
             - { check: failover.mttr, at_most: 90s, until: 2027-03-31, reason: a }
-            - { violation: stale-read, server: openbao@2.7.2, until: 2027-03-31, reason: a }";
+            - { violation: stale-read, server: openbao@2.7.2, at_most: 3, until: 2027-03-31, reason: a }";
         let last = AcceptFile::parse_on(text, Date::constant(2027, 3, 31)).unwrap();
+        assert_eq!(last.violations[0].bounds.at_most, Some(3));
         assert_eq!(last.checks[0].at_most.and_then(|bound| bound.as_ms()), Some(90e3));
         assert!(last.violations.len() == 1 && last.ended.is_empty());
         let later = AcceptFile::parse_on(text, Date::constant(2027, 4, 1)).unwrap();
@@ -417,6 +429,7 @@ mod tests {
             ("case: 'kv2/*', server: vault@2.0.1, reason: a", "no such case"),
             ("check: outage, until: next week, reason: a", "`until` is no date"),
             ("check: outages, until: 2001-01-01, reason: a", "did you mean `outage`?"),
+            ("violation: stale-read, server: openbao@2.7.2, at_most: 9s, reason: a", "`at_most` is no count"),
             ("check: outage, at_most: long, reason: a", "`at_most` is no size"),
             ("code: no-budget, until: 2027-01-01, reason: a", "`until` is no key"),
             ("ends: token, reason: a", "add `path` or `client`"),

@@ -57,17 +57,17 @@ excuses! {
         name: "not-under-test",
         outcomes: &[Missed],
         leaves: Verdict::Pass,
-        covers: "A missed limit of time or service that the scenario does not test.",
+        covers: "A missed objective that the scenario does not test, or in a night no scenario.",
         evidence: "The row is not under `expect`.",
-        bound: "Never a crash, or a cluster that does not recover.",
+        bound: "Never a failed recovery. Of violations, only growing memory, stores and leases in a short run.",
     }
     NatureOfFault {
         name: "nature-of-fault",
-        outcomes: &[Missed, Violated],
+        outcomes: &[Undecided, Missed, Violated],
         leaves: Verdict::Pass,
         covers: "What a fault breaks by its nature, as a restore takes back later writes.",
-        evidence: "The fault took effect, and its descriptor names the violation.",
-        bound: "Only in a row that the scenario does not expect.",
+        evidence: "The fault took effect, and its description says what it breaks.",
+        bound: "Only rows that the scenario does not expect, and no wrong response from before the fault.",
     }
     ShownOnPurpose {
         name: "shown-on-purpose",
@@ -90,8 +90,8 @@ excuses! {
         outcomes: &[Missed],
         leaves: Verdict::Inconclusive,
         covers: "Something that was late while the machine was short of CPU time.",
-        evidence: "The time that the servers waited for a core.",
-        bound: "The limit holds once that time is taken off.",
+        evidence: "An overload, and the time that the servers waited for a core.",
+        bound: "The limit holds without that time. A timeout needs waiting within the 15 s before it.",
     }
     ConnectionLimit {
         name: "connection-limit",
@@ -107,7 +107,7 @@ excuses! {
         leaves: Verdict::Inconclusive,
         covers: "A missed objective of a run in which Vaultquake failed, or that has not ended.",
         evidence: "An error in the journal, a damaged folder, or a load that fell behind.",
-        bound: "Only objectives.",
+        bound: "Only objectives and the recovery.",
     }
     FaultWithoutEffect {
         name: "fault-without-effect",

@@ -17,18 +17,12 @@ pub fn safety_violations(result: &RunResult) -> Vec<SafetyViolation> {
     let mut all = Vec::new();
     for row in &result.invariants {
         for violation in row.violations.iter().filter(|it| it.outcome() == CheckOutcome::Violated) {
-            // A checker that lists a violation and does not fail its row doubts its own evidence.
-            let is_certain = row.verdict == Verdict::Fail || violation.known.is_some();
-            let outcome = if is_certain { CheckOutcome::Violated } else { CheckOutcome::Undecided };
-            let mut observation = Observation::new(&row.id, outcome);
+            let mut observation = Observation::new(&row.id, CheckOutcome::Violated);
             if let Some(finding) = &violation.known {
                 observation.claim(Excuse::KnownFinding, finding);
-            } else if !(row.gating && row.verdict == Verdict::Fail) {
-                // A known finding covers only the violations that name it.
-                let of_row = result.excuses.iter().filter(|used| used.check == row.id);
-                for used in of_row.filter(|used| used.excuse != Excuse::KnownFinding) {
-                    observation.claim(used.excuse, &used.evidence);
-                }
+            } else if let Some(excuse) = violation.details.excused_by {
+                let used = result.excuses.iter().find(|used| used.check == row.id && used.excuse == excuse);
+                observation.claim(excuse, used.map_or("", |used| &used.evidence));
             }
             all.push(SafetyViolation { row: row.id.clone(), violation: violation.clone(), observation });
         }

@@ -32,10 +32,10 @@ pub fn verdict_word(verdict: Verdict) -> &'static str {
 pub fn verdict_meaning(result: &RunResult) -> &'static str {
     match result.verdict {
         Verdict::Pass if result.invariants.iter().any(|row| row.gating && !row.violations.is_empty()) => {
-            "Only known or accepted findings break a promise that this scenario tests."
+            "Only known or accepted findings, or those shown on purpose, break a promise that this scenario tests."
         }
         Verdict::Pass => "All promises that this scenario tests hold.",
-        Verdict::Fail => "At least one promise that this scenario tests is broken.",
+        Verdict::Fail => "At least one promise is broken.",
         Verdict::Inconclusive => "The run cannot show whether the promises hold. This is not a pass.",
     }
 }

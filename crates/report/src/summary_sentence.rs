@@ -104,8 +104,15 @@ fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = Strin
         (!ids.is_empty()).then(|| format!("a violation of {} ({remark})", ids.join(", ")))
     };
     let not_deciding = named(|row| !row.gating && row.verdict == Verdict::Fail, "not part of the verdict");
-    let known = named(|row| row.verdict == Verdict::Pass && !row.violations.is_empty(), "a known finding");
-    not_deciding.into_iter().chain(known)
+    let known = named(
+        |row| row.verdict == Verdict::Pass && row.violations.iter().any(|it| it.known.is_some()),
+        "a known finding",
+    );
+    let shown = named(
+        |row| row.verdict == Verdict::Pass && row.violations.iter().any(|it| it.known.is_none()),
+        "shown on purpose",
+    );
+    not_deciding.into_iter().chain(known).chain(shown)
 }
 
 fn overload(result: &RunResult) -> Option<String> {

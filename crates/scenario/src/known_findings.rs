@@ -4,7 +4,9 @@ use crate::builtin::{shipped_name, shipped_text};
 use crate::diagnostic::FileErrors;
 use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::misleading_characters::name_in_errors;
-use crate::schema_values::{FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText};
+use crate::schema_values::{
+    DurationText, FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText,
+};
 use crate::source_file::Source;
 use crate::spanned::Spanned;
 use crate::yaml::{self, Text, shorten};
@@ -12,11 +14,13 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
-    ACTIONS_ROW, AND_EARLIER, Assertion, FIXED_IN, FaultKind, FindingConditions, InvariantId, KnownFinding,
-    NodeRoleFilter, ONLY, PRODUCTS, Phase, Version, ViolationCode,
+    ACTIONS_ROW, AND_EARLIER, Assertion, FIXED_IN, FaultKind, FindingBounds, FindingConditions, InvariantId,
+    KnownFinding, NodeRoleFilter, ONLY, PRODUCTS, Phase, Version, ViolationCode,
 };
 
 pub(super) const FILE_NAME: &str = "known-findings.yaml";
+/// A run compares no more violations of one kind with the known findings.
+const VIOLATIONS_MAX: u32 = 10_000;
 
 /// Known findings about servers. A violation that matches one is reported as known and does not affect the verdict.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -76,6 +80,17 @@ struct RawFinding {
     /// Accept only violations on such a node: the leader, a standby, or a node that a fault had hit.
     #[schemars(with = "Option<NodePartText>")]
     node: Option<Text>,
+    /// Accept only violations in which no other fields of a response are wrong, as reports name them: `/data/issuer`.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<String>>")]
+    fields: Option<Vec<Text>>,
+    /// Accept so many violations in one run, or for each fault of a run with `--for`. If there are more, the finding accepts none of them.
+    #[schemars(with = "Option<u32>", range(min = 1))]
+    at_most: Option<Text>,
+    /// Accept only violations that lasted at most so long, such as a token that was accepted after its end. A violation
+    /// without `duration_ms` in `result.json` is not accepted.
+    #[schemars(with = "Option<DurationText>")]
+    lasts_at_most: Option<Text>,
 }
 
 /// Reads a `known-findings.yaml`.
@@ -138,6 +153,7 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         let help = "name the scenarios in which it must be seen, such as `scenarios: [leader-kill]`";
         checker.error(&raw.always, "`always: true` without `scenarios`", help);
     }
+    let bounds = bounds(checker, raw);
     let (code, matches) = pattern?;
     Some(KnownFinding {
         id: id?,
@@ -151,7 +167,18 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         scenarios: scenarios?,
         always: raw.always.value,
         when: FindingConditions { during: during?, phase: phase?, node: node? },
+        bounds: bounds?,
     })
+}
+
+fn bounds(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<FindingBounds> {
+    let fields =
+        check_all(raw.fields.as_deref().unwrap_or_default(), |text| checker.not_blank(text, "field"));
+    let at_most = optional(&raw.at_most, |text| checker.number(text, 1..=VIOLATIONS_MAX));
+    let lasts_at_most = optional(&raw.lasts_at_most, |text| {
+        checker.positive_span(text, "give the longest time that you have seen, such as `90s`")
+    });
+    Some(FindingBounds { fields: fields?, at_most: at_most?, lasts_at_most: lasts_at_most? })
 }
 
 /// The code and the text by which the finding recognises its violations.

@@ -186,6 +186,7 @@ fn check(
     let own_expectations =
         assertion::check(checker, &raw.expect.value.own, members::with_joining(nodes, raw.steps()));
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
+    let shows = expect::shown_violations(checker, raw.shows.as_deref().unwrap_or_default());
     let tags = tags(checker, raw);
     let client_path = client_path::check(
         checker,
@@ -204,6 +205,7 @@ fn check(
         abort_on_errors: abort_on_errors.unwrap_or_default(),
         fill: fill?,
         load: load_options?,
+        shows: shows?,
         action_timeouts: action::timeouts(checker, raw.actions()),
         ..Deployment::default()
     };

@@ -65,7 +65,7 @@ pub fn standby_stays_away(programs: (PathBuf, Storage)) -> Result<(), Failed> {
         let folder = running.folder();
         running.wait_for_fault(&folder);
         signal(fs::read_to_string(servers.place.join("n3.pid"))?.trim().parse()?, "KILL");
-        ends_inconclusive(running, &servers.place, "not every voter was healthy when monitoring ended");
+        fails_for(running, &servers.place, "not every voter was healthy when monitoring ended");
         Ok(())
     })
 }
@@ -81,13 +81,13 @@ pub fn removed_member(vault: PathBuf) -> Result<(), Failed> {
     running.wait_for_fault(&folder);
     servers.post(0, "sys/storage/raft/remove-peer", json!({ "server_id": "n3" }))?;
     running.wait_for_event(&folder, "the removal", |event| matches!(event, Event::Membership { .. }));
-    ends_inconclusive(running, &servers.place, "n3 is no longer a member since");
+    fails_for(running, &servers.place, "n3 is no longer a member since");
     Ok(())
 }
 
-fn ends_inconclusive(running: Running, place: &Path, reason: &str) {
+fn fails_for(running: Running, place: &Path, reason: &str) {
     let ended = running.end(ENDS_WITHIN);
     let result = result(&find_runs(place)[0]);
-    assert_eq!(result.verdict, Verdict::Inconclusive, "{}", ended.all());
+    assert_eq!(result.verdict, Verdict::Fail, "{}", ended.all());
     assert!(result.reasons.iter().any(|text| text.contains(reason)), "{}", ended.all());
 }

@@ -6,7 +6,7 @@ use crate::harness::{
 };
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::{FileLock, lock};
-use vaultquake_model::record::read_run;
+use vaultquake_model::record::{ReadProblem, read_run};
 use vaultquake_model::{Event, Phase, Verdict};
 
 const GONE_WITHIN: Duration = Duration::from_secs(5);
@@ -26,7 +26,11 @@ pub fn killed_in_the_fault_phase() {
 
     let saved = read_run(&folder).unwrap();
     assert!(!saved.ended() && !saved.history.is_empty());
-    assert!(saved.damage.iter().all(|damage| damage.contains("cut off")), "{:?}", saved.damage);
+    assert!(
+        saved.damage.iter().all(|damage| matches!(damage, ReadProblem::LastLineCutOff { .. })),
+        "{:?}",
+        saved.damage
+    );
     let (rechecked, judged) = recheck(&folder);
     rechecked.expect_code(2);
     assert_eq!(judged.verdict, Verdict::Inconclusive);

@@ -202,7 +202,7 @@ pub const MUTANTS: &[Mutant] = &[
         removals::destroy_lost,
         "Destructions are acknowledged but not done.",
         [ORDER],
-        [AUDIT]
+        [AUDIT, LOST]
     ),
     mutant!(
         "deleted-revived",

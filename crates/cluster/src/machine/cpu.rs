@@ -29,6 +29,19 @@ pub fn process(pid: u32) -> io::Result<f64> {
     parse_pid_stat(&fs::read_to_string(&path)?).ok_or_else(|| unexpected(&path))
 }
 
+/// How long the threads of a process were ready to run, and waited for a core. Threads that have ended do not count.
+pub fn waited(pid: u32) -> io::Result<f64> {
+    let mut waited_ns = 0;
+    for thread in fs::read_dir(format!("/proc/{pid}/task"))? {
+        let path = thread?.path().join("schedstat");
+        let text = fs::read_to_string(&path)?;
+        // The time on a core, the time waiting for one, and the number of time slices.
+        let field = text.split_whitespace().nth(1).and_then(|field| field.parse::<u64>().ok());
+        waited_ns += field.ok_or_else(|| unexpected(&path.to_string_lossy()))?;
+    }
+    Ok(waited_ns as f64 / 1e9)
+}
+
 /// The CPU time of this process.
 pub fn own() -> io::Result<f64> {
     process(std::process::id())

@@ -57,6 +57,7 @@ mod stale_sessions;
 mod upgrade_steps;
 mod version_order;
 mod voters;
+mod waiting;
 
 pub use crate::history::{KeyOp, Shape, Sizes, value_of};
 pub use alerts::AlertsSeen;
@@ -93,6 +94,7 @@ pub(crate) use spans::Spans;
 pub use stale_reads::stale_reads;
 pub use stale_sessions::{Anomaly, Staleness};
 pub use version_order::{Age, age_of};
+pub(crate) use waiting::Waiting;
 
 use crate::growth::Assessment;
 use crate::history::{History, Requests};

@@ -7,9 +7,9 @@ use super::{ELECTION_MS, Facts, Spans};
 use vaultquake_model::{Event, Phase};
 
 /// A machine is full if this share of its cores is in use.
-const FULL_SHARE: f64 = 0.85;
+pub(super) const FULL_SHARE: f64 = 0.85;
 /// With more than this share of the cores, other processes starve a run even if the machine is not full.
-const DOMINANT_SHARE: f64 = 0.5;
+pub(super) const DOMINANT_SHARE: f64 = 0.5;
 /// With more than this share of a full machine, the load or other processes are a cause.
 const CAUSE_SHARE: f64 = 0.25;
 /// A node that starts can fill the machine for a moment.

@@ -67,16 +67,27 @@ fn a_level_server_passes_and_a_run_without_samples_has_no_row() {
 }
 
 #[test]
-fn a_leak_has_a_date_and_decides_a_long_run_once_it_has_lasted() {
+fn growing_memory_decides_only_a_long_run_and_once_it_has_lasted() {
+    let growing = |minutes, is_stretched: bool| {
+        let mut run = run(reads(), minutes, |t_s, usage| add(usage, "n2", Gauge::Memory, t_s * 1e6));
+        run.info.scenario.deployment.stretched_to = is_stretched.then_some(run.info.scenario.steady);
+        let row = row(&run);
+        (row.verdict, row.gating)
+    };
+    assert_eq!([growing(15, false), growing(12, true)], [(Verdict::Fail, false); 2]);
+    assert_eq!(growing(15, true), (Verdict::Fail, true));
+}
+
+#[test]
+fn a_leak_of_open_files_has_a_date_and_decides_any_run() {
     let leak = |minutes| run(reads(), minutes, |t_s, usage| add(usage, "n2", Gauge::OpenFiles, t_s));
     let stretched = |minutes| {
         let mut run = leak(minutes);
         run.info.scenario.deployment.stretched_to = Some(run.info.scenario.steady);
         run
     };
-    let (short, long) = (row(&stretched(5)), row(&stretched(15)));
-    assert!(!row(&leak(15)).gating);
-    assert_eq!((short.verdict, short.gating, long.gating), (Verdict::Fail, false, true));
+    let long = row(&stretched(15));
+    assert!(long.gating && row(&stretched(5)).gating && row(&leak(15)).gating);
     let [violation] = &long.violations[..] else { panic!("{long:?}") };
     assert_eq!((violation.code(), violation.evidence.len()), (Some("open-file-leak"), 2));
     let text = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files \

@@ -36,17 +36,31 @@ pub fn check(facts: &Facts) -> Checked {
                 (Code::ActionFailed, format!("{what} failed{through} at {seconds:.1} s: {}", ended.words()))
             }
         };
+        let mut found = violation(code, summary, vec![line(entry)]);
+        found.details.subject = Some(what);
+        found.details.is_forbidden_access = is_forbidden_access(action.status, ended.status);
         if is_incomplete(ended) {
-            let summary = sentences([summary, seal_fault(facts, ended.sent_ms, entry.t_ms)]);
-            violations.push(violation(code, summary, vec![line(entry)]));
-            continue;
-        }
-        match excuse(facts, action, ended, entry.t_ms) {
-            Some(excuse) => doubts.push(format!("{summary}; {excuse}")),
-            None => violations.push(violation(code, summary, vec![line(entry)])),
+            found.summary = sentences([found.summary, seal_fault(facts, ended.sent_ms, entry.t_ms)]);
+            violations.push(found);
+        } else if let Some(doubt) = doubt(facts, action, ended, entry.t_ms) {
+            doubts.push(format!("{}; {doubt}", found.summary));
+        } else {
+            found.details.is_only_late = can_come_from_slowness(ended.status);
+            violations.push(found);
         }
     }
     Checked::new(checked, doubts, violations)
+}
+
+/// Whether a request succeeded that should have been refused.
+pub(super) fn is_forbidden_access(expected: Option<u16>, status: Option<u16>) -> bool {
+    expected.is_some_and(|expected| (400..500).contains(&expected))
+        && status.is_some_and(|status| (200..300).contains(&status))
+}
+
+/// A slow node times out, returns 5xx during an election, and 412 while it is behind.
+pub(super) fn can_come_from_slowness(status: Option<u16>) -> bool {
+    status.is_none_or(|status| status >= 500 || status == 412)
 }
 
 /// The server reported success, and ended its response too early. No fault excuses that.
@@ -73,7 +87,7 @@ pub(crate) fn action_end<'f>(facts: &Facts<'f>, id: &str) -> Option<(&'f Entry, 
 }
 
 /// Why a failed action says nothing against the server; `None` if it does.
-fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> Option<String> {
+fn doubt(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> Option<String> {
     if ended.unsent.is_some() {
         return Some("the server was not asked".to_owned());
     }
@@ -94,12 +108,7 @@ fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> O
     if let Some(fault) = fault.filter(|_| !is_clear) {
         return Some(format!("the fault {} was active, or had just ended", fault.id));
     }
-    let beside =
-        (facts.run.info.side_by_side > 1).then(|| "other runs or processes used the machine".to_owned());
     let is_redirect = ended.status == Some(307);
-    if let Some(why) = beside.or_else(|| facts.host_overload()).filter(|_| !is_clear && !is_redirect) {
-        return Some(why);
-    }
     let is_command = action.program().is_some();
     let is_refused = ended.status.is_some_and(|status| status < 500);
     match (is_command, is_refused) {
@@ -186,7 +195,9 @@ mod tests {
         let mut alone = run(steady_run(), read(None), silent);
         assert_eq!(verdict(check, &alone).0, Verdict::Fail);
         alone.info.side_by_side = 2;
-        assert_eq!(verdict(check, &alone).0, Verdict::Inconclusive);
+        let (beside_others, row) = verdict(check, &alone);
+        assert_eq!(beside_others, Verdict::Fail, "only measured waiting excuses it");
+        assert!(row.violations[0].details.is_only_late);
     }
 
     #[test]

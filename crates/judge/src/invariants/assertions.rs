@@ -3,10 +3,13 @@
 //! The nodes were queried until they responded as expected or the time was over, so the last response counts. A node that
 //! did not respond at all is silent, not wrong.
 
+use super::actions::{can_come_from_slowness, is_forbidden_access};
 use super::{Checked, line, violation};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
-use vaultquake_model::{Assertion, Entry, Event, NodeAnswered, NodeId, NodeSelector, ViolationCode as Code};
+use vaultquake_model::{
+    Assertion, Entry, Event, NodeAnswered, NodeId, NodeSelector, Role, Violation, ViolationCode as Code,
+};
 
 type Responses<'f> = BTreeMap<&'f NodeId, (&'f Entry, &'f NodeAnswered)>;
 
@@ -38,7 +41,11 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
             let (node, at_s, for_s) = (&response.node, response.sent_ms / 1e3, response.asked_for_ms / 1e3);
             let came = expected.describe_actual(response);
             let summary = format!("{node} answered at {at_s:.1} s, after {for_s:.1} s of asking: {came}");
-            violations.push(violation(Code::ExpectationNotMet, summary, vec![line(entry)]));
+            let mut found = unmet(Code::ExpectationNotMet, summary, expected, (entry, response));
+            found.details.duration_ms = Some(response.asked_for_ms);
+            // A leader is never behind.
+            found.details.is_only_late |= facts.had_role(&response.node, Role::Standby, response.sent_ms);
+            violations.push(found);
         }
     }
     for (node, (entry, response)) in &last {
@@ -52,10 +59,23 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
             let summary = format!(
                 "{node} no longer answered as expected at the end of the run, at {at_s:.1} s: {came}"
             );
-            violations.push(violation(Code::ExpectationNoLongerMet, summary, vec![line(entry)]));
+            violations.push(unmet(Code::ExpectationNoLongerMet, summary, expected, (entry, response)));
         }
     }
     Checked::new((first.len() + last.len()) as u64, doubts, violations)
+}
+
+fn unmet(
+    code: Code,
+    summary: String,
+    expected: &Assertion,
+    (entry, response): (&Entry, &NodeAnswered),
+) -> Violation {
+    let mut found = violation(code, summary, vec![line(entry)]);
+    found.details.subject = response.status.map(|status| format!("status {status}"));
+    found.details.is_forbidden_access = is_forbidden_access(expected.status, response.status);
+    found.details.is_only_late = can_come_from_slowness(response.status);
+    found
 }
 
 /// The last response of each node, after the timeline or at the end of the run.

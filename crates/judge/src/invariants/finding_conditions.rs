@@ -13,6 +13,12 @@ pub fn fit(facts: &Facts, when: &FindingConditions, violation: &Violation) -> bo
         || violation.evidence.iter().filter_map(|line| Occasion::parse(line)).any(|it| it.fits(facts, when))
 }
 
+/// From the first to the last moment that the evidence of a violation names. `None` if it names none.
+pub(crate) fn time_span_ms(violation: &Violation) -> Option<(f64, f64)> {
+    let occasions = violation.evidence.iter().filter_map(|line| Occasion::parse(line));
+    occasions.map(|it| (it.from_ms, it.to_ms)).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
+}
+
 /// Time and node of an event, read from a line of the journal or history.
 struct Occasion {
     node: Option<NodeId>,

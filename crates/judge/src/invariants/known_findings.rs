@@ -6,8 +6,8 @@ use super::{Checked, finding_conditions};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    FindingConditions, InheritedFinding, InvariantMetrics, InvariantRow, KnownFinding, ReleaseMatch,
-    ReleaseMatcher, RunInfo, Server, Verdict, Violation,
+    Excuse, FindingConditions, InheritedFinding, InvariantMetrics, InvariantRow, KnownFinding, ReleaseMatch,
+    ReleaseMatcher, RunInfo, Server, Verdict, Violation, counted,
 };
 
 /// A longer list is cut, and the note says by how much. This keeps reports readable and results small.
@@ -23,6 +23,8 @@ pub struct KnownFindings<'a> {
     scenario: &'a str,
     /// Whether the run is valid. Only then must every `always` finding occur.
     valid: bool,
+    /// A long run repeats its faults, so the count that a finding names holds for each of them.
+    repetitions: usize,
     fits: Box<Fits<'a>>,
 }
 
@@ -57,39 +59,133 @@ impl<'a> KnownFindings<'a> {
             inherited.extend((how >= ReleaseMatch::Inherited).then_some((finding.id.as_str(), version)));
             optional.extend((how == ReleaseMatch::Earlier).then_some(finding.id.as_str()));
         }
-        Self { findings, inherited, optional, scenario: &info.scenario.name, valid, fits: Box::new(fits) }
+        let scenario = &info.scenario;
+        let repetitions = if scenario.stretched_to().is_some() { scenario.timeline.len().max(1) } else { 1 };
+        Self {
+            findings,
+            inherited,
+            optional,
+            scenario: &scenario.name,
+            valid,
+            repetitions,
+            fits: Box::new(fits),
+        }
     }
 
     fn excuses(&self, finding: &KnownFinding, violation: &Violation) -> bool {
-        finding.describes(violation) && (self.fits)(&finding.when, violation)
+        finding.describes(violation)
+            && finding.bounds.contain(&violation.details)
+            && (self.fits)(&finding.when, violation)
+    }
+
+    fn count_max(&self, finding: &KnownFinding) -> Option<usize> {
+        finding.bounds.at_most.map(|at_most| at_most as usize * self.repetitions)
+    }
+
+    /// The excuse that the finding with this id gives, with its evidence.
+    pub(crate) fn excuse(&self, id: &str, violations: usize) -> Option<(Excuse, String)> {
+        let finding = self.findings.iter().find(|finding| finding.id == id)?;
+        let mut evidence = format!("`{id}` matches {}", counted(violations as u64, "violation"));
+        if let Some(at_most) = self.count_max(finding) {
+            evidence += &format!(" of at most {at_most}");
+        }
+        if let Some(version) = self.inherited.get(id) {
+            evidence += &format!("; it was seen on {version}, and this version is not listed");
+        }
+        Some(match &finding.accepted_for {
+            Some(reason) => (Excuse::Accepted, format!("{evidence}: {reason}")),
+            None => (Excuse::KnownFinding, evidence),
+        })
+    }
+}
+
+/// A row with all the violations that its checker has described.
+pub(crate) struct UncutRow {
+    pub row: InvariantRow,
+    /// The verdict without the described violations.
+    pub rest: Verdict,
+    /// How many violations are no known finding.
+    pub unknown: u64,
+    /// How many violations the checker has only counted.
+    pub counted: usize,
+}
+
+impl UncutRow {
+    /// Cuts a long list of violations. Those without an excuse stay.
+    pub fn cut(self) -> InvariantRow {
+        let Self { mut row, counted, .. } = self;
+        if row.violations.len() + counted <= LISTED_VIOLATIONS_MAX {
+            return row;
+        }
+        row.violations.sort_by_key(|violation| (violation.known.is_some(), violation.is_excused()));
+        let cut = row.violations.split_off(LISTED_VIOLATIONS_MAX.min(row.violations.len()));
+        let known = cut.iter().filter(|violation| violation.known.is_some()).count();
+        let others = cut.len() - known + counted;
+        let metrics = row.metrics.get_or_insert_default();
+        metrics.unlisted_violations += others as u64;
+        metrics.unlisted_known = known as u64;
+        let remarks = [super::not_listed("violations", others), super::not_listed("known findings", known)];
+        row.note = super::sentences([row.note].into_iter().chain(remarks.into_iter().flatten()));
+        row
     }
 }
 
 /// Makes a row from the result of a checker, and counts the violations that are not known.
-pub fn judged(
+pub fn judged(id: &str, gating: bool, found: Checked, knowledge: &KnownFindings) -> (InvariantRow, u64) {
+    let uncut = uncut_row(id, gating, found, knowledge);
+    let unknown = uncut.unknown;
+    (uncut.cut(), unknown)
+}
+
+/// Names the finding of each violation that has one. Returns a note for each finding that has too many to be the known one.
+fn mark_known(
+    violations: &mut [Violation],
+    findings: &[&KnownFinding],
+    knowledge: &KnownFindings,
+) -> Vec<String> {
+    let mut notes = Vec::new();
+    violations.iter_mut().for_each(|violation| violation.known = None);
+    for finding in findings {
+        let is_match =
+            |violation: &Violation| violation.known.is_none() && knowledge.excuses(finding, violation);
+        let matching: Vec<&mut Violation> = violations.iter_mut().filter(|it| is_match(it)).collect();
+        match knowledge.count_max(finding) {
+            Some(at_most) if matching.len() > at_most => notes.push(format!(
+                "{} violations resemble the known finding `{}`, which has at most {at_most}",
+                matching.len(),
+                finding.id
+            )),
+            _ => matching.into_iter().for_each(|violation| violation.known = Some(finding.id.clone())),
+        }
+    }
+    notes
+}
+
+pub(crate) fn uncut_row(
     id: &str,
     mut gating: bool,
     mut found: Checked,
     knowledge: &KnownFindings,
-) -> (InvariantRow, u64) {
-    let findings: Vec<_> = knowledge.findings.iter().filter(|finding| finding.invariant == id).collect();
+) -> UncutRow {
+    let findings: Vec<&KnownFinding> =
+        knowledge.findings.iter().copied().filter(|finding| finding.invariant == id).collect();
     let counted: usize = found.violations.iter().map(|violation| violation.stands_for).sum();
     found.violations.retain(|violation| violation.stands_for == 0);
-    for violation in &mut found.violations {
-        let finding = findings.iter().find(|finding| knowledge.excuses(finding, violation));
-        violation.known = finding.map(|finding| finding.id.clone());
-    }
+    let too_many = mark_known(&mut found.violations, &findings, knowledge);
     let mut unknown = found.violations.iter().filter(|violation| violation.known.is_none()).count();
-    let mut verdict = if unknown > 0 { Verdict::Fail } else { found.coverage };
+    let mut rest = found.coverage;
     let mut notes = vec![found.note];
+    notes.extend(too_many);
     let known = found.violations.len() - unknown;
-    if counted > 0 && !findings.is_empty() {
-        verdict = verdict.max(Verdict::Inconclusive);
-        notes.push(format!(
-            "{counted} violations were only counted, and not compared with the known findings"
-        ));
-    } else if counted > 0 {
-        (verdict, unknown) = (Verdict::Fail, unknown + counted);
+    if counted > 0 {
+        rest = Verdict::Inconclusive;
+        if findings.is_empty() {
+            unknown += counted;
+        } else {
+            notes.push(format!(
+                "{counted} violations were only counted, and not compared with the known findings"
+            ));
+        }
     }
     if known > 0 {
         let mut excused: BTreeMap<&str, usize> = BTreeMap::new();
@@ -126,7 +222,8 @@ pub fn judged(
             }
             None if missing => {
                 // A wrong file must be corrected, whatever the scenario expects.
-                (verdict, gating) = (Verdict::Fail, true);
+                rest = Verdict::Fail;
+                gating = true;
                 notes.push(format!(
                     "known finding `{}` should always occur here but did not: the file of known findings is \
                      out of date for this server",
@@ -138,15 +235,7 @@ pub fn judged(
     }
     notes.extend(metrics.inherited.iter().map(ToString::to_string));
 
-    if found.violations.len() + counted > LISTED_VIOLATIONS_MAX {
-        found.violations.sort_by_key(|violation| violation.known.is_some());
-        let cut = found.violations.split_off(LISTED_VIOLATIONS_MAX.min(found.violations.len()));
-        let known = cut.iter().filter(|violation| violation.known.is_some()).count();
-        let others = cut.len() - known + counted;
-        (metrics.unlisted_violations, metrics.unlisted_known) = (others as u64, known as u64);
-        notes.extend(super::not_listed("violations", others));
-        notes.extend(super::not_listed("known findings", known));
-    }
+    let verdict = if unknown > 0 { Verdict::Fail } else { rest };
     let row = InvariantRow {
         id: id.into(),
         gating,
@@ -156,7 +245,7 @@ pub fn judged(
         violations: found.violations,
         metrics: Some(metrics),
     };
-    (row, unknown as u64)
+    UncutRow { row, rest, unknown: unknown as u64, counted }
 }
 
 #[cfg(test)]
@@ -164,7 +253,7 @@ mod tests {
     use super::*;
     use crate::invariants::violation;
     use vaultquake_model::testing::steady_run;
-    use vaultquake_model::{FaultKind, ViolationCode as Code};
+    use vaultquake_model::{FaultKind, FindingBounds, Span, ViolationCode as Code, ViolationDetails};
 
     fn finding(always: bool) -> KnownFinding {
         KnownFinding {
@@ -175,6 +264,7 @@ mod tests {
             code: None,
             matches: Some("both answer".into()),
             accepted_for: None,
+            bounds: Default::default(),
             command: "vaultquake run x.yaml".into(),
             scenarios: vec!["tested".into()],
             always,
@@ -232,6 +322,31 @@ mod tests {
         let summaries = ["both answer", "n3 hangs", "both answer", "something else"];
         let (row, _) = row_of(&summaries, vec![finding(false), other], Verdict::Pass, true);
         assert_eq!(row.note, "known findings: K1 excuses 2, K2 excuses 1");
+    }
+
+    #[test]
+    fn a_finding_excuses_no_more_violations_than_it_names() {
+        let bounds = FindingBounds { at_most: Some(2), ..FindingBounds::default() };
+        let with = |count| {
+            let finding = KnownFinding { bounds: bounds.clone(), ..finding(true) };
+            row(&vec!["both answer"; count], finding, Verdict::Pass)
+        };
+        assert_eq!((with(2).0.verdict, with(2).1), (Verdict::Pass, 0));
+        assert_eq!((with(3).0.verdict, with(3).1), (Verdict::Fail, 3));
+        assert_eq!(with(3).0.note, "3 violations resemble the known finding `K1`, which has at most 2");
+    }
+
+    #[test]
+    fn a_finding_excuses_no_other_field_and_no_longer_time() {
+        let lasts_at_most = Some(Span::from_secs(60));
+        let bounds = FindingBounds { fields: vec!["/issuer".into()], lasts_at_most, at_most: None };
+        let contains = |fields: &[&str], duration_ms| {
+            let fields = fields.iter().map(ToString::to_string).collect();
+            bounds.contain(&ViolationDetails { fields, duration_ms, ..ViolationDetails::default() })
+        };
+        assert!(contains(&["/issuer"], Some(60e3)));
+        assert!(!contains(&["/issuer", "/keys"], Some(1e3)) && !contains(&[], Some(1e3)));
+        assert!(!contains(&["/issuer"], Some(61e3)) && !contains(&["/issuer"], None));
     }
 
     #[test]

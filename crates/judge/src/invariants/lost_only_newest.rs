@@ -3,11 +3,13 @@
 //! The surviving nodes may lack acknowledged writes, because the lost majority could acknowledge them alone. But a
 //! node always holds an unbroken beginning of the Raft log. So if a write is missing, all later ones must be missing
 //! too. A loss is a violation if a write that was sent after its acknowledgement still exists, or if the lost write
-//! itself was sent after the nodes were lost. The number of lost writes is reported as a metric.
+//! itself was sent after the nodes were lost, or if the only survivor had returned it. The number of lost writes is reported
+//! as a metric.
 
 use super::no_lost_writes::{self, Loss};
-use super::{Checked, line_at, sentences, violation};
+use super::{Checked, line, line_at, sentences, through, violation};
 use crate::facts::{Facts, FaultFact, KeyOp};
+use std::collections::BTreeMap;
 use vaultquake_model::{FaultKind, Verdict, Violation, ViolationCode as Code};
 
 /// The faults that left no majority.
@@ -37,6 +39,7 @@ pub fn check(facts: &Facts) -> Checked {
             },
         }
     }
+    violations.extend(served_by_the_survivor(facts, &lost));
     let nobody = || "no fault left the cluster without a majority".to_owned();
     let quorum_lost = has_data(facts);
     let note = sentences([if quorum_lost { describe_losses(&lost) } else { nobody() }, found.note]);
@@ -60,6 +63,35 @@ fn was_done_before_repair(op: &KeyOp, fault: &FaultFact) -> bool {
 fn newer_and_kept<'a>(loss: &Loss, kept: &'a [KeyOp], fault: &FaultFact) -> Option<&'a KeyOp> {
     let newer = |op: &&KeyOp| op.sent_us > loss.op.done_us && was_done_before_repair(op, fault);
     kept.iter().filter(newer).max_by_key(|op| (op.sent_us, op.at))
+}
+
+/// A node that has returned a value from its own store has it in its log, and so has the cluster that it founds again.
+fn served_by_the_survivor(facts: &Facts, lost: &[(KeyOp, &FaultFact)]) -> Vec<Violation> {
+    let alone = lost.iter().filter(|(_, fault)| fault.nodes.len() + 1 == facts.nodes());
+    let by_value: BTreeMap<u64, _> = alone.filter_map(|loss| Some((loss.0.sent_value()?, loss))).collect();
+    if by_value.is_empty() || !facts.forwarding().is_empty() {
+        return Vec::new();
+    }
+    let found = facts.history().by_secret(|first_reads: &mut BTreeMap<u64, u32>, secret| {
+        secret.each(|read| {
+            let Some(value) = read.found_value() else { return };
+            let Some((_, fault)) = by_value.get(&value) else { return };
+            let node = facts.history().shape(read).node.as_ref();
+            let is_survivor =
+                node.is_some_and(|node| facts.track(node).is_some() && !fault.nodes.contains(node));
+            if is_survivor && read.done_ms() < fault.requested_ms {
+                first_reads.entry(value).or_insert(read.at);
+            }
+        });
+    });
+    let first_reads: BTreeMap<u64, u32> = found.into_iter().flatten().collect();
+    let describe = |(value, read_at): (u64, u32)| {
+        let read = facts.operation(read_at);
+        let key = read.key.unwrap_or_default();
+        let summary = format!("a write to key {key} is lost, although it had been read{}", through(&read));
+        violation(Code::ServedWriteLost, summary, vec![line_at(facts, by_value[&value].0.at), line(&read)])
+    };
+    first_reads.into_iter().map(describe).collect()
 }
 
 fn from_the_middle(facts: &Facts, loss: &Loss, newer: &KeyOp) -> Violation {
@@ -137,6 +169,27 @@ mod tests {
         let expected = "2 acknowledged writes are lost, the newest: the first of them had been acknowledged \
                         199 ms before the nodes were lost";
         assert_eq!(found.note, expected);
+    }
+
+    #[test]
+    fn fails_when_the_survivor_had_returned_what_is_lost() {
+        for (reader, expected) in [("n3", Verdict::Fail), ("n2", Verdict::Pass)] {
+            let mut run = without(lost_run(&MAJORITY), &[48, 49]);
+            let write = run.history[48].clone();
+            let sent_us = write.done_us + 1_000;
+            let op = vaultquake_model::Workload::Kv2Read;
+            let node = Some(node(reader));
+            run.history.push(Operation {
+                id: 50,
+                op,
+                node,
+                due_us: sent_us,
+                sent_us,
+                done_us: sent_us + 900,
+                ..write
+            });
+            assert_eq!(verdict(check, &run).0, expected, "{reader}");
+        }
     }
 
     #[test]

@@ -90,11 +90,11 @@ fn about(difference: &NodeDifference) -> String {
 }
 
 fn lasting_difference(difference: &NodeDifference) -> Violation {
-    violation(
-        Code::NodesDisagree,
-        format!("nodes do not agree about {}", about(difference)),
-        vec![line(difference)],
-    )
+    let summary = format!("nodes do not agree about {}", about(difference));
+    let mut found = violation(Code::NodesDisagree, summary, vec![line(difference)]);
+    found.details.subject = Some(difference.path.clone());
+    found.details.fields = difference.fields.clone();
+    found
 }
 
 /// Names the responses that agreed late, with the time that it took.
@@ -132,7 +132,10 @@ fn late_difference(facts: &Facts, t_ms: f64, late: &LateAgreement) -> Option<Vio
         ),
         None => return None,
     };
-    Some(violation(code, summary, vec![line(late)]))
+    let mut found = violation(code, summary, vec![line(late)]);
+    found.details.fields = late.first.fields.clone();
+    found.details.duration_ms = Some(late.at_least_ms);
+    Some(found)
 }
 
 /// A list without a key that had been acknowledged long before.

@@ -85,9 +85,14 @@ pub fn check(facts: &Facts) -> Checked {
     violations.extend(ends.into_iter().map(|end| describe_end(facts, end, &mut defects)));
     violations.extend(cannot_lead(facts));
     for finding in silent {
-        match excuse(facts, finding, !violations.is_empty()) {
-            Some(excuse) => doubts.push(format!("{} did not come back, {excuse}", finding.1.node)),
-            None => violations.push(describe_silence(finding)),
+        let is_another_gone = violations.iter().any(|violation| !violation.details.is_only_late);
+        match doubt(facts, finding, is_another_gone) {
+            Some(doubt) => doubts.push(format!("{} did not come back, {doubt}", finding.1.node)),
+            None => {
+                let mut found = describe_silence(finding);
+                found.details.is_only_late = may_be_starved(facts, finding);
+                violations.push(found);
+            }
         }
     }
     for finding in defects {
@@ -202,7 +207,7 @@ fn changed_before(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
 }
 
 /// Why a running node that does not serve proves nothing.
-fn excuse(
+fn doubt(
     facts: &Facts,
     (entry, not_back): JournalEvent<RecoveryFailure>,
     is_another_gone: bool,
@@ -235,8 +240,13 @@ fn excuse(
     {
         return Some(format!("while {} ({} {}) went on", other.id, other.kind, other.target));
     }
-    let logs_why = facts.repeated_error(&NOT_SERVING, Some(&not_back.node), t_ms).is_some();
-    facts.host_overload().filter(|_| !logs_why).map(|why| format!("but {why}"))
+    None
+}
+
+/// Whether a node that does not serve ran on an overloaded machine, and has logged no other cause.
+fn may_be_starved(facts: &Facts, (entry, not_back): JournalEvent<RecoveryFailure>) -> bool {
+    facts.overload().is_some()
+        && facts.repeated_error(&NOT_SERVING, Some(&not_back.node), entry.t_ms).is_none()
 }
 
 /// The run ends without a leader, because whoever is elected fails to take over.

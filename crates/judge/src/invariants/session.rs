@@ -41,11 +41,13 @@ pub fn check(facts: &Facts) -> Checked {
             stale.by_us() as f64 / 1e3,
             bound.map(|bound| bound.to_string()).unwrap_or_default(),
         );
-        Some(violation(
+        let mut found = violation(
             Code::StaleRead,
             summary,
             vec![line(&missed), line_at(facts, stale.newer.at), line(&read)],
-        ))
+        );
+        found.details.duration_ms = Some(stale.by_us() as f64 / 1e3);
+        Some(found)
     }));
 
     let unbounded = bound.is_none() && sessions.noticed > 0;

@@ -10,7 +10,7 @@
 
 use super::{Checked, line, violation};
 use crate::facts::Facts;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{Event, NodeId, SettingsRead, Violation, ViolationCode as Code, WrongSetting};
 
 /// The note names this many paths of each kind.
@@ -102,7 +102,11 @@ fn violations<'f>(found: impl Iterator<Item = Vec<(Defect, &'f WrongSetting)>>) 
     let worst = found.filter_map(|responses| {
         let (defect, wrong) = *responses.iter().min_by_key(|(defect, _)| *defect)?;
         let evidence = responses.iter().map(|(_, wrong)| line(wrong)).collect();
-        Some((defect, violation(defect.code(), words(defect, wrong), evidence)))
+        let mut found = violation(defect.code(), words(defect, wrong), evidence);
+        found.details.subject = Some(wrong.path.clone());
+        let fields: BTreeSet<String> = responses.iter().map(|(_, wrong)| wrong.field.clone()).collect();
+        found.details.fields = fields.into_iter().collect();
+        Some((defect, found))
     });
     let mut worst: Vec<(Defect, Violation)> = worst.collect();
     worst.sort_by_key(|(defect, _)| *defect);

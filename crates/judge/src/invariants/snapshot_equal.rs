@@ -11,7 +11,7 @@ use super::no_lost_writes::{RETAINED_VERSIONS, is_emptied};
 use super::{Checked, line, line_at, listed, sentences, violation, when};
 use crate::facts::{Facts, KeyOp};
 use crate::history::{First, KeyHistory, value_of};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{Entry, Event, Outcome, Verdict, Violation, ViolationCode as Code};
 
 struct Taken {
@@ -60,7 +60,8 @@ pub fn check(facts: &Facts) -> Checked {
     let (values, more) = compare_values(facts, &taken);
     checked += values;
     violations.extend(more);
-    let is_whole = whole.is_some() && failed.is_none() && checked > 0;
+    let unread = if whole.is_some() { unread_keys(facts, &taken) } else { 0 };
+    let is_whole = whole.is_some() && failed.is_none() && checked > 0 && unread == 0;
     let note = sentences([
         whole.map_or_else(String::new, |took_ms| {
             format!("served requests {:.1} s after the upload", took_ms / 1e3)
@@ -68,10 +69,27 @@ pub fn check(facts: &Facts) -> Checked {
         lost_with_the_cluster(facts, &taken),
         failed.unwrap_or_default(),
         when(whole.is_none(), "the restored data was not read completely"),
+        when(
+            unread > 0,
+            format!("{unread} keys with acknowledged writes were not read from the restored cluster"),
+        ),
         when(checked == 0, "no write that was acknowledged before the snapshot could be compared"),
     ]);
     let coverage = if is_whole { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked, coverage, note, violations }
+}
+
+/// The number of keys that the snapshot must have, and of which nothing is known.
+fn unread_keys(facts: &Facts, taken: &Taken) -> usize {
+    let read = facts.events().filter_map(|(_, event)| match event {
+        Event::Restored { key, .. } | Event::ValueRestored { key, .. } => Some(*key),
+        _ => None,
+    });
+    let read: BTreeSet<u32> = read.collect();
+    let counts = facts.history().by_secret(|unread: &mut usize, secret| {
+        *unread += usize::from(!read.contains(&secret.key) && secret.any(|op| taken.must_have(op)));
+    });
+    counts.into_iter().sum()
 }
 
 /// Says how many acknowledged writes a restore of this snapshot would lose.
@@ -285,6 +303,13 @@ mod tests {
             );
             assert!(found.note.ends_with("s after the snapshot"), "{}", found.note);
         }
+    }
+
+    #[test]
+    fn a_key_that_was_not_read_from_the_restored_cluster_is_no_pass() {
+        let mut run = run(|op| until(op, 3e3));
+        run.journal.retain(|entry| !matches!(entry.event, Event::Restored { key: 0, .. }));
+        assert_eq!(verdict(&run).0, Verdict::Inconclusive);
     }
 
     #[test]

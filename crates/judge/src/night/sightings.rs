@@ -4,7 +4,7 @@ use super::evidence::{ItemRuns, NightRun};
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
     Bound, CheckOutcome, Comparison, FindingKey, FindingKind, InvariantRow, ObjectiveId, ObjectiveRow,
-    RunResult, Unit, Verdict,
+    RunResult, Unit, Verdict, Violation,
 };
 
 /// One occurrence of a finding.
@@ -82,7 +82,7 @@ impl ItemRuns<'_> {
             all.insert(key, sighting(reason(&row.id)).with_size_of(row, result));
         }
         for row in result.invariants.iter().filter(|row| row.verdict == Verdict::Fail) {
-            if row.gating && row.violations.iter().all(|violation| violation.known.is_some()) {
+            if row.gating && row.violations.iter().all(Violation::is_excused) {
                 all.insert(self.key(FindingKind::Failure, &row.id), sighting(reason(&row.id)));
             }
             all.extend(self.violations(row, run));
@@ -100,7 +100,7 @@ impl ItemRuns<'_> {
         // Those that were cut from the list may be of any code.
         let unlisted = row.metrics.as_ref().map_or(0, |metrics| metrics.unlisted_violations) as f64;
         let mut all = BTreeMap::new();
-        for violation in row.violations.iter().filter(|violation| violation.known.is_none()) {
+        for violation in row.violations.iter().filter(|violation| !violation.is_excused()) {
             let kind = if violation.outcome() == CheckOutcome::Violated {
                 FindingKind::Violation
             } else if row.gating {
@@ -147,9 +147,9 @@ fn verdict_of_row(result: &RunResult, id: &str) -> Option<Verdict> {
 }
 
 fn kind_of_objective(id: &str) -> FindingKind {
-    use ObjectiveId::{AuditCoverage, AuditSecrecy, FailoverRpo};
+    use ObjectiveId::{AuditCoverage, AuditSecrecy, BackupEncrypted, FailoverRpo};
     match ObjectiveId::from_id(id) {
-        Some(FailoverRpo | AuditCoverage | AuditSecrecy) => FindingKind::Violation,
+        Some(FailoverRpo | AuditCoverage | AuditSecrecy | BackupEncrypted) => FindingKind::Violation,
         _ => FindingKind::Failure,
     }
 }

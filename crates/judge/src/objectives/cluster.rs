@@ -70,20 +70,21 @@ pub fn health(facts: &Facts, bound: Bound) -> Judged {
     let from_ms = facts.loaded_from_ms();
     let until_ms = facts.watched_until_ms();
     let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
-    let overload = facts.overload_in(from_ms, until_ms).or_else(|| facts.overload());
     let mut parts = Vec::new();
     for id in nodes {
         let polls = polls_while_up(facts, id, from_ms, until_ms);
-        let mut figure = health_of(&polls, &bound, unit, (until_ms - from_ms) / 1e3);
-        // An overload delays a response, but does not change its status.
-        let is_only_slow = polls.iter().all(|(status, _)| matches!(status, 0 | 200 | 474));
-        if let Some(overload) = overload.as_ref().filter(|_| figure.verdict == Verdict::Fail && is_only_slow)
-        {
-            figure = figure.doubted(format!("missed, but {overload}"));
-        }
+        let figure = health_of(&polls, &bound, unit, (until_ms - from_ms) / 1e3);
         parts.push((id.to_string(), figure));
     }
     Judged::worst(&bound, parts, "the cluster has no node")
+}
+
+/// Whether a health check got a response with a bad status. Slowness delays a response, but does not change its status.
+pub(crate) fn has_bad_health_status(facts: &Facts) -> bool {
+    facts.run.info.nodes.iter().any(|node| {
+        let polls = polls_while_up(facts, &node.id, facts.loaded_from_ms(), facts.watched_until_ms());
+        polls.iter().any(|(status, _)| !matches!(status, 0 | 200 | 474))
+    })
 }
 
 /// Status and latency in ms of the checks outside of the node's faults.

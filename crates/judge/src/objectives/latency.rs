@@ -49,16 +49,13 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             bound_us,
             kept,
         );
-        // A busy machine only adds time, so a limit that was met on it is met.
-        if let Some(doubt) = late.as_ref().or(doubt.as_ref().filter(|_| !kept)) {
-            figure = figure.doubted(doubt.clone());
-        } else if figure.verdict == Verdict::Fail && facts.others_can_delay(span.start_ms, span.end_ms) {
-            let cpu = cpu(facts, span.start_ms, span.end_ms);
-            figure = figure.doubted(format!("missed, but other processes used the machine: {cpu}"));
-        } else if figure.verdict == Verdict::Fail
-            && let Some(overload) = facts.overload_in(span.start_ms, span.end_ms)
+        // A busy machine only adds time, so a limit that was met on it is met. A miss is for the policy to excuse.
+        if let Some(late) = late {
+            figure = figure.doubted(late);
+        } else if let Some(doubt) = &doubt
+            && figure.verdict == Verdict::Inconclusive
         {
-            figure = figure.doubted(format!("missed, but {overload}"));
+            figure = figure.doubted(doubt.clone());
         }
         let all = requests.counts_within(span.start_ms, span.end_ms).all;
         if figure.verdict == Verdict::Pass && phase == Phase::Steady && all > 2 * figure.samples {
@@ -107,8 +104,7 @@ fn percentile<I: Iterator<Item = u64>>(
 
 /// Why this machine cannot show whether `objective_ms` is kept, with the CPU time as evidence.
 fn contamination(facts: &Facts, span: &PhaseSpan, objective_ms: f64) -> Option<String> {
-    let Contamination { bad_ms, covered_ms } =
-        Contamination::of(&facts.control, span.start_ms, span.end_ms, objective_ms);
+    let covered_ms = Contamination::of(&facts.control, span.start_ms, span.end_ms, objective_ms).covered_ms;
     let span_ms = span.end_ms - span.start_ms;
     if covered_ms < span_ms * COVERED_SHARE_MIN {
         return Some(format!(
@@ -117,13 +113,25 @@ fn contamination(facts: &Facts, span: &PhaseSpan, objective_ms: f64) -> Option<S
             span_ms / 1e3
         ));
     }
+    slow_control_probe(facts, span.start_ms, span.end_ms, objective_ms)
+}
+
+/// Says so if the machine by itself was often slower than the objective.
+pub(crate) fn slow_control_probe(
+    facts: &Facts,
+    start_ms: f64,
+    end_ms: f64,
+    objective_ms: f64,
+) -> Option<String> {
+    let Contamination { bad_ms, covered_ms } =
+        Contamination::of(&facts.control, start_ms, end_ms, objective_ms);
     (bad_ms > covered_ms * CONTAMINATED_SHARE_MAX).then(|| {
         format!(
             "this machine was too busy to judge latency: in {:.0} of {:.0} seconds the control probe, which \
              uses no server, was itself slower than the objective; {}",
             bad_ms / 1e3,
             covered_ms / 1e3,
-            cpu(facts, span.start_ms, span.end_ms)
+            cpu(facts, start_ms, end_ms)
         )
     })
 }

@@ -33,11 +33,12 @@ mod unended_failures;
 mod unseal;
 mod write_recovery;
 
+pub(crate) use cluster::has_bad_health_status;
 pub use error_budget::budget;
 pub(crate) use error_budget::error_budget_row;
 pub use failover::LostWrites;
 pub(crate) use incident_alerts::incidents_row;
-pub(crate) use latency::OPERATIONS_MIN;
+pub(crate) use latency::{OPERATIONS_MIN, cpu, slow_control_probe};
 pub use measurement::Measurement;
 pub(crate) use measurement::ms_in;
 pub(crate) use write_recovery::had_no_failover;

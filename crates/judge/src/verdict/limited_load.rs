@@ -1,11 +1,10 @@
 //! Requests of the load that a quota refused, or that the limit of connections cut off. Each gets a row that does not
 //! decide the verdict, and only if there were any.
 
-use super::excuse_the_server;
 use super::missed_shares::is_missed_without;
 use crate::facts::Facts;
 use crate::history::Request;
-use crate::objectives::{Measurement, informative_row, ms_in, promises};
+use crate::objectives::{Measurement, Promise, informative_row, ms_in};
 use std::time::Duration;
 use vaultquake_model::{CONNECTION_LIMIT_ROW, CutOff, ObjectiveId, ObjectiveRow, QUOTA_ROW, Unit};
 
@@ -63,26 +62,25 @@ pub(super) fn shut_out(facts: &Facts) -> Vec<String> {
     reasons.collect()
 }
 
-/// A miss that the limit of connections can explain is no failure of the server. A silent node would not have served the
-/// requests that were cut off, but its return may be noticed late.
-pub(super) fn excuse_for_connection_limit(facts: &Facts, rows: &mut [ObjectiveRow]) {
+/// The evidence, if the limit of connections can explain a miss. A silent node would not have served the requests that were
+/// cut off, but its return may be noticed late.
+pub(super) fn explains_miss(facts: &Facts, promise: &Promise, row: &ObjectiveRow) -> Option<String> {
     let requests = facts.of_loads(|_| true);
+    let bound = promise.target?;
     if !requests.has(|op| op.cut_off.is_some() && !op.is_served) {
-        return;
+        return None;
     }
-    let is_ours = |op: &Request| op.cut_off == Some(CutOff::AllInUse);
-    let has_ours = requests.has(|op| op.cut_off == Some(CutOff::AllInUse) && !op.is_served);
-    let outages = [ObjectiveId::FailoverRto, ObjectiveId::UpgradeRolling].map(Some);
-    for promise in promises(facts) {
-        let Some(bound) = promise.target else { continue };
-        let Some(row) = rows.iter_mut().find(|row| row.id == promise.id) else { continue };
-        let is_near = row.measured.zip(ms_in(bound.unit, 1e3)).is_some_and(|(measured, second)| {
-            let outage = Duration::try_from_secs_f64(measured / second).unwrap_or_default();
-            bound.holds(measured - CutOff::trial_gap(outage).as_secs_f64() * second)
-        });
-        let is_share_ours = has_ours && is_missed_without(facts, &promise, is_ours) == Some(false);
-        if is_share_ours || is_near && outages.contains(&ObjectiveId::from_id(&row.id)) {
-            excuse_the_server(row, "missed, but Vaultquake's limit of connections may be the reason");
-        }
-    }
+    let is_an_outage =
+        matches!(ObjectiveId::from_id(&row.id), Some(ObjectiveId::FailoverRto | ObjectiveId::UpgradeRolling));
+    let is_explained = if is_an_outage {
+        let measured = row.measured?;
+        let second = ms_in(bound.unit, 1e3)?;
+        let outage = Duration::try_from_secs_f64(measured / second).unwrap_or_default();
+        !bound.holds(measured) && bound.holds(measured - CutOff::trial_gap(outage).as_secs_f64() * second)
+    } else {
+        let is_ours = |op: &Request| op.cut_off == Some(CutOff::AllInUse);
+        requests.has(|op| op.cut_off == Some(CutOff::AllInUse) && !op.is_served)
+            && is_missed_without(facts, promise, is_ours, |_, _| 1.0) == Some(false)
+    };
+    is_explained.then(|| "Vaultquake's limit of connections may be the reason".to_owned())
 }

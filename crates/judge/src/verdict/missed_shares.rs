@@ -5,11 +5,13 @@ use crate::history::Request;
 use crate::objectives::Promise;
 use vaultquake_model::{LevelFigure, ObjectiveId, RoutedObjective, ServiceLevel};
 
-/// `None` if the promise is no share of requests.
+/// `None` if the promise is no share of requests. `excusable_share` limits the excused errors of a time, from its start and
+/// its end, to a share of all its requests.
 pub(super) fn is_missed_without(
     facts: &Facts,
     promise: &Promise,
     is_excused: impl Fn(&Request) -> bool,
+    excusable_share: impl Fn(f64, f64) -> f64,
 ) -> Option<bool> {
     let (id, bound) = (promise.id.as_str(), promise.target?);
     let level = ServiceLevel::of(id).filter(|level| !level.is_latency());
@@ -28,8 +30,14 @@ pub(super) fn is_missed_without(
     let route = RoutedObjective::from_id(id).map(|routed| routed.route);
     Some(facts.parts_via(route.as_ref()).filter(is_included).any(|part| {
         let ops = facts.of_part(part);
-        let errors = ops.within(from_ms, until_ms).filter(|op| !op.is_served && !is_excused(op)).count();
-        let percent = errors as f64 * 100.0 / ops.counts_within(from_ms, until_ms).all.max(1) as f64;
-        errors > 0 && !bound.holds(if of_errors { percent } else { 100.0 - percent })
+        let counts = ops.counts_within(from_ms, until_ms);
+        let aimed_at_dead_nodes = facts.aimed_at_dead_nodes(part, from_ms, until_ms);
+        let all = (counts.all - aimed_at_dead_nodes).max(1) as f64;
+        let failed = ops.unserved_within(from_ms, until_ms).filter(|op| !facts.was_aimed_at_dead_node(op));
+        let excusable = failed.filter(|op| is_excused(op)).count() as f64;
+        let errors = (counts.unserved - aimed_at_dead_nodes) as f64
+            - excusable.min(all * excusable_share(from_ms, until_ms));
+        let percent = errors * 100.0 / all;
+        errors > 0.0 && !bound.holds(if of_errors { percent } else { 100.0 - percent })
     }))
 }

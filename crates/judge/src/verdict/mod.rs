@@ -2,25 +2,27 @@
 //! It depends on the run folder alone, so judging twice gives the same bytes. The metrics come from facts, checkers
 //! and objectives.
 //!
-//! * **A busy machine.** A missed promise of time or service is inconclusive when other processes or the load itself
-//!   overloaded the machine (`facts::overload`), unless errors that slowness cannot cause suffice for the miss.
-//! * **A small machine** can show that a latency is kept, but not always that it is missed. Where the machine
-//!   has no more cores than the cluster has nodes, a latency or throughput is inconclusive if it misses its
-//!   target by no more than the shortage of cores explains (`noisy_host`).
+//! * **Checkers and objectives say what they saw.** `invariant_rows`, `objective_rows` and `recovery` turn that into
+//!   observations, and claim the excuses for which the run has evidence. The crate `policy` decides.
 //! * **A single stall** does not invalidate a run. The harness has failed to keep its schedule when more than
 //!   a tenth of all operations were sent late. Latencies and outages, which a stall would falsify, are
 //!   checked where they are judged.
 
 mod action_rows;
+mod busy_machine;
 mod catch_panic;
 mod chart_data;
+mod invariant_rows;
 mod limited_load;
 mod load_rows;
 mod logged_traffic;
 mod missed_shares;
-mod noisy_host;
+mod nature_of_fault;
+mod objective_rows;
+mod overload_rows;
 mod own_files;
 mod own_requests;
+mod recovery;
 mod run_validity;
 mod stand_ins;
 #[cfg(test)]
@@ -28,33 +30,38 @@ mod tests;
 #[cfg(test)]
 mod tests_of_causes;
 #[cfg(test)]
+mod tests_of_excuses;
+#[cfg(test)]
 mod tests_of_members;
 #[cfg(test)]
 mod tests_of_overload;
 #[cfg(test)]
 pub(crate) mod tests_of_sizes;
 mod thin_load;
-mod upgrade_gate;
+mod upgrade_losses;
 
 pub use chart_data::picture;
 pub use run_validity::{Cause, Reason, Unfinished, Validity};
 pub use thin_load::thin_load;
 
 use crate::facts::{Facts, IndexedRun, Sizes, cpu_seconds, stale_reads};
-use crate::invariants::{
-    Checker, KnownFindings, SERVER_SOUND, add_metrics, check_together, judged, of_the_scenario, unjudged,
-};
-use crate::objectives::{self, LostWrites};
-use catch_panic::guarded;
-use rayon::prelude::*;
+use crate::invariants::{SERVER_SOUND, sentences};
+use crate::objectives;
+use busy_machine::BusyMachine;
+use invariant_rows::{InvariantRows, invariant_rows};
+use objective_rows::{Circumstances, objective_rows};
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
-    Application, ChartData, Control, Event, InvariantId, InvariantRow, ObjectiveRow, Phase, PhaseRow,
-    Rehearsal, RunResult, ServiceLevel, Verdict, is_exercised, is_invalidated_by_restore,
+    ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveRow, PhaseRow, Rehearsal,
+    RunResult, Verdict,
 };
+use vaultquake_policy::{Decision, Observation, decide};
 
 const RESULT_VERSION: u32 = 1;
-const AFTER_A_RESTORE: &str = "not judged: a restore takes back what was acknowledged after the snapshot";
+/// The evidence for the excuse `not-under-test`.
+const NOT_EXPECTED: &str = "the scenario does not expect it";
+/// The name of the observation about the run as a whole.
+const WHOLE_RUN: &str = "run";
 
 /// Judges a saved run. If something cannot be judged, its row is inconclusive and says why.
 pub fn judge(run: &SavedRun) -> RunResult {
@@ -132,29 +139,46 @@ fn result(facts: &Facts) -> RunResult {
 fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     let unfinished = unfinished.filter(|_| !facts.run.journal.is_empty() && !facts.run.ended());
     let validity = run_validity::reasons(facts, unfinished);
-    let ((mut invariants, lost), load) =
-        rayon::join(|| invariants(facts, validity.is_empty()), || load_rows::load_rows(facts));
-    let mut objectives = objectives(facts, &invariants, lost);
-    objectives.retain(|row| !is_invalidated_by_restore(&facts.run.info.scenario, &row.id));
-    if validity.iter().any(|reason| reason.cause == Cause::Harness) {
-        let is_early = unfinished.is_some() && harness_failed(facts.run).is_none();
-        let why = if is_early { "missed so far" } else { "missed, but Vaultquake itself had a problem" };
-        objectives.iter_mut().for_each(|row| excuse_the_server(row, why));
-    }
-    excuse_for_missing_fault(facts, &mut objectives);
-    noisy_host::excuse_for_busy_machine(facts, &mut objectives, &mut invariants);
-    noisy_host::excuse_for_small_machine(facts, &mut objectives);
-    limited_load::excuse_for_connection_limit(facts, &mut objectives);
-    own_files::remove_borrowed_limits(&facts.run.info.scenario, &mut objectives);
+    let busy_machine = BusyMachine::new(facts);
+    let (invariants, load) = rayon::join(
+        || invariant_rows(facts, &busy_machine, validity.is_empty()),
+        || load_rows::load_rows(facts),
+    );
+    let harness_failure = if validity.iter().all(|reason| reason.cause != Cause::Harness) {
+        None
+    } else if unfinished.is_some() && harness_failed(facts.run).is_none() {
+        Some("the run has no end yet")
+    } else {
+        Some("Vaultquake itself had a problem")
+    };
+    let circumstances = Circumstances { facts, busy_machine: &busy_machine, harness_failure };
+    let (mut objectives, of_objectives) = objective_rows(&circumstances, &invariants);
+    let InvariantRows { rows: mut invariants, mut observations, .. } = invariants;
+    observations.extend(of_objectives);
+    observations.extend(recovery::observe(&circumstances, &mut objectives));
     objectives.extend(objectives::error_budget_row(facts, &invariants, validity.is_empty()));
     invariants.extend(objectives::incidents_row(facts));
     objectives.extend(limited_load::rows(facts));
     objectives.extend(logged_traffic::row(facts));
-    upgrade_gate::apply(facts, &mut invariants);
-    let verdict = verdict(&objectives, &invariants, &validity);
-    let mut reasons = reasons(&objectives, &invariants, validity);
+
+    let mut doubts: Vec<String> = validity.into_iter().map(|reason| reason.text).collect();
+    doubts.extend(upgrade_losses::lost_configuration(facts));
+    doubts.extend(invariant_rows::not_shown(facts, &invariants));
+    if !objectives.iter().any(|row| row.gating) && !invariants.iter().any(|row| row.gating) {
+        doubts.push("the scenario expects nothing, so nothing was judged for the verdict".into());
+    }
+    if !doubts.is_empty() {
+        observations.push(Observation::new(WHOLE_RUN, CheckOutcome::Undecided));
+    }
+    let Decision { verdict, mut excuses } = decide(&observations);
+    // The recovery decides even where its row is not expected.
+    excuses.retain(|used| {
+        used.excuse != Excuse::NotUnderTest
+            || !objectives.iter().any(|row| row.gating && row.id == used.check)
+    });
+    let mut reasons = reasons(&objectives, &invariants, doubts);
     if verdict == Verdict::Inconclusive {
-        let overload = noisy_host::overload_rows(facts);
+        let overload = overload_rows::overload_rows(facts);
         reasons.extend(overload.iter().map(|row| format!("the machine was overloaded: {}", row.note)));
         objectives.extend(overload);
     }
@@ -162,7 +186,7 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     RunResult {
         version: RESULT_VERSION,
         twin: info.scenario.deployment.provenance.clone(),
-        excuses: Vec::new(),
+        excuses,
         scenario: info.scenario.name.clone(),
         summary: info.scenario.summary.clone(),
         backend: info.backend.clone(),
@@ -212,64 +236,6 @@ fn rehearsal(facts: &Facts, verdict: Verdict) -> Option<Rehearsal> {
     (lacks_one || !steps.is_empty()).then_some(Rehearsal { go, snapshot, steps, compared, changes })
 }
 
-/// All invariants that are expected or have data, and the number of lost writes. `valid` says whether the run can
-/// have a verdict.
-fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
-    let knowledge = KnownFindings::in_run(facts, valid);
-    let mut rows = Vec::new();
-    let mut lost = 0;
-    let scenario = &facts.run.info.scenario;
-    let has_row = |id: InvariantId| scenario.expects(id.name()) || (Checker::new(id).has_data)(facts);
-    let is_undone =
-        |id: InvariantId| !scenario.expects(id.name()) && is_invalidated_by_restore(scenario, id.name());
-    // After a panic each runs again by itself, so that only one row is lost.
-    let together = guarded(|| check_together(facts, |id| !is_undone(id) && has_row(id))).unwrap_or_default();
-    let checked = InvariantId::ALL.into_par_iter().with_max_len(1).filter(|id| has_row(*id)).map(|id| {
-        let found = match together.iter().find(|(done, _)| *done == id) {
-            _ if is_undone(id) => Err(AFTER_A_RESTORE.into()),
-            Some((_, found)) => Ok(found.clone()),
-            None => guarded(|| (Checker::new(id).check)(facts)),
-        };
-        (id, scenario.expects(id.name()), found)
-    });
-    for (id, gating, found) in checked.collect::<Vec<_>>() {
-        rows.push(match found {
-            Ok(found) => {
-                let (mut row, unknown) = judged(id.name(), gating, found, &knowledge);
-                add_metrics(id, facts, &mut row);
-                let always_decides = matches!(id, InvariantId::ServerSound | InvariantId::ReplicasEqual)
-                    || Application::LAWS.contains(&id);
-                row.gating |= always_decides && unknown > 0;
-                if id == InvariantId::NoLostWrites {
-                    lost = unknown;
-                }
-                row
-            }
-            Err(why) => unjudged(id.name(), gating, why.into()),
-        });
-    }
-    match guarded(|| of_the_scenario(facts)) {
-        Ok(own) => rows.extend(own.into_iter().map(|(id, found)| judged(&id, true, found, &knowledge).0)),
-        Err(why) => rows.push(unjudged("expectations of the scenario", true, why.into())),
-    }
-    (rows, lost)
-}
-
-fn objectives(facts: &Facts, invariants: &[InvariantRow], lost: u64) -> Vec<ObjectiveRow> {
-    let unchecked = unjudged(InvariantId::NoLostWrites.name(), false, "no write was acknowledged".into());
-    let row = invariants.iter().find(|row| row.id == unchecked.id).unwrap_or(&unchecked);
-    let lost = LostWrites { row, lost };
-    objectives::promises(facts)
-        .par_iter()
-        .map(|promise| {
-            let row = guarded(|| objectives::judge(facts, promise, &lost));
-            let row = row.unwrap_or_else(|why| objectives::unjudged(promise, why.into()));
-            let info = &facts.run.info;
-            ObjectiveRow { exercised: is_exercised(&info.scenario, info.backend_kind(), &row.id), ..row }
-        })
-        .collect()
-}
-
 /// Why the harness itself failed, if it did. The run then says nothing about the server.
 pub fn harness_failed(run: &SavedRun) -> Option<String> {
     run.journal.iter().find_map(|entry| match &entry.event {
@@ -278,49 +244,29 @@ pub fn harness_failed(run: &SavedRun) -> Option<String> {
     })
 }
 
-/// If no fault took effect, the phases of the fault and of the recovery show neither.
-fn excuse_for_missing_fault(facts: &Facts, rows: &mut [ObjectiveRow]) {
-    if facts.faults.is_empty() || facts.faults.iter().any(|fault| fault.not_applied.is_none()) {
-        return;
-    }
-    let is_about_a_fault = |level: ServiceLevel| matches!(level.phase, Some(Phase::Fault | Phase::Recovery));
-    for row in rows.iter_mut().filter(|row| ServiceLevel::of(&row.id).is_some_and(is_about_a_fault)) {
-        excuse_the_server(row, "missed, but no fault took effect, so something else was the cause");
+/// What a row with this verdict has seen, unless it is about safety.
+fn outcome_of(verdict: Verdict) -> CheckOutcome {
+    match verdict {
+        Verdict::Pass => CheckOutcome::Held,
+        Verdict::Inconclusive => CheckOutcome::Undecided,
+        Verdict::Fail => CheckOutcome::Missed,
     }
 }
 
-/// A problem of the harness or the machine is never reported as a failure of the server.
-fn excuse_the_server(row: &mut ObjectiveRow, why: &str) {
-    for part in row.breakdown.iter_mut().filter(|part| part.verdict == Verdict::Fail) {
-        part.verdict = Verdict::Inconclusive;
-    }
-    excuse(&mut row.verdict, &mut row.note, why);
+/// Writes into a row that an excuse with this evidence leaves its miss undecided.
+fn undecide(verdict: &mut Verdict, note: &mut String, evidence: &str) {
+    *verdict = Verdict::Inconclusive;
+    *note = sentences([format!("missed, but {evidence}"), std::mem::take(note)]);
 }
 
-fn excuse(verdict: &mut Verdict, note: &mut String, why: &str) {
-    if *verdict == Verdict::Fail {
-        *verdict = Verdict::Inconclusive;
-        let before = std::mem::take(note);
-        *note = if before.is_empty() { why.into() } else { format!("{why}; {before}") };
-    }
-}
-
-/// The worst of the deciding rows. No pass if the run itself is not valid.
-fn verdict(objectives: &[ObjectiveRow], invariants: &[InvariantRow], validity: &[Reason]) -> Verdict {
-    let objectives = objectives.iter().filter(|row| row.gating).map(|row| row.verdict);
-    let invariants = invariants.iter().filter(|row| row.gating).map(|row| row.verdict);
-    let at_best = if validity.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    Verdict::worst(objectives.chain(invariants)).max(at_best)
-}
-
-fn reasons(objectives: &[ObjectiveRow], invariants: &[InvariantRow], validity: Vec<Reason>) -> Vec<String> {
+fn reasons(objectives: &[ObjectiveRow], invariants: &[InvariantRow], doubts: Vec<String>) -> Vec<String> {
     // A server that breaks down causes most of the other failures, so it comes first.
     let (first, others): (Vec<_>, Vec<_>) = invariants
         .iter()
         .filter(|row| row.gating && row.verdict != Verdict::Pass)
         .partition(|row| row.id == SERVER_SOUND && row.verdict == Verdict::Fail);
     let mut reasons: Vec<String> = first.into_iter().map(reason).collect();
-    reasons.extend(validity.into_iter().map(|reason| reason.text));
+    reasons.extend(doubts);
     for row in objectives.iter().filter(|row| row.gating && row.verdict != Verdict::Pass) {
         let measured = row.measured.map_or("nothing measured".into(), |measured| {
             match row.unit.as_str() {
@@ -336,15 +282,12 @@ fn reasons(objectives: &[ObjectiveRow], invariants: &[InvariantRow], validity: V
         reasons.push(format!("{} {}: {promised}{measured}{note}", row.id, row.verdict));
     }
     reasons.extend(others.into_iter().map(reason));
-    if !objectives.iter().any(|row| row.gating) && !invariants.iter().any(|row| row.gating) {
-        reasons.push("the scenario expects nothing, so nothing was judged for the verdict".into());
-    }
     reasons
 }
 
 /// Why an invariant did not pass.
 fn reason(row: &InvariantRow) -> String {
-    let unknown = row.violations.iter().find(|violation| violation.known.is_none());
+    let unknown = row.violations.iter().find(|violation| !violation.is_excused());
     let why = match unknown {
         Some(violation) if row.verdict == Verdict::Fail || row.note.is_empty() => &violation.summary,
         _ => &row.note,

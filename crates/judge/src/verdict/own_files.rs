@@ -3,20 +3,19 @@
 use crate::compare::metrics::counts;
 use crate::facts::Facts;
 use std::collections::BTreeSet;
-use vaultquake_model::{Event, ObjectiveRow, Scenario, SealKind, Verdict, counted};
+use vaultquake_model::{Event, ObjectiveRow, SealKind, Verdict, counted};
 
 const UNCERTAIN: &str = "this value is uncertain, because the run was short or disturbed";
 
-/// The rows keep their values, so that runs can still be compared.
-pub(super) fn remove_borrowed_limits(scenario: &Scenario, rows: &mut [ObjectiveRow]) {
-    for row in rows.iter_mut().filter(|row| scenario.is_unpromised(&row.id)) {
-        if row.measured.is_some() {
-            row.note = if counts(row) { String::new() } else { UNCERTAIN.to_owned() };
-        }
-        (row.target, row.source) = (ObjectiveRow::NO_LIMIT.to_owned(), String::new());
-        row.verdict = Verdict::Inconclusive;
-        row.breakdown.iter_mut().for_each(|part| part.verdict = Verdict::Inconclusive);
+/// The row keeps its value, so that runs can still be compared.
+pub(super) fn remove_limit(row: &mut ObjectiveRow) {
+    if row.measured.is_some() {
+        row.note = if counts(row) { String::new() } else { UNCERTAIN.to_owned() };
     }
+    row.target = ObjectiveRow::NO_LIMIT.to_owned();
+    row.source = String::new();
+    row.verdict = Verdict::Inconclusive;
+    row.breakdown.iter_mut().for_each(|part| part.verdict = Verdict::Inconclusive);
 }
 
 /// The TLS versions are those that the nodes accepted in a handshake.

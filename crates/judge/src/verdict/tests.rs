@@ -1,5 +1,6 @@
 //! Verdicts of whole runs: which pass, which cannot, and that judging again gives the same result.
 
+use super::invariant_rows::AFTER_A_RESTORE;
 use super::*;
 use vaultquake_model::testing::*;
 use vaultquake_model::{
@@ -16,6 +17,18 @@ fn inconclusive(run: &SavedRun, reason: &str) {
     let result = judge(run);
     assert_eq!(result.verdict, Verdict::Inconclusive, "{:?}", result.reasons);
     assert!(result.reasons.iter().any(|text| text.contains(reason)), "{:?}", result.reasons);
+}
+
+/// The request stays where it is in the order of all requests.
+fn send_late(op: &mut Operation) {
+    op.due_us = op.sent_us.saturating_sub(150_000);
+}
+
+/// The writes then belong to no load, but still explain the versions of later ones.
+fn disown_writes(run: &mut SavedRun, due_us: std::ops::Range<u64>) {
+    for op in run.history.iter_mut().filter(|op| op.op.stores_a_version() && due_us.contains(&op.due_us)) {
+        op.load = None;
+    }
 }
 
 fn without(mut run: SavedRun, unwanted: impl Fn(&Event) -> bool) -> SavedRun {
@@ -124,7 +137,7 @@ fn redundancy_is_checked_before_a_storm() {
 }
 
 #[test]
-fn a_cluster_that_was_not_sound_around_the_fault_is_inconclusive() {
+fn a_cluster_that_was_not_sound_is_inconclusive_before_the_fault_and_fails_after_it() {
     let redundancy = |event: &Event| matches!(event, Event::Redundancy { .. });
     inconclusive(&without(passing(), redundancy), "not known whether the cluster was healthy");
     let mut sick = passing();
@@ -133,13 +146,15 @@ fn a_cluster_that_was_not_sound_around_the_fault_is_inconclusive() {
     inconclusive(&sick, "not every voter was healthy before the first fault");
     let mut slow = passing();
     slow.info.scenario.recovery.within = vaultquake_model::Span::from_secs(2);
-    inconclusive(&slow, "did not recover within 2s: it took 3.0 s");
+    let result = judge(&slow);
+    assert_eq!(result.verdict, Verdict::Fail);
+    assert_eq!(result.reasons[0], "the cluster did not recover within 2s: it took 3.0 s");
 }
 
 #[test]
 fn too_few_operations_on_either_side_are_inconclusive() {
     let mut late = passing();
-    late.history.retain(|op| !op.op.stores_a_version() || op.due_us >= 11_500_000);
+    disown_writes(&mut late, 0..11_500_000);
     inconclusive(&late, "writes succeeded before the first fault");
     let mut short = passing();
     short.history.retain(|op| op.due_us < 27_100_000);
@@ -228,20 +243,9 @@ fn a_promise_of_time_is_inconclusive_on_a_busy_machine() {
         promises.filter(|it| it.id == "failover.rto").for_each(|it| it.target = limit.parse().unwrap());
         judge(&run).objectives.iter().find(|row| row.id == "failover.rto").unwrap().verdict
     };
-    assert_eq!(["= 0 s", "< 1 s"].map(outage_within), [Verdict::Fail, Verdict::Inconclusive]);
-    let failed = |id: &str| vaultquake_model::InvariantRow {
-        id: id.into(),
-        gating: true,
-        verdict: Verdict::Fail,
-        checked: 9,
-        note: String::new(),
-        violations: vec![],
-        metrics: None,
-    };
-    let mut rows = ["served-through-every-node", "settings-kept", "no-lost-writes"].map(failed);
-    super::noisy_host::excuse_for_busy_machine(&Facts::of(&used(1.3)), &mut [], &mut rows);
-    let verdicts = [Verdict::Inconclusive, Verdict::Inconclusive, Verdict::Fail];
-    assert_eq!(rows.map(|row| row.verdict), verdicts);
+    // The outage lasts 11 s, and the servers have waited for three quarters of the time at most.
+    let verdicts = ["= 0 s", "< 1 s", "< 5 s"].map(outage_within);
+    assert_eq!(verdicts, [Verdict::Fail, Verdict::Fail, Verdict::Inconclusive]);
     // The servers of an attached cluster cannot be told apart from other processes.
     let mut attached = used(1.3);
     attached.info.backend = "attach".into();
@@ -258,7 +262,7 @@ fn a_problem_of_the_harness_is_no_failure_of_the_server() {
     let parts = || result.objectives.iter().flat_map(|row| &row.breakdown);
     assert!(parts().count() > 0 && parts().all(|part| part.verdict != Verdict::Fail));
     let mut late = kill_run().expect(&["availability"]).build();
-    late.history.iter_mut().for_each(|op| op.sent_us = op.due_us + 150_000);
+    late.history.iter_mut().for_each(send_late);
     inconclusive(&late, "did not keep its schedule");
 }
 
@@ -267,7 +271,7 @@ fn a_late_harness_is_inconclusive_and_a_single_stall_is_not() {
     let late_for = |share: usize| {
         let mut run = passing();
         let late = run.history.len() / share;
-        run.history.iter_mut().take(late).for_each(|op| op.sent_us = op.due_us + 150_000);
+        run.history.iter_mut().take(late).for_each(send_late);
         run
     };
     inconclusive(&late_for(5), "did not keep its schedule: 20 % of the requests");
@@ -289,6 +293,7 @@ fn a_known_finding_does_not_gate_and_one_no_longer_seen_fails() {
         code: None,
         matches: Some("key 0 is gone".into()),
         accepted_for: None,
+        bounds: Default::default(),
         command: "vaultquake run x.yaml".into(),
         scenarios: vec!["tested".into()],
         always,
@@ -343,7 +348,7 @@ fn operations_that_were_never_recorded_are_an_error_of_the_harness() {
     inconclusive(&thin, "only 666 of 1000 planned requests of kv2.read via any");
     let mut poisson = passing();
     poisson.info.scenario.load[1].arrivals = vaultquake_model::Arrivals::Poisson;
-    poisson.history.retain(|op| !op.op.stores_a_version() || !(5_000_000..6_500_000).contains(&op.due_us));
+    disown_writes(&mut poisson, 5_000_000..6_500_000);
     assert_eq!(judge(&poisson).verdict, Verdict::Pass, "170 of 200 is within Poisson's spread");
     poisson.info.scenario.load[1].arrivals = vaultquake_model::Arrivals::Constant;
     inconclusive(&poisson, "only 170 of 200");

@@ -76,7 +76,7 @@ fn a_dead_voter_does_not_excuse_another_node() {
         [("n2", voters(&["n1", "n4"], &["n2", "n3"], 0)), ("n4", voters(&["n1", "n2", "n3"], &[], 1))]
     {
         let result = judged(replaced(0.0..0.0).event(20e3, after), "no-lost-writes");
-        assert_eq!(result.verdict, Verdict::Inconclusive);
+        assert_eq!(result.verdict, Verdict::Fail);
         assert!(result.reasons[0].contains(&format!("{unwell} should run")), "{:?}", result.reasons);
     }
 }

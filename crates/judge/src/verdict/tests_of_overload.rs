@@ -25,8 +25,9 @@ fn with_cpu(mut run: SavedRun, used: impl Fn(f64) -> (f64, f64)) -> SavedRun {
 /// The leader is killed at 12 s.
 fn slow_failover() -> SavedRun {
     kill_run()
-        .promise("failover.mttr", "< 1 s")
-        .expect(&["availability", "failover.mttr", "no-lost-writes"])
+        .probe(22_990.0, "n2", Response::refused(1.0))
+        .promise("failover.mttr", "< 5 s")
+        .expect(&["failover.mttr", "no-lost-writes"])
         .build()
 }
 

@@ -112,7 +112,11 @@ fn a_flood_of_violations_is_counted_and_only_the_first_are_listed() {
     let lost = |id| Operation { id, version: Some(id), load: None, ..write.clone() };
     run.history.extend((1_000_000..1_020_050).map(lost));
     let result = result(&Facts::in_memory(&run, Sizes::default()));
-    let row = result.invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name()).unwrap();
+    let row = result
+        .invariants
+        .iter()
+        .find(|row| row.id == vaultquake_model::InvariantId::NoLostWrites.name())
+        .unwrap();
     let unlisted = row.metrics.as_ref().unwrap().unlisted_violations;
     assert_eq!((row.verdict, row.violations.len(), unlisted), (Verdict::Fail, 100, 19_950));
 }

@@ -17,8 +17,8 @@ pub use scenario_requirements::Precondition;
 pub use storage_conflicts::{StorageConflict, only_with_raft};
 
 use crate::{
-    ActionKind, AlertRule, BackendKind, Blueprint, Bound, KvEffect, Load, Objective, Phase, Scenario,
-    ServiceLevel, Unit, Workload,
+    ActionKind, AlertRule, BackendKind, Blueprint, Bound, Breakage, FaultKind, KvEffect, Load, Objective,
+    Phase, Scenario, ServiceLevel, Unit, Workload,
 };
 
 /// The ids and meanings of the first entries of an enum.
@@ -121,9 +121,11 @@ impl Criterion {
 
 /// Whether the scenario restores a snapshot, so that the criterion says nothing about its run.
 pub fn is_invalidated_by_restore(scenario: &Scenario, id: &str) -> bool {
-    Criterion::find(id).is_some_and(|criterion| criterion.invalidated_by_restore)
-        && (scenario.has_fault(crate::FaultKind::ForceRestore)
-            || scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Restore { .. })))
+    let takes_changes_back =
+        |kind: &FaultKind| kind.breaks().contains(&Breakage::LaterChanges) && scenario.has_fault(*kind);
+    let restores = FaultKind::CATALOGUE.iter().any(takes_changes_back)
+        || scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Restore { .. }));
+    restores && Criterion::find(id).is_some_and(|criterion| criterion.invalidated_by_restore)
 }
 
 /// Whether a run of the scenario should produce data for a criterion or service level. If not, missing data is no gap in

@@ -280,6 +280,10 @@ pub enum Event {
     IdleCpu {
         seconds: f64,
     },
+    /// How long the servers' threads waited for a core in the window of the next [`Event::Cpu`]. Only on a busy machine.
+    CpuWait {
+        seconds: f64,
+    },
 
     /// A short-lived token, lease or secret id was created. `subject` is a name that the harness gives it,
     /// never the token.

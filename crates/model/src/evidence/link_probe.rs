@@ -1,4 +1,4 @@
-//! What the journal says of the packets that probe a link.
+//! The probe packets that prove a fault of the network.
 
 use serde::{Deserialize, Serialize};
 

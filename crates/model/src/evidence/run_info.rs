@@ -1,7 +1,7 @@
 //! `run.json`: the settings of the run and the server under test. It is written before the cluster starts.
 
 use crate::names::names;
-use crate::{FaultKind, NodeId, Phase, Product, Scenario, Version};
+use crate::{FaultKind, NodeId, Phase, Product, Scenario, Span, Version};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -178,6 +178,23 @@ pub struct KnownFinding {
     pub always: bool,
     #[serde(flatten)]
     pub when: FindingConditions,
+    #[serde(flatten)]
+    pub bounds: FindingBounds,
+}
+
+/// How large a known finding is. What is larger is another problem. A bound that is not set allows anything.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FindingBounds {
+    /// The only fields of a response that may be wrong.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<String>,
+    /// The number of violations in one run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_most: Option<u32>,
+    /// How long one violation may last.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lasts_at_most: Option<Span>,
 }
 
 /// The circumstances under which a finding excuses a violation. A circumstance that is not set may be

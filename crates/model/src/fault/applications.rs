@@ -13,6 +13,7 @@ pub static LIMIT_RATE: Descriptor = Descriptor {
     targets: &allowed_targets::ALL,
     effect: Effect::Unnoticed,
     end: End::Healed,
+    breaks: &[],
     options: &[],
 };
 
@@ -26,5 +27,6 @@ pub static REVOKE_LOGINS: Descriptor = Descriptor {
     targets: &allowed_targets::ALL,
     effect: Effect::Unnoticed,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };

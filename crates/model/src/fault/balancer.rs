@@ -17,6 +17,7 @@ pub static DRAIN_BALANCER: Descriptor = Descriptor {
     targets: &allowed_targets::ONE_NODE,
     effect: Effect::Unnoticed,
     end: End::Itself(Span::from_secs(15)),
+    breaks: &[],
     options: &[],
 };
 

@@ -1,7 +1,7 @@
 //! The fault `corrupt`: which file is damaged, and how.
 
 use super::allowed_targets;
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 use crate::Span;
 use crate::names::names;
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,7 @@ pub static CORRUPT: Descriptor = Descriptor {
     targets: &allowed_targets::ONE_NODE,
     effect: Effect::Disturbs,
     end: End::Itself(Span::from_secs(5)),
+    breaks: &[Breakage::Freshness, Breakage::Visibility],
     options: &["file", "damage", "repair"],
 };
 

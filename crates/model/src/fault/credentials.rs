@@ -1,7 +1,7 @@
 //! Faults that only create credentials and watch them end.
 
 use super::allowed_targets;
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 
 pub static EXPIRE: Descriptor = Descriptor {
     name: "expire",
@@ -13,6 +13,7 @@ pub static EXPIRE: Descriptor = Descriptor {
     targets: &allowed_targets::EXPIRING,
     effect: Effect::Credentials,
     end: End::OneShot,
+    breaks: &[],
     options: &["ttl"],
 };
 
@@ -26,6 +27,7 @@ pub static REVOKE: Descriptor = Descriptor {
     targets: &allowed_targets::REVOCABLE,
     effect: Effect::Credentials,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };
 
@@ -40,5 +42,6 @@ pub static STORM: Descriptor = Descriptor {
     targets: &allowed_targets::STORM,
     effect: Effect::Credentials,
     end: End::OneShot,
+    breaks: &[Breakage::Freshness],
     options: &["count", "ttl"],
 };

@@ -15,8 +15,38 @@ pub struct Descriptor {
     pub targets: &'static AllowedTargets,
     pub effect: Effect,
     pub end: End,
+    /// What no server can keep under this fault.
+    pub breaks: &'static [Breakage],
     /// The keys of a step that only some kinds accept.
     pub options: &'static [&'static str],
+}
+
+/// What a fault breaks by its nature. It fails only a run that expects the row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Breakage {
+    /// While it is felt, nodes fall behind, and return old data for longer than usual.
+    Freshness,
+    /// If it leaves no majority, the survivors may lack the newest changes. `lost-only-newest` judges how many.
+    NewestChanges,
+    /// Every change after the snapshot is taken back.
+    LaterChanges,
+    /// What an audit file has not synced is gone.
+    UnsyncedAuditEntries,
+    /// Its damage need not show until something reads the damaged data.
+    Visibility,
+}
+
+impl Breakage {
+    /// To follow "By its nature it".
+    pub fn description(self) -> &'static str {
+        match self {
+            Self::Freshness => "lets nodes return old data",
+            Self::NewestChanges => "loses the newest changes if no majority is left",
+            Self::LaterChanges => "takes back the changes after the snapshot",
+            Self::UnsyncedAuditEntries => "loses the audit entries that were not synced",
+            Self::Visibility => "can go unnoticed",
+        }
+    }
 }
 
 /// What the fault does to the cluster. Judges expect a recovery, an outage or nothing at all.

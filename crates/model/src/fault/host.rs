@@ -1,7 +1,7 @@
 //! Faults of the host of a node. Every backend has clocks, but only attached clusters have hosts that can be taken away.
 
 use super::allowed_targets;
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 use crate::Span;
 
 pub static CLOCK: Descriptor = Descriptor {
@@ -12,6 +12,7 @@ pub static CLOCK: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Hampers,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["by"],
 };
 
@@ -28,6 +29,7 @@ pub static EVICT: Descriptor = Descriptor {
     targets: &allowed_targets::NODES,
     effect: Effect::Restarts,
     end: End::Itself(DRAINED),
+    breaks: &[Breakage::Freshness],
     options: &[],
 };
 
@@ -42,6 +44,7 @@ pub static DRAIN: Descriptor = Descriptor {
     targets: &allowed_targets::DRAINED,
     effect: Effect::Restarts,
     end: End::Itself(DRAINED),
+    breaks: &[Breakage::Freshness],
     options: &[],
 };
 
@@ -55,5 +58,6 @@ pub static LOSE_HOST: Descriptor = Descriptor {
     targets: &allowed_targets::ONE_NODE,
     effect: Effect::Restarts,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &[],
 };

@@ -1,7 +1,7 @@
 //! Steps that change who belongs to the cluster.
 
 use super::allowed_targets::{AllowedTargets, NodeIds};
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 
 pub static JOIN: Descriptor = Descriptor {
     name: "join",
@@ -18,6 +18,7 @@ pub static JOIN: Descriptor = Descriptor {
     },
     effect: Effect::Members,
     end: End::OneShot,
+    breaks: &[Breakage::Freshness],
     options: &["version"],
 };
 
@@ -36,5 +37,6 @@ pub static REMOVE_PEER: Descriptor = Descriptor {
     },
     effect: Effect::Members,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };

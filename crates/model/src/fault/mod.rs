@@ -26,6 +26,7 @@ mod version;
 pub use allowed_targets::{AllowedTargets, NodeIds};
 pub use balancer::{BalancerHandling, DrainCommands};
 pub use corruption::{Corruption, Damage, Repair, StoreFile};
+pub use descriptor::Breakage;
 pub use seal_change::TargetSeal;
 pub use target::Target;
 pub use version::{HandOver, UpgradeSide};
@@ -49,6 +50,11 @@ macro_rules! kinds {
             pub const VARIANTS: [FaultKind; 37] = *Self::CATALOGUE.first_chunk().unwrap();
             #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer faults"]
             pub const ALL: [FaultKind; 35] = *Self::CATALOGUE.first_chunk().unwrap();
+
+            #[doc(hidden)]
+            pub fn breaks(self) -> &'static [Breakage] {
+                self.descriptor().breaks
+            }
 
             fn descriptor(self) -> &'static Descriptor {
                 match self {

@@ -1,7 +1,7 @@
 //! Faults of the network.
 
 use super::allowed_targets;
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 
 pub static ISOLATE: Descriptor = Descriptor {
     name: "isolate",
@@ -14,6 +14,7 @@ pub static ISOLATE: Descriptor = Descriptor {
     targets: &allowed_targets::ISOLATED,
     effect: Effect::Links,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["between", "how", "flap"],
 };
 
@@ -25,6 +26,7 @@ pub static CANNOT_HEAR: Descriptor = Descriptor {
     targets: &allowed_targets::ONE_NODE,
     effect: Effect::Links,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["between", "how", "flap"],
 };
 
@@ -36,6 +38,7 @@ pub static CANNOT_SPEAK: Descriptor = Descriptor {
     targets: &allowed_targets::ONE_NODE,
     effect: Effect::Links,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["between", "how", "flap"],
 };
 
@@ -47,6 +50,7 @@ pub static BRIDGE: Descriptor = Descriptor {
     targets: &allowed_targets::ONE_NODE,
     effect: Effect::Links,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["between", "how", "flap"],
 };
 
@@ -61,6 +65,7 @@ pub static RING: Descriptor = Descriptor {
     targets: &allowed_targets::ALL,
     effect: Effect::Links,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["between", "how", "flap"],
 };
 
@@ -74,6 +79,7 @@ pub static PARTITION: Descriptor = Descriptor {
     targets: &allowed_targets::DIRECTIONS,
     effect: Effect::Links,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["between", "how", "flap"],
 };
 
@@ -88,6 +94,7 @@ pub static DEGRADE: Descriptor = Descriptor {
     targets: &allowed_targets::SLOWED,
     effect: Effect::Links,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["delay", "spread", "loss", "bandwidth"],
 };
 
@@ -99,5 +106,6 @@ pub static DISCONNECT: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Disturbs,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &[],
 };

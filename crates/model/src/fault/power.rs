@@ -1,7 +1,7 @@
 //! Faults after which nothing reaches a disk any more.
 
 use super::allowed_targets::{self, AllowedTargets, NodeIds};
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 
 static POWERED: AllowedTargets = AllowedTargets {
     name: "powered",
@@ -22,6 +22,7 @@ pub static POWER_LOSS: Descriptor = Descriptor {
     targets: &POWERED,
     effect: Effect::Restarts,
     end: End::Healed,
+    breaks: &[Breakage::Freshness, Breakage::UnsyncedAuditEntries],
     options: &[],
 };
 
@@ -35,6 +36,7 @@ pub static FAIL_DISK: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Disturbs,
     end: End::Healed,
+    breaks: &[Breakage::Freshness, Breakage::Visibility],
     options: &[],
 };
 
@@ -48,5 +50,6 @@ pub static HANG_DISK: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Disturbs,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &[],
 };

@@ -1,7 +1,7 @@
 //! Faults that stop a node: its process, its seal, its data, its version.
 
 use super::allowed_targets;
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 use crate::Span;
 
 /// How long a node stays down between its stop and its start.
@@ -20,6 +20,7 @@ pub static KILL: Descriptor = Descriptor {
     targets: &allowed_targets::KILLED,
     effect: Effect::Restarts,
     end: End::HealedOrNever,
+    breaks: &[Breakage::Freshness],
     options: &["heal_on_failover"],
 };
 
@@ -34,6 +35,7 @@ pub static STOP: Descriptor = Descriptor {
     targets: &allowed_targets::STOPPED,
     effect: Effect::Restarts,
     end: End::HealedOrNever,
+    breaks: &[Breakage::Freshness],
     options: &["version"],
 };
 
@@ -48,6 +50,7 @@ pub static PAUSE: Descriptor = Descriptor {
     targets: &allowed_targets::PAUSED,
     effect: Effect::Disturbs,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &[],
 };
 
@@ -61,6 +64,7 @@ pub static RESTART: Descriptor = Descriptor {
     targets: &allowed_targets::NODES,
     effect: Effect::Restarts,
     end: End::Itself(DOWN),
+    breaks: &[Breakage::Freshness],
     options: &["balancer"],
 };
 
@@ -72,6 +76,7 @@ pub static STEP_DOWN: Descriptor = Descriptor {
     targets: &allowed_targets::LEADER,
     effect: Effect::Disturbs,
     end: End::OneShot,
+    breaks: &[Breakage::Freshness],
     options: &["to"],
 };
 
@@ -85,6 +90,7 @@ pub static SEAL: Descriptor = Descriptor {
     targets: &allowed_targets::SEALED,
     effect: Effect::Disturbs,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &[],
 };
 
@@ -99,6 +105,7 @@ pub static LOSE: Descriptor = Descriptor {
     targets: &allowed_targets::LOST,
     effect: Effect::Disturbs,
     end: End::Healed,
+    breaks: &[Breakage::Freshness, Breakage::NewestChanges],
     options: &[],
 };
 
@@ -112,6 +119,7 @@ pub static UPGRADE: Descriptor = Descriptor {
     targets: &allowed_targets::UPGRADED,
     effect: Effect::Restarts,
     end: End::Itself(DOWN),
+    breaks: &[Breakage::Freshness],
     options: &["hand_over", "balancer"],
 };
 
@@ -125,5 +133,6 @@ pub static DOWNGRADE: Descriptor = Descriptor {
     targets: &allowed_targets::DOWNGRADED,
     effect: Effect::Restarts,
     end: End::Itself(DOWN),
+    breaks: &[Breakage::Freshness],
     options: &["hand_over", "balancer"],
 };

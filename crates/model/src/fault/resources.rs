@@ -1,7 +1,7 @@
 //! Faults that take resources from a node.
 
 use super::allowed_targets;
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 
 pub static FILL_AUDIT: Descriptor = Descriptor {
     name: "fill-audit",
@@ -13,6 +13,7 @@ pub static FILL_AUDIT: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Hampers,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &[],
 };
 
@@ -26,6 +27,7 @@ pub static FILL_DATA: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Disturbs,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &[],
 };
 
@@ -37,6 +39,7 @@ pub static SLOW_DISK: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Hampers,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["writes"],
 };
 
@@ -48,6 +51,7 @@ pub static LIMIT_CPU: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Hampers,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["cpus"],
 };
 
@@ -62,5 +66,6 @@ pub static LIMIT_MEMORY: Descriptor = Descriptor {
     targets: &allowed_targets::LIMITED,
     effect: Effect::Restarts,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["memory"],
 };

@@ -1,7 +1,7 @@
 //! Faults that replace keys, certificates and audit files, as operators do regularly.
 
 use super::allowed_targets;
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 
 pub static ROTATE_AUDIT: Descriptor = Descriptor {
     name: "rotate-audit",
@@ -13,6 +13,7 @@ pub static ROTATE_AUDIT: Descriptor = Descriptor {
     targets: &allowed_targets::ROTATED,
     effect: Effect::Unnoticed,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };
 
@@ -24,6 +25,7 @@ pub static RENEW_CERTIFICATE: Descriptor = Descriptor {
     targets: &allowed_targets::CERTIFIED,
     effect: Effect::Unnoticed,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };
 
@@ -37,6 +39,7 @@ pub static EXPIRE_CERTIFICATE: Descriptor = Descriptor {
     targets: &allowed_targets::CERTIFIED,
     effect: Effect::Hampers,
     end: End::Healed,
+    breaks: &[Breakage::Freshness],
     options: &["renewed_on_disk"],
 };
 
@@ -51,6 +54,7 @@ pub static REKEY: Descriptor = Descriptor {
     targets: &allowed_targets::LEADER,
     effect: Effect::Keys,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };
 
@@ -64,6 +68,7 @@ pub static ROTATE_KEYRING: Descriptor = Descriptor {
     targets: &allowed_targets::LEADER,
     effect: Effect::Keys,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };
 
@@ -77,5 +82,6 @@ pub static REVOKE_ROOT: Descriptor = Descriptor {
     targets: &allowed_targets::LEADER,
     effect: Effect::Keys,
     end: End::OneShot,
+    breaks: &[],
     options: &[],
 };

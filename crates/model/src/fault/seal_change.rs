@@ -1,7 +1,7 @@
 //! The operations that change how a cluster is unsealed: a seal migration, and the restore of another cluster's snapshot.
 
 use super::allowed_targets::{self, AllowedTargets, NodeIds};
-use super::descriptor::{Descriptor, Effect, End};
+use super::descriptor::{Breakage, Descriptor, Effect, End};
 use crate::Span;
 use crate::names::names;
 use serde::{Deserialize, Serialize};
@@ -47,6 +47,7 @@ pub static MIGRATE_SEAL: Descriptor = Descriptor {
     targets: &MIGRATED,
     effect: Effect::Restarts,
     end: End::Itself(Span::from_secs(1)),
+    breaks: &[Breakage::Freshness],
     options: &["to"],
 };
 
@@ -61,5 +62,6 @@ pub static FORCE_RESTORE: Descriptor = Descriptor {
     targets: &allowed_targets::ALL,
     effect: Effect::Disturbs,
     end: End::Itself(Span::from_secs(1)),
+    breaks: &[Breakage::Freshness, Breakage::LaterChanges],
     options: &["restart_sealed", "source_runs"],
 };

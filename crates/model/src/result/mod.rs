@@ -13,8 +13,8 @@ pub(crate) mod violation_code;
 mod violation_outcome;
 
 use crate::{
-    AlertRow, ClientFailures, DelayMs, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers, Target,
-    UsedExcuse, Verdict,
+    AlertRow, ClientFailures, DelayMs, Excuse, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers,
+    Target, UsedExcuse, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -202,6 +202,12 @@ pub struct ViolationDetails {
     /// Whether a request succeeded that the scenario expects to be refused.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_forbidden_access: bool,
+    /// Whether slowness alone can have caused it, although its code does not say so.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_only_late: bool,
+    /// The excuse that the policy has applied, unless it is a known finding.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub excused_by: Option<Excuse>,
 }
 
 impl ViolationDetails {

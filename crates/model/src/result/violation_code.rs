@@ -1,7 +1,9 @@
 //! The stable code of each kind of violation. Known findings name codes, so that a summary can be reworded. A code is
 //! never renamed, removed or given to another kind.
 
-use crate::{ACTIONS_ROW, Assertion, InvariantId, KnownFinding, Violation};
+use crate::{
+    ACTIONS_ROW, Assertion, FindingBounds, InvariantId, KnownFinding, Span, Violation, ViolationDetails,
+};
 
 /// Stands for the rows of a scenario's own expectations, which are named by their sentences.
 const EXPECTATION_ROWS: &str = "an expectation of a scenario";
@@ -61,10 +63,14 @@ violation_codes! {
         UnwrittenValueStored = "unwritten-value-stored",
         /// A key holds the value of a rejected write.
         RejectedWriteStored = "rejected-write-stored",
+        /// A version can still be read after its destruction was acknowledged.
+        DestroyedVersionStored = "destroyed-version-stored",
     }
     InvariantId::LostOnlyNewest.name() => {
         /// A write was lost although a later one survived.
         OlderWriteLost = "older-write-lost",
+        /// A write was lost although the surviving node had returned it.
+        ServedWriteLost = "served-write-lost",
     }
     InvariantId::Linearizable.name() => {
         /// No order of the operations on a key explains their responses.
@@ -187,6 +193,8 @@ violation_codes! {
         LeaseRequestRejected = "lease-request-rejected",
         /// The database rejected credentials before they expired.
         CredentialsRejected = "credentials-rejected",
+        /// Credentials were issued for longer than their role allows.
+        LeaseTooLong = "lease-too-long",
     }
     InvariantId::TransitDecrypts.name() => {
         /// A node does not know an acknowledged version of the key.
@@ -404,6 +412,16 @@ impl KnownFinding {
     }
 }
 
+impl FindingBounds {
+    /// Whether one violation is within the bounds. One that does not say what they limit is not.
+    pub fn contain(&self, details: &ViolationDetails) -> bool {
+        let has_only_these_fields =
+            !details.fields.is_empty() && details.fields.iter().all(|field| self.fields.contains(field));
+        let is_short_enough = |limit: Span| details.duration_ms.is_some_and(|ms| ms <= limit.as_ms());
+        (self.fields.is_empty() || has_only_these_fields) && self.lasts_at_most.is_none_or(is_short_enough)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -433,7 +451,7 @@ mod tests {
         expectation-not-met expectation-no-longer-met
         replicas-differ replica-malformed replica-keeps-damage damage-unnoticed damaged-snapshot-accepted
         wrong-data-served damaged-secret-unreadable damage-in-backup damage-replicated repair-failed
-        damaged-after-repair
+        damaged-after-repair destroyed-version-stored served-write-lost lease-too-long
         app-lease-lost app-token-lost app-locked-out app-exited app-unhealthy app-not-served app-retry-storm
         app-pile-up app-not-started
         static-password-rejected static-password-not-rotated

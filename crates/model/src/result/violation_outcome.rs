@@ -18,9 +18,20 @@ impl ViolationCode {
                 | ClientNotRecovered
                 | ClientExited
                 | ClientRepeats
+                | AppLeaseLost
+                | AppTokenLost
+                | AppLockedOut
+                | AppExited
+                | AppUnhealthy
+                | AppNotServed
+                | AppRetryStorm
+                | AppPileUp
+                | AppNotStarted
+                | ValidCertificateRefused
                 | StormLoginsUnserved
                 | StormLeasesRemain
                 | NodeNotServing
+                | OtherNodeNotServing
                 | FailedDuringRenewal
                 | SettingNotReplicated
                 | MemoryLeak
@@ -30,6 +41,7 @@ impl ViolationCode {
                 | LeaseLeak
                 | StaticPasswordRejected
                 | StaticPasswordNotRotated
+                | RepairFailed
                 | ActionWrongStatus
                 | ActionFailed
                 | ExpectationNotMet
@@ -39,14 +51,24 @@ impl ViolationCode {
 }
 
 impl Violation {
+    /// `None` in results from before codes, and for a code of a later version.
+    pub fn typed_code(&self) -> Option<ViolationCode> {
+        self.code().and_then(ViolationCode::from_name)
+    }
+
     /// A violation whose code is not known counts as a safety violation.
     pub fn outcome(&self) -> CheckOutcome {
         let is_about_service =
-            self.code().and_then(ViolationCode::from_name).is_some_and(ViolationCode::is_about_service);
+            self.details.is_only_late || self.typed_code().is_some_and(ViolationCode::is_about_service);
         if is_about_service && !self.details.is_forbidden_access {
             CheckOutcome::Missed
         } else {
             CheckOutcome::Violated
         }
+    }
+
+    /// Whether it is a known finding, or the policy has applied another excuse.
+    pub fn is_excused(&self) -> bool {
+        self.known.is_some() || self.details.excused_by.is_some()
     }
 }

@@ -65,6 +65,9 @@ pub struct Deployment {
     /// Present when the run is that of `rehearse`, which ends at the first failure and walks the way back.
     #[serde(skip_serializing_if = "crate::is_unstored")]
     pub rehearsal: Option<Box<Rollout>>,
+    /// The codes of the violations that the scenario provokes on purpose.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub shows: Vec<String>,
 }
 
 /// What comes with the new version.

@@ -6,6 +6,7 @@ use crate::document::SectionKind::Main;
 use crate::document::Shape::Short;
 use crate::document::Style::{Code, Plain, Strong};
 use crate::document::{self, Block, Format, Span, Table, banner, group, icon, more, row};
+use crate::excuses::excuses_section;
 use crate::styled_labels::title_with_id;
 use crate::twin::twin_lines;
 use crate::violations::headline;
@@ -27,6 +28,7 @@ pub fn markdown(result: &RunResult) -> String {
         sections::alerts(result, ROWS_MAX, ROWS_MAX),
         objectives(result),
         invariants(result),
+        excuses_section(&result.excuses),
         sections::actions(result, ROWS_MAX),
         sections::outages(result, ROWS_MAX),
         failovers(result),

@@ -6,6 +6,7 @@ use crate::document::SectionKind::{Article, Folded, Main, Sub, Unfolded};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Code, Limit, Measured, Muted, Note, Plain, Strong, Tag};
 use crate::document::{self, Block, Format, Layout, Row, Span, Table, Text, banner, each, group, more, row};
+use crate::excuses::excuses_section;
 use crate::number_format::{count, counted, latency, moment};
 use crate::styled_labels::{badge, title_with_id};
 use crate::twin::twin_lines;
@@ -84,6 +85,7 @@ fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference],
         objectives(result, detail),
         (!result.invariants.is_empty())
             .then(|| Main.titled("Invariants: what must always be true", invariants)),
+        excuses_section(&result.excuses),
         charts::growth(result),
         charts::failovers(result, detail.failovers),
         sections::outages(result, detail.rows),

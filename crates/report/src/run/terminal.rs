@@ -12,7 +12,7 @@ use crate::twin::twin_lines;
 use crate::{alerts, labels, notable, result_rows, summary_sentence, upgrade_steps, violations};
 use unicode_width::UnicodeWidthStr;
 use vaultquake_model::{
-    ALERTED_ROW, Failover, InvariantId, InvariantRow, ObjectiveId, RunResult, TRAFFIC_ROW, Verdict,
+    ALERTED_ROW, Excuse, Failover, InvariantId, InvariantRow, ObjectiveId, RunResult, TRAFFIC_ROW, Verdict,
 };
 
 const SCENARIO_COLUMNS: usize = 40;
@@ -27,6 +27,7 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
     let details = group![
         violated(result, KINDS_MAX, |_| true),
         findings(result, LINES_MAX),
+        excuses(result),
         each(notable::failovers(result, FAILOVERS_MAX), failover),
         Normal.text(notable::all_failovers(result, FAILOVERS_MAX).unwrap_or_default()),
     ];
@@ -39,15 +40,16 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
         return terminal(result, colour);
     }
     let (deciding, others): (Vec<_>, Vec<_>) = rows(result).into_iter().partition(|row| row.gating);
-    let missed = Vec::from_iter(others.iter().filter(|row| row.has_failed).map(|row| row.id.as_str()));
-    let missed = (!missed.is_empty())
-        .then(|| format!("Missed, but not what this scenario tests: {}.", missed.join(", ")));
+    let is_missed = |row: &&Promise| row.has_failed && InvariantId::from_name(&row.id).is_none();
+    let missed: Vec<&str> = others.iter().filter(is_missed).map(|row| row.id.as_str()).collect();
     let details =
         group![
             violated(result, BRIEF_MAX, |row| row.verdict == Verdict::Fail
                 && (row.gating || result.verdict == Verdict::Fail)),
             findings(result, BRIEF_MAX),
-            Normal.text(missed.unwrap_or_default()),
+            listed("Missed, but not what this scenario tests", &missed),
+            excuses(result),
+            listed("Undecided, and not expected", &undecided_invariants(result)),
             Line.text(Muted.text(format!(
                 "--all-rows and the report show {}.",
                 counted(others.len() as u64, "more row")
@@ -55,6 +57,31 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
         ];
     let table = (!deciding.is_empty()).then(|| table(deciding, ' '));
     render(&group![head(result), Block::Gap, table, indented(2, details)], colour)
+}
+
+fn listed(heading: &str, ids: &[&str]) -> Option<Block> {
+    (!ids.is_empty()).then(|| Normal.text(format!("{heading}: {}.", ids.join(", "))))
+}
+
+/// One line for each excuse, but for `not-under-test`, which the table shows.
+fn excuses(result: &RunResult) -> Block {
+    let used = result.excuses.iter().filter(|used| used.excuse != Excuse::NotUnderTest);
+    let lines = result_rows::grouped(used, |used| used.excuse.rule().name);
+    each(lines, |(name, used)| {
+        let mut checks: Vec<&str> = used.iter().map(|used| used.check.as_str()).collect();
+        checks.dedup();
+        Hanging.text(format!("Excused as {name}: {}.", checks.join(", ")))
+    })
+}
+
+/// Invariants that the run had data for, and could not decide. A pass says nothing about them. Only a long run can decide
+/// `no-leak`, so it would always be listed.
+fn undecided_invariants(result: &RunResult) -> Vec<&str> {
+    let is_excused = |row: &InvariantRow| result.excuses.iter().any(|used| used.check == row.id);
+    let rows = result.invariants.iter().filter(|row| !row.gating && row.verdict == Verdict::Inconclusive);
+    rows.filter(|row| !is_excused(row) && row.id != InvariantId::NoLeak.name())
+        .map(|row| row.id.as_str())
+        .collect()
 }
 
 fn findings(result: &RunResult, alerts_max: usize) -> Block {

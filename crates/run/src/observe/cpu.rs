@@ -1,5 +1,5 @@
 //! Records who used the CPU in each second: the servers, this harness, the servers of parallel runs, all
-//! other processes, and the hypervisor.
+//! other processes, and the hypervisor. On a busy machine it also records how long the servers waited for a core.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,12 +14,15 @@ use vaultquake_model::record::Journal;
 const EVERY: Duration = Duration::from_secs(1);
 /// With less CPU time of others in a window, it is not worth reading the priority of every process.
 const OTHERS_S_MIN: f64 = 0.25;
+/// With a smaller share of the machine in use, waiting excuses nothing, so it is not worth reading for every thread.
+const BUSY_SHARE_MIN: f64 = 0.5;
 
 pub async fn watch(cluster: Arc<dyn Cluster>, siblings: ParallelRuns, journal: Journal) {
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut before: Option<(f64, Reading)> = None;
     let mut idle_work = IdleWork::default();
+    let mut waited_before: Option<Processes> = None;
     loop {
         ticks.tick().await;
         let now_ms = journal.now_ms();
@@ -35,6 +38,12 @@ pub async fn watch(cluster: Arc<dyn Cluster>, siblings: ParallelRuns, journal: J
             } else if let Some(seconds) = Some(idle_work.part_of(other)).filter(|seconds| *seconds > 0.0) {
                 journal.write(Event::IdleCpu { seconds });
             }
+            let is_busy = busy >= BUSY_SHARE_MIN * (now.total_s - before.total_s);
+            let waited = if is_busy { Processes::waiting(cluster.pids()) } else { None };
+            if let (Some(waited), Some(before)) = (&waited, &waited_before) {
+                journal.write(Event::CpuWait { seconds: waited.since(before) });
+            }
+            waited_before = waited;
             journal.write(Event::Cpu {
                 window_ms: now_ms - before_ms,
                 servers,
@@ -50,6 +59,7 @@ pub async fn watch(cluster: Arc<dyn Cluster>, siblings: ParallelRuns, journal: J
 
 /// Cumulative seconds of CPU time.
 struct Reading {
+    total_s: f64,
     busy_s: f64,
     steal_s: f64,
     harness_s: f64,
@@ -62,6 +72,7 @@ impl Reading {
     fn take(cluster: &Arc<dyn Cluster>, siblings: &ParallelRuns) -> Option<Self> {
         let machine = cpu::machine().ok()?;
         Some(Self {
+            total_s: machine.total_s,
             busy_s: machine.total_s - machine.idle_s - machine.steal_s,
             steal_s: machine.steal_s,
             harness_s: cpu::own().ok()?,
@@ -79,7 +90,14 @@ impl Processes {
         Self(pids.into_iter().filter_map(|pid| Some((pid, cpu::process(pid).ok()?))).collect())
     }
 
-    /// The CPU time since `before`. A new process counts in full. For one that has ended, only the last known
+    /// The time that each has waited for a core. `None` if the kernel does not count it.
+    fn waiting(pids: Vec<u32>) -> Option<Self> {
+        let waited: BTreeMap<u32, f64> =
+            pids.into_iter().filter_map(|pid| Some((pid, cpu::waited(pid).ok()?))).collect();
+        waited.values().any(|seconds| *seconds > 0.0).then_some(Self(waited))
+    }
+
+    /// The time since `before`. A new process counts in full. For one that has ended, only the last known
     /// value counts.
     fn since(&self, before: &Self) -> f64 {
         self.0.iter().map(|(pid, s)| s - before.0.get(pid).copied().unwrap_or(0.0)).sum::<f64>().max(0.0)

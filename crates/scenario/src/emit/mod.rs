@@ -62,6 +62,10 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     );
     let own = scenario.own_expectations.iter().map(expectation);
     file.set("expect", Node::List(expect.iter().map(|id| json!(id).into()).chain(own).collect()));
+    let shows = &scenario.deployment.shows;
+    if !shows.is_empty() {
+        file.set("shows", Node::List(shows.iter().map(|code| json!(code).into()).collect()));
+    }
     let [reads, writes] =
         scenario.deployment.abort_on_errors.named().map(|(_, limit)| Some(format!("> {} %", limit?)));
     let outage = scenario.abort_when.as_ref().map(|abort| abort.outage);

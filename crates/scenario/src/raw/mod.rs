@@ -129,10 +129,15 @@ pub(super) struct RawScenario {
     pub alerts: Option<Spanned<RawAlerts>>,
     /// When to stop the run early. All faults are then healed, and the verdict is at best inconclusive.
     pub abort_when: Option<Spanned<RawAbortWhen>>,
-    /// The objectives and invariants that decide the verdict, and expectations of your own. Reports show all other
-    /// objectives and invariants for information.
+    /// The objectives and invariants that the run must measure and keep, and expectations of your own. A violation of any
+    /// other invariant fails the run too. Reports show the other objectives for information.
     #[schemars(with = "Vec<RawExpected>", length(min = 1))]
     pub expect: Spanned<RawExpect>,
+    /// The codes of violations that the scenario provokes on purpose. They do not fail the run, which is inconclusive
+    /// unless each occurs.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<crate::schema_values::ViolationCodeText>>")]
+    pub shows: Option<Vec<Text>>,
     /// Tags by which `run --tag` and the test runner select scenarios.
     #[serde(default)]
     #[schemars(with = "Option<Vec<NameText>>")]

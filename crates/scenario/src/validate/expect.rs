@@ -1,14 +1,23 @@
 //! Checks `expect`: every id must be known, promised by the blueprint, and testable with this scenario.
 
 use super::{objective, service_level};
-use crate::error_collector::ErrorCollector;
+use crate::error_collector::{ErrorCollector, check_all};
 use crate::raw::expectation::RawExpect;
 use crate::schema_values::expectations;
 use crate::spanned::Spanned;
 use crate::yaml::Text;
 use vaultquake_model::{
-    Criterion, InvariantId, ObjectiveId, RoutedObjective, ScenarioFeatures, ServiceLevel,
+    Criterion, InvariantId, ObjectiveId, RoutedObjective, ScenarioFeatures, ServiceLevel, ViolationCode,
 };
+
+/// The codes under `shows`.
+pub(crate) fn shown_violations(checker: &mut ErrorCollector, codes: &[Text]) -> Option<Vec<String>> {
+    checker.no_duplicates(codes, "code");
+    check_all(codes, |text| {
+        let code = checker.variant(text, "code of a violation", ViolationCode::ALL, ViolationCode::name)?;
+        Some(code.name().to_owned())
+    })
+}
 
 pub(crate) fn check(
     checker: &mut ErrorCollector,

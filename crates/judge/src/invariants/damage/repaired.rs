@@ -29,10 +29,9 @@ pub fn check(facts: &Facts) -> Checked {
                 DamageEvent::RepairFailed { error } => {
                     let text = format!("the repair of {node} failed: {error}");
                     let other = facts.others_felt_in(file.fault, file.fault.requested_ms, entry.t_ms).next();
-                    match (other, facts.host_overload()) {
-                        (Some(other), _) => Outcome::Undecided(format!("{text}, while {} went on", other.id)),
-                        (_, Some(why)) => Outcome::Undecided(format!("{text}, but {why}")),
-                        _ => Outcome::Violated(Code::RepairFailed, text, entry),
+                    match other {
+                        Some(other) => Outcome::Undecided(format!("{text}, while {} went on", other.id)),
+                        None => Outcome::Violated(Code::RepairFailed, text, entry),
                     }
                 }
                 _ => return None,

@@ -120,6 +120,7 @@ pub fn check(facts: &Facts) -> Checked {
     for lease in &leases {
         violations.extend(check_lease(facts, lease, &watch, &grace, &mut conflicts, &mut tally));
     }
+    violations.extend(granted_too_long(facts, &operations));
     violations.extend(check_refusals(facts, &operations, &by_subject, &watch, &mut tally.by_clock));
     violations.extend(check_credentials(facts, &by_subject, &watch, &mut tally.by_clock));
     let (orphans, orphan_note) =
@@ -179,6 +180,19 @@ pub(crate) fn overstays_ms(facts: &Facts) -> Vec<[f64; 2]> {
         Some(seen_ms.map(|t_ms| (t_ms - lease.must_end_ms(0.0)).max(0.0)))
     };
     leases(&Vec::from_iter(operations.iter().map(Cow::as_ref))).iter().filter_map(overstay).collect()
+}
+
+/// All other checks go by the time that the server has granted, so they would accept any.
+fn granted_too_long(facts: &Facts, operations: &[&Operation]) -> Vec<Violation> {
+    let Some(role_ttl) = facts.run.info.scenario.lease_ttl else { return Vec::new() };
+    let issued = operations.iter().filter(|op| op.op == Workload::DatabaseCreds && op.is_ok());
+    let too_long = issued.filter_map(|op| {
+        let ttl_s = op.ttl_s.filter(|ttl_s| *ttl_s as f64 > role_ttl.0.as_secs_f64().ceil())?;
+        let summary =
+            format!("credentials were issued for {ttl_s} s, but their role has a TTL of {role_ttl}");
+        Some(violation(Code::LeaseTooLong, summary, vec![line(op)]))
+    });
+    too_long.collect()
 }
 
 fn removed_early(facts: &Facts, lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation> {

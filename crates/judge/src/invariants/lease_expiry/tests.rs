@@ -106,6 +106,15 @@ fn passes_when_every_role_goes_in_time() {
 }
 
 #[test]
+fn a_lease_must_not_be_longer_than_its_role_allows() {
+    for (role_ttl_s, expected) in [(5, Verdict::Pass), (4, Verdict::Fail)] {
+        let mut run = run(&fates(), vec![], quiet());
+        run.info.scenario.lease_ttl = Some(Span::from_secs(role_ttl_s));
+        assert_eq!(found(&run).0, expected);
+    }
+}
+
+#[test]
 fn an_objective_limits_how_long_a_user_outlives_its_lease() {
     for (gone, limit, expected) in [
         (Some(9e3), "< 3 s", Verdict::Pass),

@@ -7,6 +7,8 @@
 //! * the version holds another value, or the server responds with another version, or
 //! * the server acknowledged the same version for two values.
 //!
+//! An acknowledged destruction is lost if its version can still be read.
+//!
 //! KV v2 deletes the oldest versions of a key. These are only checked for the last point. A write with an unknown
 //! outcome may exist or not.
 //!
@@ -132,6 +134,8 @@ pub(super) struct Compared<'a> {
     answered_instead: BTreeSet<(u32, u64)>,
     /// The write of each value that a key of KV version 1 holds.
     senders: BTreeMap<(u32, &'a str), KeyOp>,
+    /// The versions that were read back although they had been destroyed: key, version, destruction and read-back.
+    undestroyed: Vec<(u32, u64, KeyOp, &'a Entry)>,
 }
 
 /// Only the first losses are listed, unless `lists_all`.
@@ -158,6 +162,9 @@ impl<'a> Compared<'a> {
     pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, reads: &Reads<'a>, reused: &ReusedVersions) {
         let reads = reads.get(&secret.key).map_or(&[][..], Vec::as_slice);
         let (key, is_emptied) = (secret.key, is_emptied(facts, secret));
+        if is_emptied {
+            self.add_undestroyed(secret, reads);
+        }
         let prepare = |read: &Read<'a>| {
             let Read { held: Held::Value(Some(digest)), .. } = read else { return None };
             let held = HeldValue::find(secret, digest);
@@ -197,6 +204,28 @@ impl<'a> Compared<'a> {
                 self.lost.push((op.sent_us, op.id), loss);
             }
         });
+    }
+
+    fn add_undestroyed(&mut self, secret: &KeyHistory, reads: &[Read<'a>]) {
+        for read in reads {
+            let Held::Versions(held) = &read.held else { continue };
+            // To destroy a version that does not exist yet succeeds, and does nothing.
+            let mut written_us = BTreeMap::new();
+            secret.each(|op| {
+                let Some(version) =
+                    op.version().filter(|version| op.is_ok() && held.kept.contains_key(version))
+                else {
+                    return;
+                };
+                if op.is_acknowledged_write() {
+                    written_us.insert(version, op.done_us);
+                } else if op.op == Workload::Kv2Destroy
+                    && written_us.get(&version).is_some_and(|done_us| *done_us < op.sent_us)
+                {
+                    self.undestroyed.push((secret.key, version, *op, read.entry));
+                }
+            });
+        }
     }
 
     /// Returns whether a node lacks the write.
@@ -261,12 +290,22 @@ impl<'a> Compared<'a> {
         self.kept.extend(other.kept);
         self.answered_instead.extend(other.answered_instead);
         self.senders.extend(other.senders);
+        self.undestroyed.extend(other.undestroyed);
         Self { lost: self.lost.merge(other.lost), ..self }
     }
 }
 
 fn misread(facts: &Facts, reads: &BTreeMap<u32, Vec<Read>>, compared: &mut Compared) -> Vec<Violation> {
     let mut misread = Vec::new();
+    compared.undestroyed.sort_by_key(|(_, _, destruction, _)| destruction.at);
+    for (key, version, destruction, entry) in &compared.undestroyed {
+        let what = format!("version {version} of key {key} can be read, although it was destroyed");
+        misread.push(violation(
+            Code::DestroyedVersionStored,
+            what,
+            vec![line_at(facts, destruction.at), line(entry)],
+        ));
+    }
     let is_incomplete = why_incomplete(facts).is_some();
     for (key, read) in reads.iter().flat_map(|(key, reads)| reads.iter().map(move |read| (*key, read))) {
         match &read.held {

@@ -219,6 +219,24 @@ fn what_the_load_deleted_is_not_lost_and_not_checked() {
     assert!(found.note.contains("keys that the load deleted from"), "{}", found.note);
 }
 
+#[test]
+fn a_destroyed_version_must_not_be_read_back() {
+    for (sent_us, expected) in [(60_000_000, Verdict::Fail), (0, Verdict::Pass)] {
+        let mut run = small_run();
+        let op = vaultquake_model::Workload::Kv2Destroy;
+        let write = run.history[0].clone();
+        run.history.push(Operation {
+            op,
+            digest: None,
+            due_us: sent_us,
+            sent_us,
+            done_us: sent_us + 1,
+            ..write
+        });
+        assert_eq!(verdict(&run).0, expected, "destroyed at {sent_us}");
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 

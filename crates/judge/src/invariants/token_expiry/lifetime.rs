@@ -5,7 +5,9 @@ use super::{Acted, Subject, names, was_down};
 use crate::facts::{Facts, seconds};
 use crate::invariants::{Checked, line, violation};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{CredentialAction, EndRule, NodeId, Verdict, Violation, ViolationCode as Code};
+use vaultquake_model::{
+    Credential, CredentialAction, EndRule, NodeId, Verdict, Violation, ViolationCode as Code,
+};
 
 /// A token that works longer than this after its end is a violation. Below that, the note gives the delay.
 const ALIVE_GRACE_MS: f64 = 1_000.0;
@@ -16,6 +18,8 @@ const DEAD_MARGIN_MS: f64 = 1_000.0;
 const REPLICATION_MS: f64 = 1_000.0;
 /// A revocation that fails this soon after a fault proves nothing.
 const SETTLED_AFTER_MS: f64 = 20_000.0;
+/// For so long after its time, a starved server may still be revoking a lease.
+const SLOW_REVOCATION_MS: f64 = 5_000.0;
 /// Fewer renewals do not show that a token can be renewed.
 const RENEWALS_MIN: usize = 3;
 
@@ -264,11 +268,11 @@ fn sightings<'a>(
                         _ => (Code::AcceptedAfterExpiry, "its time"),
                     };
                     let unheard = if was_away { ", cut off or down since" } else { "" };
-                    violations.push(violation(
-                        code,
-                        format!("{name} was alive on {node} {over_ms:.0} ms after {end}{unheard}"),
-                        evidence(),
-                    ));
+                    let summary = format!("{name} was alive on {node} {over_ms:.0} ms after {end}{unheard}");
+                    let mut found = violation(code, summary, evidence());
+                    found.details.duration_ms = Some(over_ms);
+                    found.details.is_only_late = is_slow_revocation(subject, over_ms);
+                    violations.push(found);
                 }
                 late_ms = late_ms.max(over_ms);
             }
@@ -276,6 +280,13 @@ fn sightings<'a>(
         }
     }
     (violations, late_ms)
+}
+
+/// A token is refused by its time, but a lease ends only once a worker of the server has revoked it.
+fn is_slow_revocation(subject: &Subject, over_ms: f64) -> bool {
+    subject.credential == Credential::Lease
+        && *subject.end == EndRule::LeftAlone
+        && over_ms < SLOW_REVOCATION_MS
 }
 
 /// Renewals that were refused too early or granted too late.

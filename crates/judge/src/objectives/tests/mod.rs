@@ -69,16 +69,13 @@ fn read_p99() {
 }
 
 #[test]
-fn a_barely_missed_latency_on_a_small_machine_is_inconclusive() {
+fn an_idle_machine_excuses_no_latency_however_small_it_is() {
     let on = |cores: u32, answer_ms: f64| {
         let mut run = reads(100.0, 30.0, move |_| Response::ok(answer_ms)).build();
         run.info.machine.cores = cores;
         row(&run, "read.p99")
     };
-    let near = on(2, 9.0);
-    assert_eq!(near.verdict, Inconclusive);
-    assert!(near.note.contains("3 nodes and the load shared 2 cores"), "{}", near.note);
-    for (cores, answer_ms, verdict) in [(2, 11.0, Fail), (4, 9.0, Fail), (2, 1.0, Pass)] {
+    for (cores, answer_ms, verdict) in [(2, 9.0, Fail), (2, 11.0, Fail), (4, 9.0, Fail), (2, 1.0, Pass)] {
         assert_eq!(on(cores, answer_ms).verdict, verdict, "{cores} cores, {answer_ms} ms");
     }
 }
@@ -139,7 +136,7 @@ fn read_p50_and_write_p99() {
         (1..30).fold(writes(80.0, 30.0), |run, second| run.event(f64::from(second) * 1e3, cpu.clone()))
     };
     check(beside(0.1), "write.p99", Fail, Some(80.0), "");
-    check(beside(0.5), "write.p99", Inconclusive, Some(80.0), "other processes used the machine");
+    check(beside(0.5), "write.p99", Fail, Some(80.0), "");
     check(writes(8.0, 10.0), "write.p99", Inconclusive, Some(8.0), "200 samples are too few");
 }
 
@@ -172,10 +169,10 @@ fn a_busy_machine_or_a_late_harness_makes_a_missed_latency_inconclusive() {
     );
     let mut blind = missed();
     blind.journal.retain(|entry| !matches!(entry.event, Event::Control { .. }));
-    assert!(row(&blind, "read.p99").note.contains("recorded 0 of 30 seconds"));
+    assert_eq!(row(&blind, "read.p99").verdict, Fail, "no waiting was measured");
     let mut gaps = missed();
     gaps.journal.retain(|e| !matches!(e.event, Event::Control { .. } if (10e3..14e3).contains(&e.t_ms)));
-    assert_eq!(row(&gaps, "read.p99").verdict, Inconclusive);
+    assert_eq!(row(&gaps, "read.p99").verdict, Fail);
     // One window of four seconds counts as much as four windows of one second.
     gaps.journal.push(Entry {
         t_ms: 13_000.0,

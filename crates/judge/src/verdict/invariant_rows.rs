@@ -1,0 +1,234 @@
+//! The rows of invariants, and what the policy is told of them. Every violation counts, whether or not the scenario expects
+//! its row. `expect` only says which rows must have been decided.
+
+use super::busy_machine::BusyMachine;
+use super::catch_panic::guarded;
+use super::{nature_of_fault, undecide};
+use crate::facts::Facts;
+use crate::invariants::{
+    Checked, Checker, KnownFindings, UncutRow, add_metrics, check_together, of_the_scenario, uncut_row,
+    unjudged,
+};
+use rayon::prelude::*;
+use std::collections::BTreeMap;
+use vaultquake_model::error::Result;
+use vaultquake_model::{
+    Breakage, CheckOutcome, Event, Excuse, InvariantId, InvariantRow, Replica, ReplicaState, Verdict,
+    Violation, ViolationCode as Code, is_invalidated_by_restore,
+};
+use vaultquake_policy::Observation;
+
+pub(super) const AFTER_A_RESTORE: &str =
+    "not judged: a restore takes back what was acknowledged after the snapshot";
+
+/// All invariants that are expected or have data.
+pub(super) struct InvariantRows {
+    pub rows: Vec<InvariantRow>,
+    pub observations: Vec<Observation>,
+    /// The violations of `no-lost-writes` that are no known finding.
+    pub lost_writes: u64,
+}
+
+enum Found {
+    Checked(Checked),
+    /// A restore has spoilt the evidence.
+    Undone,
+}
+
+/// `is_valid` says whether the run can have a verdict.
+pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid: bool) -> InvariantRows {
+    let scenario = &facts.run.info.scenario;
+    let checked = check_all(facts);
+    let claims = Claims { facts, busy_machine, knowledge: KnownFindings::in_run(facts, is_valid) };
+    let mut all = InvariantRows { rows: Vec::new(), observations: Vec::new(), lost_writes: 0 };
+    for (id, found) in checked {
+        let is_expected = scenario.expects(id.name());
+        match found {
+            Ok(Found::Checked(found)) => {
+                let is_required = is_expected || is_valid && lacks_usual_evidence(facts, id);
+                let mut uncut = uncut_row(id.name(), is_required, found, &claims.knowledge);
+                add_metrics(id, facts, &mut uncut.row);
+                if id == InvariantId::NoLostWrites {
+                    all.lost_writes = uncut.unknown;
+                }
+                all.add(&claims, uncut);
+            }
+            Ok(Found::Undone) => {
+                let mut observation = Observation::new(id.name(), CheckOutcome::Undecided);
+                observation.claim(
+                    Excuse::NatureOfFault,
+                    format!("a restore {}", Breakage::LaterChanges.description()),
+                );
+                all.observations.push(observation);
+                all.rows.push(unjudged(id.name(), false, AFTER_A_RESTORE.into()));
+            }
+            Err(defect) => all.add_defect(id.name(), defect.into()),
+        }
+    }
+    match guarded(|| of_the_scenario(facts)) {
+        Ok(own) => {
+            for (id, found) in own {
+                all.add(&claims, uncut_row(&id, true, found, &claims.knowledge));
+            }
+        }
+        Err(defect) => all.add_defect("expectations of the scenario", defect.into()),
+    }
+    all
+}
+
+/// Whether the evidence is missing that every run on a working cluster has, whatever it expects.
+fn lacks_usual_evidence(facts: &Facts, id: InvariantId) -> bool {
+    let has = |is_wanted: &dyn Fn(&Event) -> bool| facts.events().any(|(_, event)| is_wanted(event));
+    match id {
+        InvariantId::NoLostWrites => {
+            !has(&|event| matches!(event, Event::ReadBack { .. } | Event::ValueReadBack { .. }))
+                || !has(&|event| matches!(event, Event::ReadBackDone { .. }))
+        }
+        // A node that runs, and whose store is too old to be compared, may have stopped replicating.
+        InvariantId::ReplicasEqual => {
+            let running = facts.running_at_end();
+            let is_left_behind = |replica: &Replica| {
+                matches!(replica.state, ReplicaState::TooFarBehind { .. }) && running.contains(&&replica.node)
+            };
+            has(
+                &|event| matches!(event, Event::ReplicasCompared(all) if all.replicas.iter().any(is_left_behind)),
+            )
+        }
+        _ => false,
+    }
+}
+
+fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
+    let scenario = &facts.run.info.scenario;
+    let has_row = |id: InvariantId| scenario.expects(id.name()) || (Checker::new(id).has_data)(facts);
+    let is_undone =
+        |id: InvariantId| !scenario.expects(id.name()) && is_invalidated_by_restore(scenario, id.name());
+    // After a panic each runs again by itself, so that only one row is lost.
+    let together = guarded(|| check_together(facts, |id| !is_undone(id) && has_row(id))).unwrap_or_default();
+    let check = |id: InvariantId| match together.iter().find(|(done, _)| *done == id) {
+        _ if is_undone(id) => guarded(|| check_until_restore(facts, id)),
+        Some((_, found)) => Ok(Found::Checked(found.clone())),
+        None => guarded(|| Found::Checked((Checker::new(id).check)(facts))),
+    };
+    InvariantId::ALL
+        .into_par_iter()
+        .with_max_len(1)
+        .filter(|id| has_row(*id))
+        .map(|id| (id, check(id)))
+        .collect()
+}
+
+/// A restore does not take back a wrong response that clients had got before it.
+fn check_until_restore(facts: &Facts, id: InvariantId) -> Found {
+    if !nature_of_fault::is_proven_by_requests(id.name()) {
+        return Found::Undone;
+    }
+    let restore_ms = nature_of_fault::first_restore_ms(facts);
+    let mut found = (Checker::new(id).check)(facts);
+    found.violations.retain(|violation| nature_of_fault::is_proven_before(id.name(), violation, restore_ms));
+    if found.violations.is_empty() {
+        return Found::Undone;
+    }
+    Found::Checked(Checked { note: "judged until the restore".to_owned(), ..found })
+}
+
+impl InvariantRows {
+    /// A checker that has crashed may have missed a violation, so the run cannot pass.
+    fn add_defect(&mut self, id: &str, defect: String) {
+        self.observations.push(Observation::new(id, CheckOutcome::Undecided));
+        self.rows.push(unjudged(id, true, defect));
+    }
+
+    /// Observes the row, and writes into it what the policy makes of its violations.
+    fn add(&mut self, claims: &Claims, mut uncut: UncutRow) {
+        let row = &mut uncut.row;
+        let is_required = row.gating;
+        let mut observations = claims.observe_violations(row);
+        let mut worst = Verdict::Pass;
+        let mut why_undecided = None;
+        for (violation, observation) in row.violations.iter_mut().zip(&observations) {
+            worst = worst.max(observation.verdict());
+            let Some(used) = observation.used_excuse() else { continue };
+            if violation.known.is_none() {
+                violation.details.excused_by = Some(used.excuse);
+            }
+            if observation.verdict() == Verdict::Inconclusive {
+                why_undecided = Some(used.evidence);
+            }
+        }
+        // Violations that were only counted may be of any kind, unless a fault explains all the others.
+        let is_all_natural =
+            row.violations.iter().all(|it| it.details.excused_by == Some(Excuse::NatureOfFault));
+        row.gating = is_required || worst != Verdict::Pass || uncut.counted > 0 && !is_all_natural;
+        if row.gating {
+            observations.push(Observation::new(&row.id, super::outcome_of(uncut.rest)));
+            if let Some(why) = why_undecided
+                && worst.max(uncut.rest) == Verdict::Inconclusive
+            {
+                undecide(&mut row.verdict, &mut row.note, &why);
+            }
+            row.verdict = worst.max(uncut.rest);
+        }
+        self.observations.extend(observations);
+        self.rows.push(uncut.cut());
+    }
+}
+
+/// Finds the evidence for the excuses of violations.
+struct Claims<'f> {
+    facts: &'f Facts<'f>,
+    busy_machine: &'f BusyMachine<'f>,
+    knowledge: KnownFindings<'f>,
+}
+
+impl Claims<'_> {
+    /// One observation for each violation, in their order.
+    fn observe_violations(&self, row: &InvariantRow) -> Vec<Observation> {
+        let mut matches: BTreeMap<&str, usize> = BTreeMap::new();
+        for id in row.violations.iter().filter_map(|violation| violation.known.as_deref()) {
+            *matches.entry(id).or_default() += 1;
+        }
+        let observe = |violation: &Violation| {
+            let mut observation = Observation::new(&row.id, violation.outcome());
+            let claims = match violation.known.as_deref() {
+                Some(id) => self.knowledge.excuse(id, matches[id]).into_iter().collect(),
+                None => self.of_unknown(row, violation),
+            };
+            for (excuse, evidence) in claims {
+                observation.claim(excuse, evidence);
+            }
+            observation
+        };
+        row.violations.iter().map(observe).collect()
+    }
+
+    fn of_unknown(&self, row: &InvariantRow, violation: &Violation) -> Vec<(Excuse, String)> {
+        let mut claims = Vec::new();
+        let shows = &self.facts.run.info.scenario.deployment.shows;
+        if let Some(code) = shows.iter().find(|code| violation.code() == Some(code)) {
+            claims.push((Excuse::ShownOnPurpose, format!("the scenario shows `{code}`")));
+        }
+        if !row.gating {
+            if let Some(evidence) = nature_of_fault::explains(self.facts, &row.id, violation) {
+                claims.push((Excuse::NatureOfFault, evidence));
+            }
+            // A server's caches and the load's own data grow for minutes. In a long run the row is required.
+            if matches!(violation.typed_code(), Some(Code::MemoryLeak | Code::DiskLeak | Code::LeaseLeak)) {
+                claims.push((Excuse::NotUnderTest, super::NOT_EXPECTED.to_owned()));
+            }
+        }
+        if let Some(evidence) = self.busy_machine.explains_violation(violation) {
+            claims.push((Excuse::BusyMachine, evidence));
+        }
+        claims
+    }
+}
+
+/// One sentence for each code under `shows` that did not occur.
+pub(super) fn not_shown(facts: &Facts, rows: &[InvariantRow]) -> Vec<String> {
+    let has_occurred = |code: &&String| {
+        rows.iter().flat_map(|row| &row.violations).any(|violation| violation.code() == Some(code))
+    };
+    let missing = facts.run.info.scenario.deployment.shows.iter().filter(|code| !has_occurred(code));
+    missing.map(|code| format!("the scenario shows `{code}`, which did not occur")).collect()
+}

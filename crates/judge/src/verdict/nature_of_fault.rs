@@ -1,0 +1,68 @@
+//! The evidence for the excuse `nature-of-fault`: which violations the descriptors of a run's faults account for.
+
+use crate::facts::{ELECTION_MS, Facts, FaultFact};
+use crate::invariants::time_span_ms;
+use vaultquake_model::{
+    ActionKind, Breakage, Criterion, Event, InvariantId, Operation, Violation, ViolationCode as Code,
+};
+
+/// The evidence, if a fault that took effect causes the violation of this row by its nature.
+pub(super) fn explains(facts: &Facts, row: &str, violation: &Violation) -> Option<String> {
+    facts.faults.iter().filter(|fault| fault.applied.is_some()).find_map(|fault| {
+        let mut breakages = fault.kind.breaks().iter();
+        let breakage = breakages.find(|breakage| causes(facts, fault, **breakage, row, violation))?;
+        Some(format!("`{}` {}", fault.kind, breakage.description()))
+    })
+}
+
+fn causes(facts: &Facts, fault: &FaultFact, breakage: Breakage, row: &str, violation: &Violation) -> bool {
+    match breakage {
+        Breakage::UnsyncedAuditEntries => violation.typed_code() == Some(Code::AuditLostWithPower),
+        Breakage::Visibility => violation.typed_code() == Some(Code::DamageUnnoticed),
+        Breakage::Freshness => {
+            // The stale read is the last of the evidence. A node needs some time to catch up.
+            violation.typed_code() == Some(Code::StaleRead)
+                && time_span_ms(violation)
+                    .is_some_and(|(_, read_ms)| fault.is_felt_in(read_ms - ELECTION_MS, read_ms))
+        }
+        Breakage::NewestChanges => {
+            let has_majority = facts.nodes().saturating_sub(fault.nodes.len()) > facts.nodes() / 2;
+            let is_about_changes = Criterion::find(row).is_some_and(|it| it.invalidated_by_restore)
+                || violation.typed_code() == Some(Code::TwoLeadersSameVersion);
+            !has_majority
+                && is_about_changes
+                && row != InvariantId::LostOnlyNewest.name()
+                && !is_proven_before(row, violation, fault.requested_ms)
+        }
+        // The rows that a restore spoils are judged only until it begins.
+        Breakage::LaterChanges => false,
+    }
+}
+
+/// The invariants whose violations are proven by requests alone, so that nothing that happens later can cause them.
+pub(super) fn is_proven_by_requests(row: &str) -> bool {
+    matches!(InvariantId::from_name(row), Some(InvariantId::Linearizable | InvariantId::CasExclusive))
+}
+
+/// Whether requests that had ended before this moment prove the violation.
+pub(super) fn is_proven_before(row: &str, violation: &Violation, t_ms: f64) -> bool {
+    let has_ended = |line: &String| {
+        serde_json::from_slice::<Operation>(line.as_bytes()).is_ok_and(|op| op.done_ms() < t_ms)
+    };
+    is_proven_by_requests(row) && !violation.evidence.is_empty() && violation.evidence.iter().all(has_ended)
+}
+
+/// When the first restore began, as a fault or as an action. Infinite if none did.
+pub(super) fn first_restore_ms(facts: &Facts) -> f64 {
+    let faults = facts.faults.iter().filter(|fault| fault.kind.breaks().contains(&Breakage::LaterChanges));
+    let actions = (1..).zip(&facts.run.info.scenario.actions);
+    let restores: Vec<String> = actions
+        .filter(|(_, action)| matches!(action.deed, ActionKind::Restore { .. }))
+        .map(|(number, _)| format!("a{number}"))
+        .collect();
+    let actions_ms = facts.events().filter_map(|(t_ms, event)| match event {
+        Event::ActionRequested { action, .. } if restores.contains(action) => Some(t_ms),
+        _ => None,
+    });
+    faults.map(|fault| fault.requested_ms).chain(actions_ms).fold(f64::INFINITY, f64::min)
+}
