@@ -18,6 +18,12 @@
 #       during: [isolate, pause]               # one of these faults was active
 #       phase: fault                           # the phase of the run
 #       node: hit                              # the node: leader, standby, or hit by the fault
+#
+# It can name bounds, so that it does not excuse a larger problem. The counts here allow for clusters of seven nodes.
+#
+#       fields: [/issuer]                      # the only fields of a response that may be wrong
+#       at_most: 6                             # the number of violations in one run
+#       lasts_at_most: 90s                     # how long one of them may last
 findings:
   # The file audit device never syncs.
   - id: audit-file-not-synced
@@ -25,6 +31,7 @@ findings:
     versions: ["2.7.2"]
     invariant: audit-complete
     code: audit-lost-with-power
+    at_most: 7
     command: vaultquake run scenarios/power/total-power-loss.yaml
     always: true
     scenarios: [total-power-loss]
@@ -33,6 +40,7 @@ findings:
     versions: ["2.0.1", and earlier]
     invariant: audit-complete
     code: audit-lost-with-power
+    at_most: 7
     command: vaultquake run scenarios/power/total-power-loss.yaml --server vault@2.0.1
     always: true
     scenarios: [total-power-loss]
@@ -44,6 +52,9 @@ findings:
     invariant: node-agreement
     code: nodes-disagree
     match: "about identity/oidc/"
+    fields:
+      [/issuer, /jwks_uri, /authorization_endpoint, /token_endpoint, /userinfo_endpoint, /data/issuer, /data/key_info/default/issuer]
+    at_most: 4
     command: vaultquake run scenarios/consistency/nodes-agree.yaml
     always: true
     scenarios: [nodes-agree, nodes-agree-after-partition]
@@ -54,6 +65,8 @@ findings:
     invariant: token-expiry
     code: accepted-after-expiry
     match: "-secret-id was alive on n"
+    at_most: 600
+    lasts_at_most: 70s
     command: vaultquake run scenarios/expiry/secret-id.yaml --server openbao@2.7.0
     always: true
     scenarios: [secret-id]
@@ -63,6 +76,8 @@ findings:
     invariant: token-expiry
     code: accepted-after-expiry
     match: "-secret-id was alive on n"
+    at_most: 600
+    lasts_at_most: 70s
     command: vaultquake run scenarios/expiry/secret-id.yaml --server vault=/path/to/vault
     always: true
     scenarios: [secret-id]
@@ -74,6 +89,7 @@ findings:
     code: revocation-failed
     match: "-lease could"
     node: standby
+    at_most: 6
     command: vaultquake run scenarios/expiry/revoked.yaml --server openbao@2.6.1
     always: true
     scenarios: [revoked]
@@ -85,6 +101,8 @@ findings:
     code: accepted-after-missed-revocation
     during: [isolate, cannot-hear, bridge, ring, partition, disconnect]
     node: hit
+    at_most: 1000
+    lasts_at_most: 3m
     command: vaultquake run scenarios/expiry/every-end-under-partition.yaml
     always: false
   # A node that starts again serves reads before it has caught up, and so accepts a token that was revoked meanwhile.
@@ -95,6 +113,8 @@ findings:
     code: accepted-after-missed-revocation
     during: [kill]
     node: hit
+    at_most: 100
+    lasts_at_most: 3m
     command: vaultquake run scenarios/expiry/every-end-under-leader-kill.yaml
     always: false
   # If a leader is cut off while it rotates the key, the rotation fails (500), but the leader keeps the new version in
@@ -107,6 +127,7 @@ findings:
     code: unacknowledged-key-version
     during: [isolate, cannot-hear, cannot-speak, bridge, ring, partition, disconnect]
     node: hit
+    at_most: 2000
     command: vaultquake run scenarios/transit/transit-partition.yaml
     always: true
     scenarios: [transit-partition]
@@ -117,6 +138,7 @@ findings:
     versions: ["2.7.2"]
     invariant: lease-expiry
     code: database-user-removed-after-late-renewal
+    at_most: 10
     command: vaultquake run scenarios/leases/lease-partition.yaml --backend docker
     always: false
   - id: vault-renewed-as-it-ran-out
@@ -124,6 +146,7 @@ findings:
     versions: ["2.0.1", and earlier]
     invariant: lease-expiry
     code: database-user-removed-after-late-renewal
+    at_most: 10
     command: vaultquake run scenarios/leases/lease-partition.yaml --server vault=/path/to/vault
     always: false
   # The server creates a database user before it stores the lease, and nothing removes a user without one.
@@ -133,6 +156,7 @@ findings:
     invariant: lease-expiry
     code: database-user-orphaned
     match: "the leader was killed as it issued them"
+    at_most: 10
     command: vaultquake run scenarios/systems/voicecore-leader-kill.yaml
     always: false
   - id: vault-user-without-a-lease
@@ -141,6 +165,7 @@ findings:
     invariant: lease-expiry
     code: database-user-orphaned
     match: "the leader was killed as it issued them"
+    at_most: 10
     command: vaultquake run scenarios/systems/voicecore-leader-kill.yaml --server vault=/path/to/vault
     always: false
   # A new leader revokes overdue leases side by side, and repeats a refused revocation only after 10 to 30 s.
@@ -150,6 +175,7 @@ findings:
     invariant: lease-expiry
     code: database-user-outlived-lease
     match: "its revocation conflicted in PostgreSQL"
+    at_most: 30
     command: vaultquake run scenarios/power/power-loss-in-turn.yaml
     always: false
   # Followers read these three settings only when they start.
@@ -160,6 +186,7 @@ findings:
     code: setting-not-replicated
     match: "sys/config/cors did not reach n"
     node: standby
+    at_most: 7
     command: vaultquake run scenarios/changes/every-setting.yaml
     always: true
     scenarios: [every-setting]
@@ -170,6 +197,7 @@ findings:
     code: setting-not-replicated
     match: "sys/config/auditing/request-headers/X-Settings did not reach n"
     node: standby
+    at_most: 7
     command: vaultquake run scenarios/changes/every-setting.yaml
     always: true
     scenarios: [every-setting]
@@ -180,6 +208,7 @@ findings:
     code: setting-not-replicated
     match: "sys/rotate/config did not reach n"
     node: standby
+    at_most: 7
     command: vaultquake run scenarios/changes/every-setting.yaml
     always: true
     scenarios: [every-setting]
@@ -191,6 +220,7 @@ findings:
     code: setting-not-replicated
     match: "/tuned-settings did not reach n"
     node: standby
+    at_most: 14
     command: vaultquake run scenarios/changes/every-setting.yaml --server openbao@2.6.2
     always: true
     scenarios: [every-setting]
@@ -203,6 +233,7 @@ findings:
     code: expectation-not-met
     match: "of asking: 200"
     node: standby
+    at_most: 6
     command: vaultquake run scenarios/changes/snapshot-restored.yaml
     always: true
     scenarios: [snapshot-restored]
@@ -212,6 +243,7 @@ findings:
     invariant: crypto/keys/card answers 200 on each node within 10s, with data.latest_version = 1
     match: "data.latest_version is 2"
     node: standby
+    at_most: 6
     command: vaultquake run scenarios/changes/snapshot-restored.yaml
     always: true
     scenarios: [snapshot-restored]
@@ -223,6 +255,7 @@ findings:
     code: expectation-not-met
     match: "of asking: 200"
     node: standby
+    at_most: 1
     command: vaultquake run scenarios/changes/follower-away.yaml
     always: true
     scenarios: [follower-away]
@@ -234,6 +267,7 @@ findings:
     code: action-wrong-status
     match: "(write auth/people/login/ann) got 200 instead of 403"
     node: leader
+    at_most: 1
     command: vaultquake run scenarios/changes/user-locked-out.yaml
     always: true
     scenarios: [user-locked-out]
@@ -244,6 +278,7 @@ findings:
     code: action-wrong-status
     match: "(write auth/people/login/ann) got 403 instead of 200"
     node: standby
+    at_most: 1
     command: vaultquake run scenarios/changes/user-locked-out.yaml
     always: true
     scenarios: [user-locked-out]
@@ -254,6 +289,7 @@ findings:
     invariant: damage-noticed
     code: damage-unnoticed
     match: "a flipped bit in"
+    at_most: 10
     command: vaultquake run scenarios/damage/flipped-bit.yaml
     always: true
     scenarios: [flipped-bit, flipped-bit-in-log, flipped-bit-kept]
@@ -263,6 +299,7 @@ findings:
     invariant: damage-noticed
     code: damage-unnoticed
     match: "a flipped bit in"
+    at_most: 10
     command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
     always: true
     scenarios: [flipped-bit, flipped-bit-in-log, flipped-bit-kept]
@@ -272,6 +309,7 @@ findings:
     invariant: replicas-equal
     code: replica-keeps-damage
     match: "it has the bit that"
+    at_most: 1
     command: vaultquake run scenarios/damage/flipped-bit-kept.yaml
     always: true
     scenarios: [flipped-bit-kept]
@@ -281,6 +319,7 @@ findings:
     invariant: replicas-equal
     code: replica-keeps-damage
     match: "it has the bit that"
+    at_most: 1
     command: vaultquake run scenarios/damage/flipped-bit-kept.yaml --server vault=/path/to/vault
     always: true
     scenarios: [flipped-bit-kept]
@@ -290,6 +329,7 @@ findings:
     invariant: damage-not-served
     code: damaged-secret-unreadable
     match: "a flipped bit in vault.db"
+    at_most: 2
     command: vaultquake run scenarios/damage/flipped-bit.yaml
     always: true
     scenarios: [flipped-bit]
@@ -299,6 +339,7 @@ findings:
     invariant: damage-not-served
     code: damaged-secret-unreadable
     match: "a flipped bit in vault.db"
+    at_most: 2
     command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
     always: true
     scenarios: [flipped-bit]
@@ -308,6 +349,7 @@ findings:
     invariant: damage-contained
     code: damage-in-backup
     match: "a flipped bit in vault.db"
+    at_most: 1
     command: vaultquake run scenarios/damage/flipped-bit.yaml
     always: true
     scenarios: [flipped-bit]
@@ -317,6 +359,7 @@ findings:
     invariant: damage-contained
     code: damage-in-backup
     match: "a flipped bit in vault.db"
+    at_most: 1
     command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
     always: true
     scenarios: [flipped-bit]
@@ -326,6 +369,7 @@ findings:
     invariant: damage-contained
     code: damage-replicated
     match: "a flipped bit in"
+    at_most: 1
     command: vaultquake run scenarios/damage/flipped-bit.yaml
     always: true
     scenarios: [flipped-bit, flipped-bit-in-log]
@@ -335,6 +379,7 @@ findings:
     invariant: damage-contained
     code: damage-replicated
     match: "a flipped bit in"
+    at_most: 1
     command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
     always: true
     scenarios: [flipped-bit, flipped-bit-in-log]
@@ -346,6 +391,7 @@ findings:
     code: action-wrong-status
     match: "totp/code/ann) got 200 instead of 400"
     node: standby
+    at_most: 1
     command: vaultquake run scenarios/changes/one-time-code.yaml
     always: true
     scenarios: [one-time-code]
@@ -357,6 +403,7 @@ findings:
     code: expectation-not-met
     match: "of asking: 404"
     node: standby
+    at_most: 6
     command: vaultquake run scenarios/changes/mount-moved.yaml
     always: true
     scenarios: [mount-moved]
@@ -367,6 +414,7 @@ findings:
     code: expectation-not-met
     match: "of asking: 200"
     node: standby
+    at_most: 6
     command: vaultquake run scenarios/changes/mount-moved.yaml
     always: true
     scenarios: [mount-moved]
@@ -376,6 +424,7 @@ findings:
     versions: ["2.7.2"]
     invariant: lease-expiry
     code: database-user-removed-with-token
+    at_most: 200
     command: vaultquake run scenarios/leases/token-ends-lease.yaml
     always: true
     scenarios: [token-ends-lease]
@@ -384,6 +433,7 @@ findings:
     versions: ["2.0.1", and earlier]
     invariant: lease-expiry
     code: database-user-removed-with-token
+    at_most: 200
     command: vaultquake run scenarios/leases/token-ends-lease.yaml --server vault@2.0.1
     always: true
     scenarios: [token-ends-lease]
@@ -397,6 +447,7 @@ findings:
     match: "last status: it has applied"
     during: [fail-disk, fill-data]
     node: hit
+    at_most: 1
     command: vaultquake run scenarios/disk/disk-errors.yaml --backend docker --repeat 20
     always: false
   - id: vault-follower-never-catches-up
@@ -407,5 +458,6 @@ findings:
     match: "last status: it has applied"
     during: [fail-disk, fill-data]
     node: hit
+    at_most: 1
     command: vaultquake run scenarios/disk/follower-full.yaml --backend docker --server vault@1.21.4 --repeat 20
     always: false
