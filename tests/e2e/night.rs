@@ -8,7 +8,7 @@ use libtest_mimic::Failed;
 use std::fs;
 use std::process::Command;
 use vaultquake_model::record::find_past_runs;
-use vaultquake_model::{FindingStatus, PromiseStatus, SloReport};
+use vaultquake_model::{FindingKind, FindingStatus, PromiseStatus, SloReport};
 
 const HEAD: &str = "name: short\nsummary: Made by a test.\nblueprint: alphapulse\nwarm_up: 1s\nsteady: 2s\n\
                     load: [{ workload: kv2.read, route: any, rate: 20/s }]\n";
@@ -16,6 +16,7 @@ const HEAD: &str = "name: short\nsummary: Made by a test.\nblueprint: alphapulse
 pub fn run_all(group: &mut Group) {
     let trials = vec![
         group.trial("is_red_only_for_news", has_namespaces, |()| red_only_for_news()),
+        group.trial("stays_red_for_a_violation_that_nobody_expects", has_namespaces, |()| stays_red()),
         group.trial("stops_a_run_whose_reads_fail", has_namespaces, |()| stops_on_errors()),
         group.trial("repeats_a_parallel_failure_alone", has_namespaces, |()| repeats_alone()),
         group.trial(
@@ -84,6 +85,46 @@ fn red_only_for_news() -> Result<(), Failed> {
     let (_, third) = night("2026-03-03", &["--for", "90s"]);
     assert_eq!(third.changes, ["vaultquake.yaml:7"]);
     assert!(!third.benchmarks[0].baseline_ms.is_empty(), "{third:?}");
+    Ok(())
+}
+
+/// The audit device writes tokens in plaintext, and the scenario tests something else.
+fn stays_red() -> Result<(), Failed> {
+    let place = place("raw-audit");
+    let config = r#"storage "raft" {
+          path = "/var/lib/openbao"
+          performance_multiplier = 1
+        }
+        api_addr = "http://bao.example.internal:8200"
+        cluster_addr = "https://bao.example.internal:8201"
+        listener "tcp" {
+          address = "0.0.0.0:8200"
+          tls_disable = true
+        }
+        audit "file" "local" {
+          options {
+            file_path = "/var/log/openbao/audit.log"
+            log_raw = "true"
+          }
+        }"#;
+    fs::create_dir(place.join("infra"))?;
+    fs::write(place.join("infra/server.hcl"), config)?;
+    fs::write(place.join("infra/vaultquake.yaml"), format!("kind: deployment\nserver: {FROM}\nnodes: 1\n"))?;
+    fs::write(place.join("short.yaml"), format!("{HEAD}expect: [server-sound]\n"))?;
+    let suite = "kind: suite\nname: ours\nsummary: A test.\nwithin: 20m\nfail_on: news\n\
+                 groups: [{ name: all, scenarios: [short.yaml] }]\n";
+    fs::write(place.join("suite.yaml"), suite)?;
+    for date in ["2026-03-01", "2026-03-02"] {
+        let mut command = vaultquake();
+        command.args(["run", "suite.yaml", "--like", "infra", "--date", date, "--out", "out"]);
+        Running::start(&place, command.current_dir(&place)).end(2 * RUN_WITHIN).expect_code(1);
+        let report: SloReport = serde_json::from_slice(&fs::read(place.join("out/slo.json"))?)?;
+        let finding = &report.findings[0];
+        assert!(
+            finding.key.kind == FindingKind::Violation && finding.key.check == "no-plaintext",
+            "{report:?}"
+        );
+    }
     Ok(())
 }
 

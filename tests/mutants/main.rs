@@ -11,11 +11,13 @@ mod front;
 mod live;
 mod machine_lock;
 mod matrix;
+mod monotonic;
 mod proxy;
 mod request;
 mod saved;
 mod soak;
 mod state;
+mod unexpected;
 mod wording;
 
 use catalogue::{Mutant, mutants};
@@ -182,6 +184,9 @@ fn judging(judged: &Judged) -> Vec<Trial> {
             judged.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).insert(mutant.name, verdicts);
             wording::check_summaries(mutant.name, &result)?;
             wording::check_codes(&result)?;
+            if !mutant.is_legal() {
+                unexpected::check(run, &result)?;
+            }
             wrong.map_or(Ok(()), |wrong| Err(wrong.into()))
         })
     });
@@ -208,5 +213,5 @@ fn judging(judged: &Judged) -> Vec<Trial> {
             [] => Ok(()),
             checkers => Err(format!("no planted bug for {}", checkers.join(", ")).into()),
         });
-    saved.chain([upgrade, plan, complete]).collect()
+    saved.chain([upgrade, plan, complete]).chain(monotonic::trials()).collect()
 }
