@@ -123,7 +123,7 @@ struct Coverage<'n> {
     planned: usize,
     undecided: Vec<&'n SuiteItem>,
     not_started: Vec<&'n SuiteItem>,
-    /// Those that failed in runs that did not go as planned. A known failure must not hide that the rest was not tested.
+    /// Those that failed in runs that left something undecided. A known failure must not hide that the rest was not tested.
     derailed: Vec<&'n SuiteItem>,
 }
 
@@ -149,7 +149,7 @@ impl<'n> Coverage<'n> {
         let undecided = started.iter().filter(|item| item.decided().next().is_none());
         let derailed = started.iter().filter(|item| {
             item.decided().next().is_some()
-                && item.decided().all(|run| !run.is_valid && !run.has_not_recovered)
+                && item.decided().all(|run| !run.has_decided_all() && !run.has_not_recovered)
         });
         Self {
             night,

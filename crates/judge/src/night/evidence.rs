@@ -93,6 +93,13 @@ impl Measured {
         }
     }
 
+    /// Whether the run went as planned, and has decided every row that counts.
+    pub(super) fn has_decided_all(&self) -> bool {
+        let objectives = self.result.objectives.iter().map(|row| (row.gating, row.verdict));
+        let invariants = self.result.invariants.iter().map(|row| (row.gating, row.verdict));
+        self.is_valid && !objectives.chain(invariants).any(|row| row == (true, Verdict::Inconclusive))
+    }
+
     fn steady_loads(&self) -> impl Iterator<Item = &LoadRow> {
         self.result.load.iter().filter(|row| row.phase == Phase::Steady.name() && row.ok > 0)
     }

@@ -81,7 +81,10 @@ fn a_safety_violation_counts_in_a_row_that_is_not_expected_unless_the_run_has_ex
 fn a_pass_that_did_not_decide_the_row_does_not_end_a_failure() {
     let mut nights = Nights::new();
     nights.expect(runs(OTHER, &[70.0, 70.0]), Fail, &[New]);
-    let blind = edited(runs(OTHER, &[9.0, 9.0]), |run| run.result.objectives[0].verdict = Inconclusive);
+    let blind = edited(runs(OTHER, &[9.0, 9.0]), |run| {
+        unexpected(run);
+        run.result.objectives[0].verdict = Inconclusive;
+    });
     nights.expect(blind, Pass, &[Known]);
 }
 
@@ -91,7 +94,25 @@ fn a_known_failure_does_not_hide_that_its_run_did_not_go_as_planned() {
     nights.expect(runs(OTHER, &[70.0, 70.0]), Fail, &[New]);
     let invalid = || edited(runs(OTHER, &[70.0]), |run| run.is_valid = false);
     nights.expect(invalid(), Inconclusive, &[Known]);
-    nights.expect(edited(invalid(), |run| run.has_not_recovered = true), Pass, &[Known]);
+    let undecided = |run: &mut Measured| {
+        run.result.invariants[0].gating = true;
+        run.result.invariants[0].verdict = Inconclusive;
+    };
+    nights.expect(edited(runs(OTHER, &[70.0]), undecided), Inconclusive, &[Known]);
+}
+
+#[test]
+fn a_known_failure_does_not_hide_that_the_cluster_no_longer_recovers() {
+    let mut nights = Nights::new();
+    nights.expect(runs(OTHER, &[70.0, 70.0]), Fail, &[New]);
+    let down = || {
+        edited(runs(OTHER, &[70.0, 70.0]), |run| {
+            run.is_valid = false;
+            run.has_not_recovered = true;
+        })
+    };
+    nights.expect(down(), Fail, &[New, Known]);
+    nights.expect(down(), Pass, &[Known, Known]);
 }
 
 #[test]

@@ -87,9 +87,14 @@ impl ItemRuns<'_> {
             }
             all.extend(self.violations(row, run));
         }
+        // A failure that is known must not hide that the cluster no longer comes back.
+        let has_not_recovered = run.measured.as_ref().is_some_and(|measured| measured.has_not_recovered)
+            && !all.keys().any(|key| key.check == ObjectiveId::RecoveryRedundancy.name());
         match result.verdict {
             Verdict::Inconclusive => all.extend([of_whole_run(FindingKind::Inconclusive)]),
-            Verdict::Fail if all.is_empty() => all.extend([of_whole_run(FindingKind::Failure)]),
+            Verdict::Fail if all.is_empty() || has_not_recovered => {
+                all.extend([of_whole_run(FindingKind::Failure)])
+            }
             Verdict::Pass | Verdict::Fail => {}
         }
         all
