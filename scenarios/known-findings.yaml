@@ -59,6 +59,7 @@ findings:
     always: true
     scenarios: [nodes-agree, nodes-agree-after-partition]
   # A login does not check whether the secret id has expired. Expired ones could log in for the whole 20 s of the test.
+  # Since a run watches no longer, it cannot show whether the server's tidy ends them within the bound of 70 s.
   - id: secret-id-outlives-its-time
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.0"]

@@ -67,7 +67,7 @@ excuses! {
         leaves: Verdict::Pass,
         covers: "What a fault breaks by its nature, as a restore takes back later writes.",
         evidence: "The fault took effect, and its description says what it breaks.",
-        bound: "Only rows that the scenario does not expect, and no wrong response from before the fault.",
+        bound: "Only rows that the scenario does not expect, and no wrong response that the fault cannot cause.",
     }
     ShownOnPurpose {
         name: "shown-on-purpose",
@@ -83,7 +83,7 @@ excuses! {
         leaves: Verdict::Pass,
         covers: "A documented problem of the server.",
         evidence: "An entry matches the release, the code and the circumstances.",
-        bound: "The fields, the count and the duration that the entry names.",
+        bound: "The fields, the count and the duration that the entry names. Newer releases inherit an entry.",
     }
     BusyMachine {
         name: "busy-machine",
@@ -91,7 +91,7 @@ excuses! {
         leaves: Verdict::Inconclusive,
         covers: "Something that was late while the machine was short of CPU time.",
         evidence: "An overload, and the time that the servers waited for a core.",
-        bound: "The limit holds without that time. A timeout needs waiting within the 15 s before it.",
+        bound: "The limit holds without that time. A timeout or a count needs waiting for a tenth of the time.",
     }
     ConnectionLimit {
         name: "connection-limit",

@@ -52,10 +52,9 @@ pub fn check(facts: &Facts) -> Checked {
     Checked::new(checked, doubts, violations)
 }
 
-/// Whether a request succeeded that should have been refused.
+/// Whether a request that should have been refused has succeeded, or has got past the policies.
 pub(super) fn is_forbidden_access(expected: Option<u16>, status: Option<u16>) -> bool {
-    expected.is_some_and(|expected| (400..500).contains(&expected))
-        && status.is_some_and(|status| (200..300).contains(&status))
+    matches!((expected, status), (Some(400..500), Some(200..300)) | (Some(401 | 403), Some(404 | 405)))
 }
 
 /// A slow node times out, returns 5xx during an election, and 412 while it is behind.

@@ -43,8 +43,10 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
             let summary = format!("{node} answered at {at_s:.1} s, after {for_s:.1} s of asking: {came}");
             let mut found = unmet(Code::ExpectationNotMet, summary, expected, (entry, response));
             found.details.duration_ms = Some(response.asked_for_ms);
-            // A leader is never behind.
-            found.details.is_only_late |= facts.had_role(&response.node, Role::Standby, response.sent_ms);
+            // A leader is never behind, and a standby was only behind if it has caught up.
+            let has_caught_up = last.get(&response.node).is_some_and(|(_, later)| expected.is_met_by(later));
+            found.details.is_only_late |=
+                has_caught_up && facts.had_role(&response.node, Role::Standby, response.sent_ms);
             violations.push(found);
         }
     }
@@ -72,7 +74,10 @@ fn unmet(
     (entry, response): (&Entry, &NodeAnswered),
 ) -> Violation {
     let mut found = violation(code, summary, vec![line(entry)]);
-    found.details.subject = response.status.map(|status| format!("status {status}"));
+    found.details.subject = response.status.map(|status| {
+        let fields = expected.wrong_fields(response).map(|field| format!(", {}", field.name));
+        format!("status {status}{}", fields.collect::<String>())
+    });
     found.details.is_forbidden_access = is_forbidden_access(expected.status, response.status);
     found.details.is_only_late = can_come_from_slowness(response.status);
     found

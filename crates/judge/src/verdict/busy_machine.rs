@@ -18,6 +18,8 @@ const WAKE_UPS_PER_REQUEST: f64 = 4.0;
 const USUAL_LAG_MS: f64 = 2_000.0;
 /// Servers that wait for more of the time never catch up with their requests. Only a recorded wait can exceed this.
 const STARVED_SHARE: f64 = 0.8;
+/// Less waiting than this share of the time explains no timeout, and no count of what clients lost.
+const NOTICEABLE_SHARE: f64 = 0.1;
 /// A ramp fills the machine only in its last stages, so the busiest time of this length counts.
 const RAMP_PEAK_MS: f64 = 5_000.0;
 
@@ -97,12 +99,13 @@ impl<'f> BusyMachine<'f> {
         let waited_share = |from_ms: f64, until_ms: f64| {
             self.waiting.share_between(from_ms, until_ms.min(facts.load_end_ms))
         };
-        if is_missed_without(facts, promise, is_of_slowness, waited_share) == Some(true) {
-            return None;
-        }
-        let percent = 100.0 * waited_share(facts.judged_from_ms(), f64::INFINITY);
-        (percent > 0.0)
-            .then(|| format!("{overload}; the servers waited for up to {percent:.0} % of the time"))
+        let share = waited_share(facts.judged_from_ms(), f64::INFINITY);
+        let is_explained = match is_missed_without(facts, promise, is_of_slowness, waited_share) {
+            Some(is_still_missed) => !is_still_missed && share > 0.0,
+            None => share >= NOTICEABLE_SHARE,
+        };
+        is_explained
+            .then(|| format!("{overload}; the servers waited for up to {:.0} % of the time", 100.0 * share))
     }
 
     fn explains_latency(
@@ -168,7 +171,7 @@ impl<'f> BusyMachine<'f> {
             // Nobody knows how long a request would have taken that timed out, or met an election.
             None => {
                 let (from_ms, until_ms) = time_span_ms(violation).unwrap_or((0.0, self.facts.end_ms));
-                self.waiting.between_ms(from_ms - ELECTION_MS, until_ms) > 0.0
+                self.waiting.share_between(from_ms - ELECTION_MS, until_ms) >= NOTICEABLE_SHARE
             }
         };
         is_explained.then(|| overload.clone())

@@ -118,18 +118,17 @@ fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
         .collect()
 }
 
-/// A restore does not take back a wrong response that clients had got before it.
+/// A restore does not take back a wrong response that clients had got before it, nor one that no earlier state explains.
 fn check_until_restore(facts: &Facts, id: InvariantId) -> Found {
-    if !nature_of_fault::is_proven_by_requests(id.name()) {
-        return Found::Undone;
-    }
     let restore_ms = nature_of_fault::first_restore_ms(facts);
     let mut found = (Checker::new(id).check)(facts);
-    found.violations.retain(|violation| nature_of_fault::is_proven_before(id.name(), violation, restore_ms));
+    found
+        .violations
+        .retain(|violation| nature_of_fault::outlives_rollback(violation, restore_ms, f64::INFINITY));
     if found.violations.is_empty() {
         return Found::Undone;
     }
-    Found::Checked(Checked { note: "judged until the restore".to_owned(), ..found })
+    Found::Checked(Checked { note: "judged only for what a restore cannot cause".to_owned(), ..found })
 }
 
 impl InvariantRows {

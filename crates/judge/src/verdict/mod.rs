@@ -52,8 +52,8 @@ use invariant_rows::{InvariantRows, invariant_rows};
 use objective_rows::{Circumstances, objective_rows};
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
-    ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveRow, PhaseRow, Rehearsal,
-    RunResult, Verdict,
+    ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveId, ObjectiveRow, PhaseRow,
+    Rehearsal, RunResult, Verdict,
 };
 use vaultquake_policy::{Decision, Observation, decide};
 
@@ -155,7 +155,9 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     let (mut objectives, of_objectives) = objective_rows(&circumstances, &invariants);
     let InvariantRows { rows: mut invariants, mut observations, .. } = invariants;
     observations.extend(of_objectives);
-    observations.extend(recovery::observe(&circumstances, &mut objectives));
+    let recovery = recovery::observe(&circumstances, &mut objectives);
+    let is_recovery_missed = recovery.is_some();
+    observations.extend(recovery);
     objectives.extend(objectives::error_budget_row(facts, &invariants, validity.is_empty()));
     invariants.extend(objectives::incidents_row(facts));
     objectives.extend(limited_load::rows(facts));
@@ -172,10 +174,10 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     }
     let Decision { verdict, mut excuses } = decide(&observations);
     // The recovery decides even where its row is not expected.
-    excuses.retain(|used| {
-        used.excuse != Excuse::NotUnderTest
-            || !objectives.iter().any(|row| row.gating && row.id == used.check)
-    });
+    if is_recovery_missed {
+        let recovery = ObjectiveId::RecoveryRedundancy.name();
+        excuses.retain(|used| used.excuse != Excuse::NotUnderTest || used.check != recovery);
+    }
     let mut reasons = reasons(&objectives, &invariants, doubts);
     if verdict == Verdict::Inconclusive {
         let overload = overload_rows::overload_rows(facts);

@@ -32,24 +32,41 @@ fn causes(facts: &Facts, fault: &FaultFact, breakage: Breakage, row: &str, viola
             !has_majority
                 && is_about_changes
                 && row != InvariantId::LostOnlyNewest.name()
-                && !is_proven_before(row, violation, fault.requested_ms)
+                && !outlives_rollback(violation, fault.requested_ms, fault.over_ms().unwrap_or(f64::INFINITY))
         }
         // The rows that a restore spoils are judged only until it begins.
         Breakage::LaterChanges => false,
     }
 }
 
-/// The invariants whose violations are proven by requests alone, so that nothing that happens later can cause them.
-pub(super) fn is_proven_by_requests(row: &str) -> bool {
-    matches!(InvariantId::from_name(row), Some(InvariantId::Linearizable | InvariantId::CasExclusive))
+/// Whether the violation stands although the cluster went back to an earlier state between these moments.
+pub(super) fn outlives_rollback(violation: &Violation, from_ms: f64, until_ms: f64) -> bool {
+    match violation.typed_code() {
+        // No earlier state explains these.
+        Some(Code::WrongPlaintext | Code::SerialReused | Code::LeaseTooLong) => true,
+        // The requests in the evidence prove these, without anything that happened before or after them.
+        Some(
+            Code::NotLinearizable
+            | Code::VersionReused
+            | Code::WritesReordered
+            | Code::StaleRead
+            | Code::CasSkippedVersion
+            | Code::CasTwoWinners
+            | Code::RejectedCasRead
+            | Code::OldKeyVersionUsed,
+        ) => {
+            all_requests(violation, |op| op.done_ms() < from_ms)
+                || all_requests(violation, |op| op.sent_ms() > until_ms)
+        }
+        _ => false,
+    }
 }
 
-/// Whether requests that had ended before this moment prove the violation.
-pub(super) fn is_proven_before(row: &str, violation: &Violation, t_ms: f64) -> bool {
-    let has_ended = |line: &String| {
-        serde_json::from_slice::<Operation>(line.as_bytes()).is_ok_and(|op| op.done_ms() < t_ms)
-    };
-    is_proven_by_requests(row) && !violation.evidence.is_empty() && violation.evidence.iter().all(has_ended)
+/// Whether the evidence consists of requests, and each is a wanted one.
+fn all_requests(violation: &Violation, is_wanted: impl Fn(&Operation) -> bool) -> bool {
+    let is_wanted_request =
+        |line: &String| serde_json::from_slice::<Operation>(line.as_bytes()).is_ok_and(|op| is_wanted(&op));
+    !violation.evidence.is_empty() && violation.evidence.iter().all(is_wanted_request)
 }
 
 /// When the first restore began, as a fault or as an action. Infinite if none did.

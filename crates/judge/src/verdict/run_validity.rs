@@ -4,7 +4,7 @@
 use super::limited_load::shut_out;
 use super::load_rows::planned;
 use crate::facts::{Facts, FaultFact};
-use crate::history::Total;
+use crate::history::{Requests, Total};
 use crate::objectives;
 use std::collections::BTreeMap;
 use vaultquake_model::record::ReadProblem;
@@ -15,6 +15,9 @@ const RECORDED_SHARE_MIN: f64 = 0.95;
 /// If more operations were late, the harness did not keep its schedule. A single stall of the machine stays below
 /// this. It would falsify latencies, so those are checked where they are judged.
 const LATE_SHARE_MAX: f64 = 0.1;
+
+/// A cluster that serves nothing for this long at the end of the load has not stayed recovered.
+const LAST_SECONDS: f64 = 2.0;
 
 const NOT_JUDGED: &str = "not judged, because it is checked at the end: the read-back of the writes, and \
                           the audit files, logs and stored data that are still on disk. A row that passes \
@@ -269,8 +272,23 @@ fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
                     "only {after} {kind} succeeded after the last fault; at least {SUCCESSES_MIN} are needed"
                 );
                 reasons.push((Cause::Recovery, why));
+            } else if has_stopped_again(facts, &ops, over_ms) {
+                let why = format!(
+                    "{kind} had recovered, and none succeeded in the last {LAST_SECONDS} s of the load"
+                );
+                reasons.push((Cause::Recovery, why));
             }
         }
     }
     reasons
+}
+
+/// Whether the load ends with requests that all fail. An action may cause that on purpose.
+fn has_stopped_again(facts: &Facts, requests: &Requests, over_ms: f64) -> bool {
+    let from_ms = facts.load_end_ms - LAST_SECONDS * 1e3;
+    let last = requests.counts_within(from_ms, f64::INFINITY);
+    facts.run.info.scenario.actions.is_empty()
+        && from_ms > over_ms
+        && last.unserved == last.all
+        && last.all as usize >= SUCCESSES_MIN / 2
 }

@@ -3,7 +3,8 @@
 use super::*;
 use vaultquake_model::testing::*;
 use vaultquake_model::{
-    Action, ActionEnded, ActionKind, Actor, Entry, FaultKind, NodeSelector, Span, Workload,
+    Action, ActionEnded, ActionKind, Actor, Entry, FaultKind, NodeSelector, Span, Violation, ViolationCode,
+    Workload,
 };
 
 fn used(result: &RunResult, excuse: Excuse) -> Vec<&str> {
@@ -138,6 +139,7 @@ fn a_busy_machine_excuses_an_action_that_timed_out_and_never_a_wrong_answer() {
         (200, None, Verdict::Inconclusive, CheckOutcome::Missed),
         (200, Some(404), Verdict::Fail, CheckOutcome::Missed),
         (403, Some(200), Verdict::Fail, CheckOutcome::Violated),
+        (403, Some(404), Verdict::Fail, CheckOutcome::Violated),
     ] {
         let ended = ActionEnded {
             action: "a1".into(),
@@ -194,4 +196,39 @@ fn a_healed_cluster_that_does_not_recover_has_failed() {
     let result = judge(&run);
     assert_eq!(result.verdict, Verdict::Fail, "every voter is healthy, and no read is served");
     assert!(result.reasons[0].contains("succeeded after the last fault"), "{:?}", result.reasons);
+}
+
+#[test]
+fn a_cluster_that_stops_serving_again_after_its_recovery_does_not_pass() {
+    let mut run = kill_run().expect(&["no-lost-writes"]).build();
+    for op in run.history.iter_mut().filter(|op| op.op == Workload::Kv2Read && op.due_ms() > 35e3) {
+        op.outcome = vaultquake_model::Outcome::Unknown;
+        op.error = Some(vaultquake_model::ErrorKind::Status);
+        op.status = Some(503);
+    }
+    let result = judge(&run);
+    assert_eq!(result.verdict, Verdict::Inconclusive);
+    assert!(result.reasons[0].contains("none succeeded in the last 2 s"), "{:?}", result.reasons);
+}
+
+#[test]
+fn a_rollback_explains_only_violations_whose_evidence_reaches_into_it() {
+    let run = steady_run().build();
+    let request_at = |t_ms: f64| {
+        serde_json::to_string(run.history.iter().find(|op| op.due_ms() >= t_ms).unwrap()).unwrap()
+    };
+    for (code, times_ms, stands) in [
+        (ViolationCode::NotLinearizable, [5e3, 6e3], true),
+        (ViolationCode::NotLinearizable, [5e3, 25e3], false),
+        (ViolationCode::NotLinearizable, [25e3, 26e3], true),
+        (ViolationCode::WriteMissing, [5e3, 6e3], false),
+        (ViolationCode::WrongPlaintext, [5e3, 25e3], true),
+    ] {
+        let violation = Violation::new(code, String::new(), times_ms.map(request_at).to_vec());
+        assert_eq!(
+            nature_of_fault::outlives_rollback(&violation, 10e3, 20e3),
+            stands,
+            "{code:?} {times_ms:?}"
+        );
+    }
 }

@@ -167,6 +167,13 @@ impl Assertion {
         self.has_status(response) && self.fields_with(response).all(|(field, seen)| field.holds(seen))
     }
 
+    /// The fields that do not meet their condition. A response with another status has none.
+    pub fn wrong_fields(&self, response: &NodeAnswered) -> impl Iterator<Item = &FieldCondition> {
+        let has_status = self.has_status(response);
+        let wrong = self.fields_with(response).filter(move |(field, seen)| has_status && !field.holds(*seen));
+        wrong.map(|(field, _)| field)
+    }
+
     fn has_status(&self, response: &NodeAnswered) -> bool {
         match self.status {
             Some(status) => response.status == Some(status),
