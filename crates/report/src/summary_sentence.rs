@@ -103,7 +103,10 @@ fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = Strin
         let ids: Vec<&str> = rows.filter(|row| is_wanted(row)).map(|row| row.id.as_str()).collect();
         (!ids.is_empty()).then(|| format!("a violation of {} ({remark})", ids.join(", ")))
     };
-    let not_deciding = named(|row| !row.gating && row.verdict == Verdict::Fail, "not part of the verdict");
+    let is_beside = |row: &InvariantRow| !row.gating && row.verdict == Verdict::Fail;
+    // Only a result from before the table of excuses has none for such a row.
+    let not_deciding =
+        named(is_beside, if result.excuses.is_empty() { "not part of the verdict" } else { "excused" });
     let known = named(
         |row| row.verdict == Verdict::Pass && row.violations.iter().any(|it| it.known.is_some()),
         "a known finding",
