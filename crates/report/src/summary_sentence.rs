@@ -4,7 +4,8 @@ use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
     Application, CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, LastingFailure,
-    OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, QUOTA_ROW, RunResult, Unit, Verdict,
+    OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, Phase, QUOTA_ROW, RunResult, Unit,
+    Verdict,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
@@ -152,7 +153,7 @@ fn faults(faults: &[FaultRow], is_overloaded: bool) -> Option<String> {
     }
 }
 
-/// How long each kind of request had no success. If there was no such gap, the share that failed.
+/// How long each kind of request had no success. If there was no such gap, the share that failed after the warm-up.
 fn service(result: &RunResult) -> String {
     let outages: Vec<&Outage> = outages_of_clients(result).collect();
     let up_to = if result.faults.len() > NAMED_FAULTS_MAX { "up to " } else { "" };
@@ -167,15 +168,20 @@ fn service(result: &RunResult) -> String {
             .iter()
             .filter(|outage| asked(&outage.operation))
             .max_by(|a, b| length_ms(a).total_cmp(&length_ms(b)));
-        let whole = result.load.iter().filter(|row| asked(&row.operation) && row.phase == "all");
-        let (failed, attempted) = whole.fold((0, 0), |(failed, attempted), row| {
-            let refused = row.failed.saturating_sub(row.conflicts);
-            (failed + refused + row.unknown, attempted + row.ok + row.failed + row.unknown)
-        });
+        let failed_of_attempted = |phase: &str| {
+            let rows = result.load.iter().filter(|row| asked(&row.operation) && row.phase == phase);
+            rows.fold((0, 0), |(failed, attempted), row| {
+                let refused = row.failed.saturating_sub(row.conflicts);
+                (failed + refused + row.unknown, attempted + row.ok + row.failed + row.unknown)
+            })
+        };
+        let (failed, attempted) = failed_of_attempted("all");
+        // In the warm-up, standbys still learn of the mounts that the setup has made.
+        let (failed_early, attempted_early) = failed_of_attempted(Phase::WarmUp.name());
         let aimed = result.client_failures.aimed_at_dead_nodes.iter().filter(|it| asked(&it.operation));
         let aimed: u64 = aimed.map(|it| it.count).sum();
-        let failed = failed.saturating_sub(aimed);
-        let attempted = attempted.saturating_sub(aimed);
+        let failed = failed.saturating_sub(aimed + failed_early);
+        let attempted = attempted.saturating_sub(aimed + attempted_early);
         any_failed |= failed > 0;
         phrases.push(match worst {
             Some(outage) => {

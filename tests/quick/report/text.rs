@@ -104,6 +104,18 @@ fn the_headline_leaves_out_requests_that_were_aimed_at_a_dead_node() {
 }
 
 #[test]
+fn the_headline_does_not_blame_the_fault_for_requests_of_the_warm_up() {
+    let (mut result, _) = fixtures::leader_kill();
+    let headline = |result: &RunResult| report::terminal(result, false).replace("\n  ", " ");
+    assert!(headline(&result).contains("of reads failed"), "{}", headline(&result));
+    let reads = result.load.iter().find(|row| row.operation == "kv2.read" && row.phase == "all").unwrap();
+    let mut warm_up = reads.clone();
+    warm_up.phase = "warm-up".into();
+    result.load.push(warm_up);
+    assert!(headline(&result).contains("reads did not stop"), "{}", headline(&result));
+}
+
+#[test]
 fn what_a_scenario_does_not_exercise_stands_last_and_without_a_verdict() {
     let (mut result, picture) = fixtures::leader_kill();
     let row = result.objectives.iter_mut().find(|row| row.id == "health.latency").unwrap();
