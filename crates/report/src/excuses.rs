@@ -1,7 +1,7 @@
 //! The excuses that a verdict rests on, for the pages of runs, nights, rehearsals and assessments.
 
 use crate::document::SectionKind::Main;
-use crate::document::Shape::{Prose, Short};
+use crate::document::Shape::Prose;
 use crate::document::Style::{Code, Muted};
 use crate::document::{Block, Table, row};
 use vaultquake_model::UsedExcuse;
@@ -15,11 +15,11 @@ pub fn excuses_section(excuses: &[UsedExcuse]) -> Option<Block> {
         let rule = used.excuse.rule();
         row![
             Code.text(&used.check),
-            Code.text(rule.name) + Muted.text(rule.covers),
+            Code.text(rule.name) + Muted.text(rule.covers.replace('`', "")),
             used.evidence.as_str(),
-            rule.bound
+            rule.bound.replace('`', "")
         ]
     });
-    let columns = [("Check", Short), ("Excuse", Prose), ("Evidence", Prose), ("Bound", Prose)];
+    let columns = [("Check", Prose), ("Excuse", Prose), ("Evidence", Prose), ("Bound", Prose)];
     Some(Main.titled("What was excused", Table::new(&columns, rows)))
 }
