@@ -11,6 +11,8 @@ use vaultquake_model::{
 const NAMED_FAULTS_MAX: usize = 3;
 /// The load and the failover probe see the end of one outage this far apart.
 const SAME_FIGURE_MS: f64 = 500.0;
+/// Clients and balancers need up to this long to notice a heal.
+const HEAL_NOTICED_MS: f64 = 10_000.0;
 const ROUTES_DIFFER_MS: f64 = 2_000.0;
 /// The kinds of request that the sentence names, each with its workloads.
 const KINDS: [(&str, &[&str]); 4] = [
@@ -270,11 +272,20 @@ fn lasting_failures(result: &RunResult) -> Option<String> {
                 kind.unwrap_or(&worst.operation),
                 worst.route,
                 number_format::duration(worst.length_ms()),
-                if worst.until_heal { ", until the heal" } else { "" }
+                relation_to_heal(result, worst)
             ))
         })
         .collect();
     (!phrases.is_empty()).then(|| phrases.join("; "))
+}
+
+fn relation_to_heal(result: &RunResult, failure: &LastingFailure) -> &'static str {
+    let healed_ms = result.faults.iter().find(|fault| fault.id == failure.fault).and_then(|it| it.healed_ms);
+    match healed_ms {
+        _ if !failure.until_heal => "",
+        Some(healed_ms) if failure.end_ms > healed_ms + HEAL_NOTICED_MS => ", even after the heal",
+        _ => ", until the heal",
+    }
 }
 
 /// The figure of `failover.mttr` if the outage is that of a failover, so that the sentence agrees with the table below it.

@@ -84,9 +84,12 @@ fn the_headline_gives_the_share_that_went_on_failing_and_for_how_long() {
         failed: 222,
         until_heal: true,
     });
-    let headline = report::terminal(&result, false).replace("\n  ", " ");
-    let expected = "37 % of writes via service:balancer went on failing for 38 s, until the heal";
-    assert!(headline.contains("writes stopped for") && headline.contains(expected), "{headline}");
+    for (healed_ms, end) in [(61e3, "until the heal"), (40e3, "even after the heal")] {
+        result.faults[0].healed_ms = Some(healed_ms);
+        let headline = report::terminal(&result, false).replace("\n  ", " ");
+        let expected = format!("37 % of writes via service:balancer went on failing for 38 s, {end}");
+        assert!(headline.contains("writes stopped for") && headline.contains(&expected), "{headline}");
+    }
 }
 
 #[test]
