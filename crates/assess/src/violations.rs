@@ -84,7 +84,7 @@ impl DrillViolation {
 
     /// Whether a server is down, which a slow machine can cause too.
     fn is_server_down(&self) -> bool {
-        let code = self.seen.violation.code().and_then(ViolationCode::from_name);
+        let code = self.seen.violation.typed_code();
         matches!(code, Some(ViolationCode::ServerExited | ViolationCode::ServerNotBack))
     }
 

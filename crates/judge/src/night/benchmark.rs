@@ -49,7 +49,8 @@ fn is_confirmed(night: &Night, metric: Measure, values: &[f64], baseline: &[f64]
     }
     let is_nightly = metric == Outage && !night.evidence.needs_comparison;
     let is_plain = sample(values).median > PLAIN_MULTIPLE * sample(baseline).median;
-    chance(values, baseline) < if is_nightly && !is_plain { NIGHTLY_CHANCE_MAX } else { CHANCE_MAX }
+    let chance_max = if is_nightly && !is_plain { NIGHTLY_CHANCE_MAX } else { CHANCE_MAX };
+    chance(values, baseline) < chance_max
 }
 
 /// Whether 30 % more is within two standard errors of the difference between the means.

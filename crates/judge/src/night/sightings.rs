@@ -1,6 +1,7 @@
 //! What the runs of tonight show and refute, without regard to earlier nights.
 
 use super::evidence::{ItemRuns, NightRun};
+use crate::verdict::is_about_safety;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
     Bound, CheckOutcome, Comparison, FindingKey, FindingKind, InvariantRow, ObjectiveId, ObjectiveRow,
@@ -152,9 +153,5 @@ fn verdict_of_row(result: &RunResult, id: &str) -> Option<Verdict> {
 }
 
 fn kind_of_objective(id: &str) -> FindingKind {
-    use ObjectiveId::{AuditCoverage, AuditSecrecy, BackupEncrypted, FailoverRpo};
-    match ObjectiveId::from_id(id) {
-        Some(FailoverRpo | AuditCoverage | AuditSecrecy | BackupEncrypted) => FindingKind::Violation,
-        _ => FindingKind::Failure,
-    }
+    if is_about_safety(id) { FindingKind::Violation } else { FindingKind::Failure }
 }

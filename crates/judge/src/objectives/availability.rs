@@ -100,7 +100,8 @@ impl Share<'_> {
             let note = "counts only the requests of this run".into();
             Measurement { samples, note, ..Measurement::exact(self.bound, counted as f64) }
         } else {
-            let seconds = (if end_ms.is_finite() { end_ms } else { facts.load_end_ms } - start_ms) / 1e3;
+            let until_ms = if end_ms.is_finite() { end_ms } else { facts.load_end_ms };
+            let seconds = (until_ms - start_ms) / 1e3;
             let figure = of_independent_requests(self.bound, counted, samples, seconds);
             if facts.failing_periods(part, start_ms, end_ms).is_empty() || ops.unserved == aimed {
                 figure

@@ -223,7 +223,10 @@ fn needs_no_slowness(facts: &Facts, evidence: &[String]) -> bool {
 
 fn felt_faults<'f>(facts: &'f Facts) -> Spans<&'f FaultFact> {
     let over_ms = |fault: &FaultFact| {
-        fault.over_ms().filter(|_| fault.kind != FaultKind::Storm).unwrap_or(f64::INFINITY)
+        if fault.kind == FaultKind::Storm {
+            return f64::INFINITY;
+        }
+        fault.over_ms().unwrap_or(f64::INFINITY)
     };
     facts.faults.iter().map(|fault| (fault.requested_ms, over_ms(fault), fault)).collect()
 }

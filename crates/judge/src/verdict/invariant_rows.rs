@@ -106,7 +106,7 @@ fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
     // After a panic each runs again by itself, so that only one row is lost.
     let together = guarded(|| check_together(facts, |id| !is_undone(id) && has_row(id))).unwrap_or_default();
     let check = |id: InvariantId| match together.iter().find(|(done, _)| *done == id) {
-        _ if is_undone(id) => guarded(|| check_until_restore(facts, id)),
+        _ if is_undone(id) => guarded(|| check_despite_restore(facts, id)),
         Some((_, found)) => Ok(Found::Checked(found.clone())),
         None => guarded(|| Found::Checked((Checker::new(id).check)(facts))),
     };
@@ -119,7 +119,7 @@ fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
 }
 
 /// A restore does not take back a wrong response that clients had got before it, nor one that no earlier state explains.
-fn check_until_restore(facts: &Facts, id: InvariantId) -> Found {
+fn check_despite_restore(facts: &Facts, id: InvariantId) -> Found {
     let restore_ms = nature_of_fault::first_restore_ms(facts);
     let mut found = (Checker::new(id).check)(facts);
     found

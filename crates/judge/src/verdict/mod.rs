@@ -41,6 +41,7 @@ mod thin_load;
 mod upgrade_losses;
 
 pub use chart_data::picture;
+pub(crate) use objective_rows::is_about_safety;
 pub use run_validity::{Cause, Reason, Unfinished, Validity};
 pub use thin_load::thin_load;
 

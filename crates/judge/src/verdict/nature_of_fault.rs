@@ -34,7 +34,7 @@ fn causes(facts: &Facts, fault: &FaultFact, breakage: Breakage, row: &str, viola
                 && row != InvariantId::LostOnlyNewest.name()
                 && !outlives_rollback(violation, fault.requested_ms, fault.over_ms().unwrap_or(f64::INFINITY))
         }
-        // The rows that a restore spoils are judged only until it begins.
+        // The rows that a restore spoils keep only the violations that it cannot cause.
         Breakage::LaterChanges => false,
     }
 }

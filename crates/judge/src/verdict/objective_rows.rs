@@ -20,6 +20,11 @@ const RESTATING: [ObjectiveId; 3] =
 /// A miss of these is a safety violation.
 const OF_SAFETY: [ObjectiveId; 1] = [ObjectiveId::BackupEncrypted];
 
+/// Whether a miss of this objective shows a safety violation, its own or that of an invariant.
+pub(crate) fn is_about_safety(id: &str) -> bool {
+    ObjectiveId::from_id(id).is_some_and(|id| RESTATING.contains(&id) || OF_SAFETY.contains(&id))
+}
+
 /// What can excuse a missed objective.
 pub(super) struct Circumstances<'f> {
     pub facts: &'f Facts<'f>,
