@@ -5,11 +5,12 @@
 //! the longest encoding, so no match is lost between two blocks.
 //!
 //! The same pass looks for control words: text that is not secret and must be in the file. A search that does
-//! not find them proves nothing.
+//! not find them proves nothing. It also counts whatever has the form of a token.
 
 mod encodings;
 mod search;
 mod secrets;
+mod token_form;
 
 pub use encodings::{Encoding, spellings};
 pub use search::{Found, Hit, Search};

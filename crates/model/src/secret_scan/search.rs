@@ -1,6 +1,6 @@
 //! Searches a file for all encodings of all secrets in one pass.
 
-use super::{Secret, spellings};
+use super::{Secret, spellings, token_form};
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
 use std::collections::HashMap;
 use std::io::{self, Read};
@@ -23,9 +23,20 @@ pub struct Found {
     pub hits: Vec<Hit>,
     /// For each control word, whether the file contains it.
     controls: Vec<bool>,
+    tokens: Option<Hit>,
 }
 
 impl Found {
+    /// What has the form of a token, whether or not it is a known secret.
+    pub fn tokens(&self) -> Option<&Hit> {
+        self.tokens.as_ref()
+    }
+
+    fn count_token(&mut self, offset: u64) {
+        let first = || Hit { secret: "text of a token".to_owned(), form: "raw", offset, times: 0 };
+        self.tokens.get_or_insert_with(first).times += 1;
+    }
+
     pub fn has_control(&self, number: usize) -> bool {
         self.controls.get(number).copied().unwrap_or(false)
     }
@@ -34,6 +45,7 @@ impl Found {
 enum Pattern {
     Secret { secret: usize, form: &'static str },
     Control(usize),
+    TokenPrefix,
 }
 
 pub struct Search {
@@ -62,13 +74,17 @@ impl Search {
             patterns.push(Pattern::Control(number));
             bytes.push(control.clone().into_bytes());
         }
+        for prefix in token_form::PREFIXES {
+            patterns.push(Pattern::TokenPrefix);
+            bytes.push(prefix.into());
+        }
         let automaton = AhoCorasick::builder().kind(Some(AhoCorasickKind::DFA)).build(&bytes);
         Ok(Self {
             automaton: automaton.map_err(io::Error::other)?,
             patterns,
             names: secrets.iter().map(|secret| secret.name.clone()).collect(),
             controls: controls.len(),
-            longest: bytes.iter().map(Vec::len).max().unwrap_or(0),
+            longest: bytes.iter().map(Vec::len).fold(token_form::WINDOW_BYTES, usize::max),
         })
     }
 
@@ -103,10 +119,22 @@ impl Search {
             let (begin, filled) = (found.bytes - kept as u64, kept + read);
             let searched = if skips_zeros && block[..filled] == zeros[..filled] { 0 } else { filled };
             for hit in self.automaton.find_overlapping_iter(&block[..searched]) {
-                if hit.end() <= kept {
+                let pattern = &self.patterns[hit.pattern().as_usize()];
+                let end = match pattern {
+                    Pattern::TokenPrefix => hit.end() + token_form::TAIL_BYTES,
+                    _ => hit.end(),
+                };
+                // It belongs to the previous block, or to the next one.
+                if end <= kept || end > filled {
                     continue;
                 }
-                match self.patterns[hit.pattern().as_usize()] {
+                match *pattern {
+                    Pattern::TokenPrefix => {
+                        let before = block[..hit.start()].last().copied();
+                        if token_form::is_token(before, &block[hit.range()], &block[hit.end()..end]) {
+                            found.count_token(begin + hit.start() as u64);
+                        }
+                    }
                     Pattern::Control(number) => found.controls[number] = true,
                     Pattern::Secret { secret, form } => {
                         let known = *hit_of.entry(hit.pattern()).or_insert_with(|| {
@@ -217,6 +245,32 @@ mod tests {
         let text = [SECRET, b" ", SECRET, b" ", SECRET].concat();
         let hits = search().text(&text);
         assert_eq!((hits.len(), hits[0].offset, hits[0].times), (1, 0, 3));
+    }
+
+    fn tokens_in(text: &[u8]) -> Option<(u64, u64)> {
+        search().run(text, &|| false).unwrap().tokens().map(|hit| (hit.offset, hit.times))
+    }
+
+    #[test]
+    fn a_token_is_found_by_its_form_and_similar_names_are_not() {
+        let random = "madeUpMadeUpMadeUpMadeUp";
+        for token in [format!("s.{random}"), format!("hvs.CAESI-{random}_x"), format!("b.AAAAAQ{random}")] {
+            assert_eq!(tokens_in(format!("token={token}\n{token}.namespace\n").as_bytes()), Some((6, 2)));
+        }
+        for name in [format!("leases.{random}"), format!("s.{random}Handler"), "hvs.short".to_owned()] {
+            assert_eq!(tokens_in(format!("at {name} and a long end of the line\n").as_bytes()), None);
+        }
+    }
+
+    #[test]
+    fn a_token_across_two_blocks_is_found_once() {
+        let token = b"s.madeUpMadeUpMadeUpMadeUp";
+        let edge = BLOCK_BYTES + search().longest;
+        for start in [edge - token.len() - 1, edge - token.len(), edge - 1, edge] {
+            let mut text = vec![b' '; edge + 100];
+            text[start..start + token.len()].copy_from_slice(token);
+            assert_eq!(tokens_in(&text), Some((start as u64, 1)));
+        }
     }
 
     #[test]

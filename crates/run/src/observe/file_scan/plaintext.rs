@@ -1,5 +1,5 @@
 //! Searches all written files for the run's secrets: audit files, server logs, stored data, snapshots, and
-//! the shareable part of the run folder.
+//! the shareable part of the run folder. Audit files and server logs must not contain any other token either.
 
 use super::find_files::{below, is_compressed, name, with_rotated};
 use super::{NodeRemains, RunFiles};
@@ -151,7 +151,9 @@ impl<'a> Searching<'a> {
         place.bytes += found.bytes;
         let mut of_kind = self.controls.iter().enumerate().filter(|(_, (kind, _))| *kind == place.kind);
         place.control_found |= of_kind.any(|(number, _)| found.has_control(number));
-        for hit in found.hits {
+        let is_log = matches!(kind, PlaceKind::Audit | PlaceKind::ServerLog);
+        let tokens = if is_log { found.tokens().cloned() } else { None };
+        for hit in found.hits.into_iter().chain(tokens) {
             self.found.hits_total += hit.times;
             if self.found.hits.len() < HITS_MAX {
                 self.found.hits.push(PlaintextHit {
@@ -237,6 +239,14 @@ mod tests {
         assert_eq!(scan("sys/policy/tenant-t1"), (0, 1, true));
         assert_eq!(scan("sys/policy/tenant-t1 vqc0123456789ab"), (1, 1, true));
         assert_eq!(scan("something else"), (0, 1, false));
+    }
+
+    #[test]
+    fn a_token_that_the_run_does_not_know_is_a_hit_in_a_log() {
+        let line = "client_token=s.madeUpMadeUpMadeUpMadeUp\n";
+        let found = searched(line, line);
+        let hits: Vec<_> = found.hits.iter().map(|hit| (hit.kind, hit.secret.as_str())).collect();
+        assert_eq!(hits, [(PlaceKind::Audit, "text of a token")]);
     }
 
     #[test]
