@@ -6,12 +6,16 @@
 //! * A setting **was lost** if the node had it, and no longer has it although nobody changed it.
 //! * It **is still there** if the node that removed it still has it, or if it came back.
 //! * It **was not kept** if the node that wrote it returns something else, for example because it dropped a field.
-//! * It **did not reach** a node if only nodes that did not receive the request return something else.
+//! * It **was never written** if another node returns a value that the setting has never had.
+//! * It **did not reach** a node if only nodes that did not receive the request return an earlier value, or none.
 
 use super::{Checked, line, violation};
 use crate::facts::Facts;
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{Event, NodeId, SettingsRead, Violation, ViolationCode as Code, WrongSetting};
+use vaultquake_model::{
+    Event, NodeId, SettingsRead, Violation, ViolationCode as Code, WrongSetting, has_written_value,
+};
 
 /// The note names this many paths of each kind.
 const NAMED_MAX: usize = 10;
@@ -22,6 +26,7 @@ enum Defect {
     Lost,
     StillThere,
     NotKept,
+    NeverWritten,
     NotReached,
 }
 
@@ -31,6 +36,7 @@ impl Defect {
             Defect::Lost => Code::SettingLost,
             Defect::StillThere => Code::SettingNotRemoved,
             Defect::NotKept => Code::SettingNotKept,
+            Defect::NeverWritten => Code::SettingNeverWritten,
             Defect::NotReached => Code::SettingNotReplicated,
         }
     }
@@ -56,11 +62,15 @@ pub fn check(facts: &Facts) -> Checked {
         doubts.extend(read.refused.iter().map(|refused| format!("the server refused {refused}")));
         for wrong in &read.wrong {
             let (key, from_ms) = ((wrong.path.as_str(), &wrong.node), wrong.t_ms - wrong.asked_for_ms);
-            let defect = defect(&reads[..=number], wrong);
-            // A fault does not explain what was wrong before it.
-            let fault = match found.contains_key(&key) {
-                true => None,
-                false => facts.faults.iter().find(|fault| fault.is_felt_in(from_ms, wrong.t_ms)),
+            let defect = match defect(&reads[..=number], wrong) {
+                Defect::NotReached if was_never_written(facts, wrong) => Defect::NeverWritten,
+                defect => defect,
+            };
+            // A fault explains neither what was wrong before it, nor a value out of nowhere.
+            let fault = if found.contains_key(&key) || defect == Defect::NeverWritten {
+                None
+            } else {
+                facts.faults.iter().find(|fault| fault.is_felt_in(from_ms, wrong.t_ms))
             };
             if let Some(why) = &wrong.unanswered {
                 doubts.push(format!("{} did not answer at {:.1} s: {why}", wrong.node, wrong.t_ms / 1e3));
@@ -97,6 +107,17 @@ fn defect(reads: &[&SettingsRead], wrong: &WrongSetting) -> Defect {
     }
 }
 
+/// `false` if the response has no value, or if the run has not recorded which values the field has had.
+fn was_never_written(facts: &Facts, wrong: &WrongSetting) -> bool {
+    let Ok(answered) = serde_json::from_slice::<Value>(wrong.answered.as_bytes()) else { return false };
+    facts.events().any(|(_, event)| {
+        let Event::SettingValues(known) = event else { return false };
+        known.path == wrong.path
+            && known.field == wrong.field
+            && !known.values.iter().any(|value| has_written_value(value, &answered))
+    })
+}
+
 /// One violation for each setting and node, with every wrong response as evidence.
 fn violations<'f>(found: impl Iterator<Item = Vec<(Defect, &'f WrongSetting)>>) -> Vec<Violation> {
     let worst = found.filter_map(|responses| {
@@ -119,6 +140,7 @@ fn words(defect: Defect, wrong: &WrongSetting) -> String {
         Defect::Lost => format!("{path} was lost on {node}"),
         Defect::StillThere => format!("{path} is still there on {node}"),
         Defect::NotKept => format!("{path} was not kept by {node}"),
+        Defect::NeverWritten => format!("{path} has a value on {node} that nobody wrote"),
         Defect::NotReached => format!("{path} did not reach {node} within {:.1} s", asked_for_ms / 1e3),
     };
     match written {
@@ -151,7 +173,7 @@ mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{FaultKind, Verdict};
+    use vaultquake_model::{FaultKind, SettingValues, Verdict};
 
     /// What n2 returned in one step: the value that was written, or something else.
     fn wrong(name: &str, written: Option<&str>, answered: &str) -> WrongSetting {
@@ -206,6 +228,23 @@ mod tests {
         let summary = "sys/config/cors did not reach n2 within 5.0 s: \
                        allowed_origins should be [\"a\"], but is missing";
         assert_eq!(summaries, [summary]);
+    }
+
+    #[test]
+    fn a_follower_may_be_behind_but_not_have_a_value_that_nobody_wrote() {
+        let summary = |answered: &str| {
+            let values = ["original", "a"].map(Value::from).into();
+            let values =
+                SettingValues { path: "sys/config/cors".into(), field: "allowed_origins".into(), values };
+            let run = steady_run().event(20.5e3, Event::SettingValues(Box::new(values)));
+            let (_, _, summaries) =
+                judged(run, vec![read(Some("n1"), vec![wrong("n2", Some("\"a\""), answered)])]);
+            summaries.concat()
+        };
+        for earlier in ["\"original\"", "missing", "unknown (status 404)"] {
+            assert!(summary(earlier).starts_with("sys/config/cors did not reach n2"), "{earlier}");
+        }
+        assert!(summary("\"*\"").starts_with("sys/config/cors has a value on n2 that nobody wrote"));
     }
 
     #[test]

@@ -132,6 +132,8 @@ pub enum Event {
     NodeAnswered(Box<NodeAnswered>),
     /// Every node was queried about every setting that an action had changed.
     SettingsRead(Box<SettingsRead>),
+    /// Written for each field that is wrong in the next [`Event::SettingsRead`].
+    SettingValues(Box<crate::SettingValues>),
 
     /// A node with auto-unseal was started. `opened` is false when it stayed sealed although its key had long
     /// been available. `starts` counts the starts, each after an exit of its own. `said` holds how it exited

@@ -3,6 +3,7 @@
 
 use crate::NodeId;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 /// What all nodes returned about all settings. Each was queried until it returned what had been written, or
 /// until the time was over.
@@ -46,4 +47,23 @@ pub struct WrongSetting {
     /// Why no response came.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unanswered: Option<String>,
+}
+
+/// Every value that a field of a setting can have had. A node that is behind returns one of them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SettingValues {
+    pub path: String,
+    pub field: String,
+    /// The value before the first change, and those that are written.
+    pub values: Vec<Value>,
+}
+
+/// Whether a response has the value. Its objects may have more fields than were written.
+pub fn has_written_value(written: &Value, answered: &Value) -> bool {
+    match (written, answered) {
+        (Value::Object(written), Value::Object(_)) => {
+            written.iter().all(|(name, value)| has_written_value(value, &answered[name]))
+        }
+        _ => written == answered,
+    }
 }

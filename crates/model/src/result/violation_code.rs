@@ -297,6 +297,8 @@ violation_codes! {
         SettingNotKept = "setting-not-kept",
         /// A setting did not reach the other nodes.
         SettingNotReplicated = "setting-not-replicated",
+        /// A node returns a value that the setting never had.
+        SettingNeverWritten = "setting-never-written",
     }
     InvariantId::NoLeak.name() => {
         /// A server's memory grows steadily towards a limit.
@@ -456,7 +458,7 @@ mod tests {
         app-pile-up app-not-started
         static-password-rejected static-password-not-rotated
         foreign-value-read unwritten-value-read rejected-value-read wrong-version-read secret-missing
-        empty-response login-role-changed
+        empty-response login-role-changed setting-never-written
         healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 
     #[test]

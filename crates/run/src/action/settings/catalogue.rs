@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use vaultquake_client::Response;
 use vaultquake_model::error::{Context, Result};
+use vaultquake_model::has_written_value;
 
 const COMMITTED: &str = include_str!("catalogue.yaml");
 
@@ -120,24 +121,47 @@ impl Setting {
         Some((echo.sent.as_str(), echo.value(self.written(state))?))
     }
 
-    /// `None` if the response shows what was written, or that the setting is gone.
-    pub fn difference(&self, state: State, response: &Response) -> Option<Difference> {
-        let (wanted, shown) = (self.with_echo(state), self.shown(response));
+    /// Empty if the response shows what was written, or that the setting is gone.
+    pub fn differences(&self, state: State, response: &Response) -> Vec<Difference> {
+        let wanted = self.with_echo(state);
+        let shown = self.shown(response);
+        let is_shown = |field: &str, value: &Value| has_written_value(value, &shown[field]);
         if state == State::Removed && self.reset.is_none() {
-            let is_there =
-                response.is_success() && wanted.iter().all(|(name, value)| is_kept(value, &shown[name]));
-            let (field, value) = wanted.iter().next().filter(|_| is_there)?;
-            return Some(Difference { field: field.clone(), written: None, answered: value.to_string() });
+            if !response.is_success() || !wanted.iter().all(|(field, value)| is_shown(field, value)) {
+                return Vec::new();
+            }
+            let still_there = |(field, value): (&String, &Value)| Difference {
+                field: field.clone(),
+                written: None,
+                answered: value.to_string(),
+            };
+            return wanted.iter().take(1).map(still_there).collect();
         }
-        let is_wrong =
-            |(name, value): &(&String, &Value)| !response.is_success() || !is_kept(value, &shown[*name]);
-        let (field, value) = wanted.iter().find(is_wrong)?;
-        let answered = match &shown[field] {
-            _ if !response.is_success() => format!("unknown (status {})", response.status),
-            Value::Null => "missing".to_owned(),
-            other => other.to_string(),
-        };
-        Some(Difference { field: field.clone(), written: Some(value.to_string()), answered })
+        let mut differences = Vec::new();
+        for (field, value) in &wanted {
+            let written = Some(value.to_string());
+            if !response.is_success() {
+                let answered = format!("unknown (status {})", response.status);
+                return vec![Difference { field: field.clone(), written, answered }];
+            }
+            if !is_shown(field, value) {
+                let answered = match &shown[field] {
+                    Value::Null => "missing".to_owned(),
+                    other => other.to_string(),
+                };
+                differences.push(Difference { field: field.clone(), written, answered });
+            }
+        }
+        differences
+    }
+
+    /// The values that the field has in any state. `original` is what was shown before the first write.
+    pub fn values_of(&self, field: &str, original: &Value) -> Vec<Value> {
+        let states = [State::Written, State::Changed, State::Removed];
+        let written = states.into_iter().filter_map(|state| self.with_echo(state).remove(field));
+        let mut values: Vec<Value> = original.get(field).cloned().into_iter().chain(written).collect();
+        values.dedup();
+        values
     }
 
     /// What was written last, with the header that must come back.
@@ -152,7 +176,7 @@ impl Setting {
     }
 
     /// The part of the response that has the fields, with the header that came back.
-    fn shown(&self, response: &Response) -> Value {
+    pub fn shown(&self, response: &Response) -> Value {
         let data = &response.body["data"];
         let mut shown = self.under.as_ref().map_or(data, |under| &data[under]).clone();
         if let (Some(echo), Some(fields)) = (&self.echo, shown.as_object_mut())
@@ -168,16 +192,6 @@ impl Setting {
 impl Echo {
     fn value<'f>(&self, fields: &'f Fields) -> Option<&'f str> {
         fields.get(&self.field)?.get(0)?.as_str()
-    }
-}
-
-/// Whether the response has the value. Objects may have more fields than were written.
-fn is_kept(written: &Value, answered: &Value) -> bool {
-    match (written, answered) {
-        (Value::Object(written), Value::Object(_)) => {
-            written.iter().all(|(name, value)| is_kept(value, &answered[name]))
-        }
-        _ => written == answered,
     }
 }
 
@@ -217,12 +231,12 @@ mod tests {
         serde_saphyr::from_str(yaml).unwrap()
     }
 
-    fn difference(field: &str, written: Option<&str>, answered: &str) -> Option<Difference> {
-        Some(Difference {
+    fn difference(field: &str, written: Option<&str>, answered: &str) -> Vec<Difference> {
+        vec![Difference {
             field: field.into(),
             written: written.map(str::to_owned),
             answered: answered.into(),
-        })
+        }]
     }
 
     #[test]
@@ -231,15 +245,15 @@ mod tests {
             setting("{ path: a, before: { ttl: 1, meta: { x: one } }, after: { ttl: 2, meta: { x: two } } }");
         let body =
             |ttl: u64, x: &str| answer(200, json!({ "ttl": ttl, "meta": { "x": x, "more": 1 }, "other": 0 }));
-        assert_eq!(role.difference(State::Written, &body(1, "one")), None);
-        assert_eq!(role.difference(State::Changed, &body(2, "two")), None);
-        assert_eq!(role.difference(State::Changed, &body(1, "two")), difference("ttl", Some("2"), "1"));
+        assert_eq!(role.differences(State::Written, &body(1, "one")), []);
+        assert_eq!(role.differences(State::Changed, &body(2, "two")), []);
+        assert_eq!(role.differences(State::Changed, &body(1, "two")), difference("ttl", Some("2"), "1"));
         let dropped = answer(200, json!({ "ttl": 2 }));
         assert_eq!(
-            role.difference(State::Changed, &dropped),
+            role.differences(State::Changed, &dropped),
             difference("meta", Some(r#"{"x":"two"}"#), "missing")
         );
-        let unknown = role.difference(State::Changed, &answer(404, Value::Null));
+        let unknown = role.differences(State::Changed, &answer(404, Value::Null));
         assert_eq!(unknown, difference("meta", Some(r#"{"x":"two"}"#), "unknown (status 404)"));
     }
 
@@ -250,35 +264,36 @@ mod tests {
         let find = |path: &str| catalogue.settings.iter().find(|setting| setting.path == path).unwrap();
         let rotation = find("sys/rotate/config");
         let leader = json!({ "enabled": true, "interval": "26h0m0s", "max_operations": 3_000_000 });
-        assert_eq!(rotation.difference(State::Changed, &answer(200, leader)), None);
+        assert_eq!(rotation.differences(State::Changed, &answer(200, leader)), []);
         let follower = json!({ "enabled": true, "interval": 0, "max_operations": 3_865_470_566_u64 });
-        let unlearnt = rotation.difference(State::Changed, &answer(200, follower));
-        assert_eq!(unlearnt, difference("interval", Some(r#""26h0m0s""#), "0"));
+        let unlearnt = rotation.differences(State::Changed, &answer(200, follower));
+        assert_eq!(unlearnt[..1], difference("interval", Some(r#""26h0m0s""#), "0"));
+        assert_eq!(unlearnt[1..], difference("max_operations", Some("3000000"), "3865470566"));
 
         let header = find("sys/config/auditing/request-headers/X-Settings");
         let kept = answer(200, json!({ "X-Settings": { "hmac": false } }));
-        assert_eq!(header.difference(State::Changed, &kept), None);
-        assert_eq!(header.difference(State::Removed, &kept), difference("hmac", None, "false"));
+        assert_eq!(header.differences(State::Changed, &kept), []);
+        assert_eq!(header.differences(State::Removed, &kept), difference("hmac", None, "false"));
         let unknown = answer(400, Value::Null);
-        assert_eq!(header.difference(State::Removed, &unknown), None);
+        assert_eq!(header.differences(State::Removed, &unknown), []);
 
         let cors =
-            find("sys/config/cors").difference(State::Changed, &answer(200, json!({ "enabled": false })));
+            find("sys/config/cors").differences(State::Changed, &answer(200, json!({ "enabled": false })));
         let origin = Some(r#""https://after.example""#);
-        assert_eq!(cors, difference("Access-Control-Allow-Origin", origin, "missing"));
+        assert_eq!(cors[..1], difference("Access-Control-Allow-Origin", origin, "missing"));
     }
 
     #[test]
     fn what_was_removed_is_gone_or_as_it_was_reset() {
         let role = setting("{ path: a, before: { ttl: 1 }, after: { ttl: 2 } }");
-        assert_eq!(role.difference(State::Removed, &answer(404, Value::Null)), None);
-        assert_eq!(role.difference(State::Removed, &answer(200, json!({ "ttl": 0 }))), None);
-        let lives_on = role.difference(State::Removed, &answer(200, json!({ "ttl": 2 })));
+        assert_eq!(role.differences(State::Removed, &answer(404, Value::Null)), []);
+        assert_eq!(role.differences(State::Removed, &answer(200, json!({ "ttl": 0 }))), []);
+        let lives_on = role.differences(State::Removed, &answer(200, json!({ "ttl": 2 })));
         assert_eq!(lives_on, difference("ttl", None, "2"));
         assert_eq!(role.request(State::Removed), (Method::DELETE, "a", None));
         let config = setting("{ path: a, before: { size: 1 }, after: { size: 2 }, reset: { size: 0 } }");
-        assert_eq!(config.difference(State::Removed, &answer(200, json!({ "size": 0 }))), None);
-        let old = config.difference(State::Removed, &answer(200, json!({ "size": 2 })));
+        assert_eq!(config.differences(State::Removed, &answer(200, json!({ "size": 0 }))), []);
+        let old = config.differences(State::Removed, &answer(200, json!({ "size": 2 })));
         assert_eq!(old, difference("size", Some("0"), "2"));
         assert_eq!(config.request(State::Removed), (Method::POST, "a", Some(json!({ "size": 0 }))));
     }
@@ -292,13 +307,13 @@ mod tests {
         assert_eq!(cors.header(State::Changed), Some(("Origin", "two")));
         let plain = answer(200, json!({ "origins": ["two"] }));
         assert_eq!(
-            cors.difference(State::Changed, &plain),
+            cors.differences(State::Changed, &plain),
             difference("Allowed", Some(r#""two""#), "missing")
         );
         let mut allowed = plain.clone();
         allowed.headers.insert("Allowed", HeaderValue::from_static("two"));
-        assert_eq!(cors.difference(State::Changed, &allowed), None);
-        assert_eq!(cors.difference(State::Removed, &plain), None);
-        assert_eq!(cors.difference(State::Removed, &allowed), difference("Allowed", None, r#""two""#));
+        assert_eq!(cors.differences(State::Changed, &allowed), []);
+        assert_eq!(cors.differences(State::Removed, &plain), []);
+        assert_eq!(cors.differences(State::Removed, &allowed), difference("Allowed", None, r#""two""#));
     }
 }

@@ -13,12 +13,13 @@ use catalogue::{Catalogue, Difference, Setting, State};
 use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::poll_until;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{Event, Role, SettingsRead, SettingsStep, WrongSetting, bail};
+use vaultquake_model::{Event, Role, SettingValues, SettingsRead, SettingsStep, WrongSetting, bail};
 
 /// Until a restarted node serves again, also on a slow machine.
 const COMPLETE_WITHIN: Duration = Duration::from_secs(30);
@@ -30,6 +31,27 @@ const ACCEPTED_WITHIN: Duration = Duration::from_secs(2);
 pub(super) struct Held {
     settings: Vec<Setting>,
     state: State,
+    /// By path, what the node that receives the writes showed before the first one.
+    originals: BTreeMap<String, Value>,
+}
+
+impl Held {
+    async fn read_originals(&mut self, client: &Client) {
+        for setting in &self.settings {
+            if !self.originals.contains_key(&setting.path)
+                && let Ok(response) = read(client, setting, State::Written).await
+            {
+                self.originals.insert(setting.path.clone(), setting.shown(&response));
+            }
+        }
+    }
+
+    /// `None` if the original is not known.
+    fn values_of(&self, path: &str, field: &str) -> Option<SettingValues> {
+        let setting = self.settings.iter().find(|setting| setting.path == path)?;
+        let values = setting.values_of(field, self.originals.get(path)?);
+        Some(SettingValues { path: path.to_owned(), field: field.to_owned(), values })
+    }
 }
 
 impl ActionContext {
@@ -62,6 +84,7 @@ impl ActionContext {
             }
             left_out = uncovered::left_out(&client, &catalogue).await;
             held.settings = catalogue.settings;
+            held.read_originals(&client).await;
         }
         let writes: &[Option<State>] = match step {
             SettingsStep::Change => &[Some(State::Written), Some(State::Changed)],
@@ -113,7 +136,12 @@ impl ActionContext {
     async fn read_settings(&self, held: &Held, within: Duration, token: &str, read: SettingsRead) {
         let nodes = self.context.running_nodes();
         let asked = nodes.iter().map(|node| self.ask_for_settings(held, within, token, node));
-        let wrong = join_all(asked).await.into_iter().flatten().collect();
+        let wrong: Vec<WrongSetting> = join_all(asked).await.into_iter().flatten().collect();
+        let answered = wrong.iter().filter(|wrong| wrong.unanswered.is_none());
+        let fields: BTreeSet<(&str, &str)> = answered.map(|wrong| (&*wrong.path, &*wrong.field)).collect();
+        for values in fields.into_iter().filter_map(|(path, field)| held.values_of(path, field)) {
+            self.context.journal.write(Event::SettingValues(Box::new(values)));
+        }
         let (nodes, settings) =
             (nodes.iter().map(|node| node.id.clone()).collect(), held.settings.len() as u32);
         let read = SettingsRead { nodes, settings, wrong, ..read };
@@ -136,17 +164,11 @@ impl ActionContext {
             let (mut wrong, mut again) = (Vec::new(), Vec::new());
             for setting in open {
                 let t_ms = self.context.journal.now_ms();
-                let read = match &client {
+                let response = match &client {
                     Ok(client) => read(client, setting, held.state).await,
                     Err(error) => Err(error.to_string().into()),
                 };
-                let (difference, unanswered) = match read {
-                    Ok(None) => continue,
-                    Ok(Some(difference)) => (difference, None),
-                    Err(why) => (Difference::default(), Some(self.unsecret.clean(&why.to_string()))),
-                };
-                let is_silent = unanswered.is_some();
-                let found = WrongSetting {
+                let wrong_setting = |difference: Difference, unanswered: Option<String>| WrongSetting {
                     path: setting.path.clone(),
                     node: node.id.clone(),
                     t_ms,
@@ -156,11 +178,24 @@ impl ActionContext {
                     answered: difference.answered,
                     unanswered,
                 };
-                if is_silent && began.elapsed() >= within {
-                    // Each further request could take as long, and the others were not queried for long enough.
-                    return vec![found];
+                match response {
+                    Ok(response) => {
+                        let differences = setting.differences(held.state, &response);
+                        if differences.is_empty() {
+                            continue;
+                        }
+                        wrong.extend(differences.into_iter().map(|it| wrong_setting(it, None)));
+                    }
+                    Err(error) => {
+                        let reason = self.unsecret.clean(&error.to_string());
+                        let silent = wrong_setting(Difference::default(), Some(reason));
+                        if began.elapsed() >= within {
+                            // Each further request could take as long, and the others were not queried for long enough.
+                            return vec![silent];
+                        }
+                        wrong.push(silent);
+                    }
                 }
-                wrong.push(found);
                 again.push(setting);
             }
             if again.is_empty() || is_last {
@@ -188,8 +223,8 @@ async fn send(
     }
 }
 
-/// What is wrong with the response; `None` if it is right.
-async fn read(client: &Client, setting: &Setting, state: State) -> Result<Option<Difference>> {
+/// A response that shows the setting, or its absence.
+async fn read(client: &Client, setting: &Setting, state: State) -> Result<Response> {
     let headers: Vec<(&str, &str)> = setting.header(state).into_iter().collect();
     let (method, path) = (Method::GET, setting.read_path());
     let exchange = client.exchange(Exchange { method, path, headers: &headers, body: Body::None });
@@ -198,7 +233,7 @@ async fn read(client: &Client, setting: &Setting, state: State) -> Result<Option
     if matches!(response.status, 429 | 502..=504) {
         bail!("status {} ({})", response.status, response.errors());
     }
-    Ok(setting.difference(state, &response))
+    Ok(response)
 }
 
 async fn answered<T>(request: impl Future<Output = Result<T, ClientError>>) -> Result<T> {
@@ -212,7 +247,6 @@ mod tests {
     use crate::action::Names;
     use crate::fault::testing::{context, journal};
     use serde_json::json;
-    use std::collections::BTreeMap;
     use std::sync::{Arc, Mutex};
     use vaultquake_client::testing::Scripted;
     use vaultquake_model::record::RunFolder;
@@ -257,7 +291,9 @@ mod tests {
             serde_saphyr::from_str::<Setting>(&text).unwrap()
         };
         let settings = ["cors", "nowhere", "role"].map(setting).into();
-        let mut held = Held { settings, state: State::Written };
+        let mut held = Held { settings, ..Held::default() };
+        store.lock().unwrap().insert("cors".into(), json!({ "size": 0 }));
+        held.read_originals(&client).await;
         for state in [State::Written, State::Changed, State::Removed] {
             let mut read = SettingsRead::default();
             acting.write_settings(&client, &mut held, state, &mut read).await.unwrap();
@@ -274,5 +310,12 @@ mod tests {
         assert_eq!((wrong.path.as_str(), wrong.node.as_str()), ("cors", "n2"));
         assert_eq!((wrong.written.as_deref(), wrong.answered.as_str()), (Some("2"), "unknown (status 404)"));
         assert!(reads[2].wrong.is_empty(), "{reads:?}");
+        let values = SettingValues {
+            path: "cors".into(),
+            field: "size".into(),
+            values: [0, 1, 2].map(Value::from).into(),
+        };
+        let recorded = Event::SettingValues(Box::new(values));
+        assert!(journal(&folder).iter().any(|entry| entry.event == recorded));
     }
 }
