@@ -94,7 +94,7 @@ findings:
     command: vaultquake run scenarios/expiry/revoked.yaml --server openbao@2.6.1
     always: true
     scenarios: [revoked]
-  # A node that is cut off does not learn of a revocation, and accepts the token until it is connected again.
+  # A node that is cut off does not learn of a revocation, and accepts the token until it has caught up.
   - id: revoked-token-accepted-where-cut-off
     server: openbao
     versions: ["2.7.2"]

@@ -13,6 +13,7 @@
 
 mod alerts;
 mod by_second;
+mod catch_up;
 mod clocks;
 pub mod confidence_interval;
 mod control_probe;

@@ -58,12 +58,17 @@ pub(super) struct ShortJournal {
     indices: BTreeMap<NodeId, usize>,
     /// The nodes are compared at the end, with the index of that very moment.
     is_ending: bool,
+    /// All polls are kept until then, because they show whether a node could know of a credential's end.
+    watched_until_ms: Option<f64>,
 }
 
 impl ShortJournal {
     pub fn push(&mut self, entry: Entry) {
         self.is_ending |=
             matches!(entry.event, Event::Phase { phase: Phase::Collect } | Event::NodesCompared { .. });
+        if matches!(entry.event, Event::Sighting { .. }) {
+            self.watched_until_ms = Some(entry.t_ms + POLL_GAP_MIN_MS);
+        }
         if let Event::Indices { node, samples } = &entry.event
             && !self.is_ending
         {
@@ -72,7 +77,12 @@ impl ShortJournal {
                 self.entries.get_mut(place)
             {
                 *t_ms = t_ms.max(entry.t_ms);
-                return samples.iter().for_each(|sample| add_sample(kept, *sample));
+                if self.watched_until_ms.is_some_and(|until_ms| entry.t_ms <= until_ms) {
+                    kept.extend(samples);
+                } else {
+                    samples.iter().for_each(|sample| add_sample(kept, *sample));
+                }
+                return;
             }
         }
         if !self.health.take(&entry) {

@@ -161,7 +161,7 @@ violation_codes! {
         AcceptedAfterExpiry = "accepted-after-expiry",
         /// A token, lease or secret id was accepted after its revocation.
         AcceptedAfterRevocation = "accepted-after-revocation",
-        /// A revoked token or lease was accepted by a node that was cut off or down since its revocation.
+        /// A revoked token or lease was accepted by a node that was cut off or down since its revocation, and had not caught up.
         AcceptedAfterMissedRevocation = "accepted-after-missed-revocation",
         /// A renewal was granted after the maximum TTL.
         RenewedPastMaxTtl = "renewed-past-max-ttl",

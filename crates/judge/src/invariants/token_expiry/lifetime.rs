@@ -230,6 +230,7 @@ fn sightings<'a>(
     let mut violations: Vec<Violation> = Vec::new();
     let mut late_ms: f64 = 0.0;
     let ends_ms = lifetime.dead_from_ms;
+    let mut caught_up_ms: BTreeMap<&NodeId, Option<f64>> = BTreeMap::new();
     for sighting in &subject.sightings {
         let (node, name) = (sighting.node, subject.name);
         let evidence = || vec![line(subject.minted), line(sighting.entry)];
@@ -259,7 +260,12 @@ fn sightings<'a>(
                     }
                     // The violation counts all the same, but a node that could not hear of the end is another case
                     // than one that did.
-                    let was_away = was_down(facts, node, sighting.sent_ms - over_ms, sighting.sent_ms);
+                    let end_ms = sighting.sent_ms - over_ms;
+                    let was_away = was_down(facts, node, end_ms, sighting.sent_ms)
+                        && caught_up_ms
+                            .entry(node)
+                            .or_insert_with(|| facts.caught_up_ms(node, end_ms))
+                            .is_none_or(|t_ms| sighting.sent_ms - t_ms < ALIVE_GRACE_MS);
                     let (code, end) = match subject.end {
                         EndRule::RevokedWith(_) if was_away => {
                             (Code::AcceptedAfterMissedRevocation, "its revocation")

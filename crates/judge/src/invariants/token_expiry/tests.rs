@@ -274,10 +274,34 @@ fn a_node_that_was_cut_off_must_not_accept_a_revoked_token() {
         .requested(4e3, "f2", FaultKind::Pause, "n3", &["n3"])
         .applied(4_001.0, "f2")
         .healed(9e3, "f2");
-    let (failed, found) = verdict(&run.build());
+    let mut run = run.build();
+    run.journal.retain(|entry| !matches!(entry.event, Event::Indices { .. }));
+    let (failed, found) = verdict(&run);
     assert_eq!(failed, Verdict::Fail);
     let summary = &found.violations[0].summary;
     assert_eq!(summary, "s was alive on n3 1245 ms after its revocation, cut off or down since");
+}
+
+#[test]
+fn a_node_that_has_caught_up_has_not_missed_the_revocation() {
+    let last_code = |caught_up_ms: f64| {
+        let end = EndRule::RevokedWith("s".into());
+        let alive = |name: &str, t_ms: f64| Some(t_ms < if name == "n3" { 12e3 } else { 5e3 });
+        let mut run = subject("s", end, &[(CredentialAction::Revoke, 5e3, "n2", Some(true))], alive)
+            .requested(4e3, "f2", FaultKind::Pause, "n3", &["n3"])
+            .applied(4_001.0, "f2")
+            .healed(9e3, "f2")
+            .build();
+        for entry in &mut run.journal {
+            if let Event::Indices { node, samples } = &mut entry.event {
+                let is_behind = node.as_str() == "n3" && entry.t_ms < caught_up_ms;
+                samples[0].1 = if is_behind { 10 } else { 20 };
+            }
+        }
+        verdict(&run).1.violations.last().unwrap().code.clone().unwrap()
+    };
+    assert_eq!(last_code(11e3), "accepted-after-missed-revocation");
+    assert_eq!(last_code(10e3), "accepted-after-revocation");
 }
 
 #[test]
