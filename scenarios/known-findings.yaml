@@ -58,16 +58,16 @@ findings:
     command: vaultquake run scenarios/consistency/nodes-agree.yaml
     always: true
     scenarios: [nodes-agree, nodes-agree-after-partition]
-  # A login does not check whether the secret id has expired. Expired ones could log in for the whole 20 s of the test.
-  # Since a run watches no longer, it cannot show whether the server's tidy ends them within the bound of 70 s.
+  # A login does not check whether the secret id has expired, so it works until the server tidies up. That happens once a
+  # minute, counted from the leader's takeover. A run watches for 95 s.
   - id: secret-id-outlives-its-time
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.0"]
     invariant: token-expiry
     code: accepted-after-expiry
     match: "-secret-id was alive on n"
-    at_most: 600
-    lasts_at_most: 70s
+    at_most: 1300
+    lasts_at_most: 90s
     command: vaultquake run scenarios/expiry/secret-id.yaml --server openbao@2.7.0
     always: true
     scenarios: [secret-id]
@@ -77,8 +77,8 @@ findings:
     invariant: token-expiry
     code: accepted-after-expiry
     match: "-secret-id was alive on n"
-    at_most: 600
-    lasts_at_most: 70s
+    at_most: 1300
+    lasts_at_most: 90s
     command: vaultquake run scenarios/expiry/secret-id.yaml --server vault=/path/to/vault
     always: true
     scenarios: [secret-id]

@@ -20,6 +20,9 @@ const ASK_EVERY: Duration = Duration::from_millis(100);
 const LOG_IN_EVERY: Duration = Duration::from_millis(500);
 /// The watch goes on for this long after the expected end, so that it covers a failover at that moment.
 const WATCH_AFTER: Duration = Duration::from_secs(20);
+/// Some servers end a secret id only when they tidy up, once a minute. The watch must outlast that and a failover, or it
+/// could not tell such a secret id from one that never ends.
+const SECRET_ID_OVERTIME: Duration = Duration::from_secs(75);
 /// The maximum life of a renewed token, as a multiple of its time to live. A periodic token is renewed
 /// for the same time.
 const RENEWED_TIMES: u32 = 3;
@@ -200,8 +203,11 @@ impl Expire {
             _ => (ASK_EVERY, self.ttl.0),
         };
         let at_most = lives + WATCH_AFTER;
+        let overtime =
+            if self.credential == Credential::SecretId { SECRET_ID_OVERTIME } else { Duration::ZERO };
         let (fault, control) = (mint.fault, Arc::default());
-        Watch { fault, subject, question, every, at_least: lives, at_most, control }.start(mint.context)
+        Watch { fault, subject, question, every, at_least: lives, at_most, overtime, control }
+            .start(mint.context)
     }
 
     /// Logs in and finds the lease of the login. Also returns when the login was answered.

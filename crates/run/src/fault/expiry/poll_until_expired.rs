@@ -27,8 +27,10 @@ pub struct Watch<'a> {
     pub every: Duration,
     /// The watch lasts at least this long.
     pub at_least: Duration,
-    /// The watch lasts at most this long on right clocks, whatever the responses are.
+    /// The watch lasts at most this long, unless the credential is still accepted.
     pub at_most: Duration,
+    /// While it is accepted, the watch lasts at most this much longer on right clocks.
+    pub overtime: Duration,
     pub control: Arc<WatchControl>,
 }
 
@@ -55,6 +57,7 @@ impl Watch<'_> {
             let (fault, subject) = (self.fault.to_owned(), self.subject.to_owned());
             let (control, view) = (self.control.clone(), context.view.clone());
             let (every, at_least, at_most) = (self.every, self.at_least, self.at_most);
+            let overtime = self.overtime;
             context.background.lock().unwrap().spawn(async move {
                 let mut ticks = tokio::time::interval(every);
                 ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
@@ -71,7 +74,7 @@ impl Watch<'_> {
                     let (fault, subject, node) = (fault.clone(), subject.clone(), node.clone());
                     journal.write(Event::Sighting { fault, subject, node, sent_ms, alive });
                     if alive == Some(true) {
-                        let prolonged = at_most + view.clock_spread().min(FOR_CLOCKS_MAX);
+                        let prolonged = at_most + overtime + view.clock_spread().min(FOR_CLOCKS_MAX);
                         until = (began.elapsed() + ELECTION).clamp(at_most, prolonged);
                     }
                     match alive {
@@ -108,6 +111,7 @@ mod tests {
             every: Duration::from_millis(50),
             at_least: Duration::ZERO,
             at_most: Duration::from_secs(60),
+            overtime: Duration::ZERO,
             control: WatchControl::awaiting_revocation(),
         };
         watch.start(&context).unwrap();

@@ -133,7 +133,9 @@ impl Revoke {
             end,
         });
         let (at_least, at_most, control) = (REVOKE_AFTER, WATCH_AT_MOST, control.clone());
-        Watch { fault, subject, question, every: ASK_EVERY, at_least, at_most, control }.start(context)
+        let overtime = Duration::ZERO;
+        Watch { fault, subject, question, every: ASK_EVERY, at_least, at_most, overtime, control }
+            .start(context)
     }
 }
 
