@@ -154,3 +154,25 @@ fn a_load_that_is_too_thin_for_a_verdict_is_a_warning() {
         assert!(with(enough).stderr.is_empty(), "{:?}", with(enough));
     }
 }
+
+#[test]
+fn a_latency_during_an_action_is_accepted_and_one_before_it_is_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let expecting = |id: &str| {
+        let rest = format!(
+            "blueprint: alphapulse\n\
+             load: [{{ workload: approle.login, route: leader, rate: 20/s }}]\n\
+             timeline: [{{ at: 0s, write: auth/approle/tidy/secret-id, data: {{}}, as: operator }}]\n\
+             objectives: [{{ id: {id}, target: < 500 ms }}]\n\
+             expect: [{id}]"
+        );
+        validate(folder.path(), "a.yaml", &scenario(&rest))
+    };
+    assert_exit(
+        &expecting("login.p90"),
+        0,
+        &["measured only before the first action; `login.fault.p90` covers"],
+    );
+    let during = expecting("login.fault.p90");
+    assert!(during.status.success() && during.stderr.is_empty(), "{during:?}");
+}

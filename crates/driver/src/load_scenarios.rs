@@ -5,7 +5,7 @@ use crate::options::RunOptions;
 use crate::twin::Twin;
 use std::path::PathBuf;
 use std::sync::Arc;
-use vaultquake_judge::verdict::thin_load;
+use vaultquake_judge::verdict::{latencies_before_actions, thin_load};
 use vaultquake_model::error::Result;
 use vaultquake_model::{KnownFinding, Scenario};
 use vaultquake_run::runner::{RunError, check_scenario};
@@ -45,9 +45,10 @@ impl LoadedScenario {
         Some(format!("error: {}: {why}", self.path.display()))
     }
 
-    /// Why a run with this seed may get no verdict, formatted for the terminal.
+    /// Why a run with this seed may get no verdict, or judge less than it seems to, formatted for the terminal.
     pub fn warnings(&self, seed: u64) -> Vec<String> {
-        let warnings = thin_load(&with_faults_drawn(&self.scenario, seed));
+        let mut warnings = thin_load(&with_faults_drawn(&self.scenario, seed));
+        warnings.extend(latencies_before_actions(&self.scenario));
         warnings.iter().map(|why| format!("warning: {}: {why}", self.path.display())).collect()
     }
 

@@ -35,6 +35,8 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     let overload = overload(result);
     if let Some(faults) = faults(&result.faults, overload.is_some()) {
         subject.push(faults);
+    } else if !result.actions.is_empty() {
+        subject.push(number_format::counted(result.actions.len() as u64, "action"));
     } else if has_operations(result) && overload.is_none() {
         subject.push("undisturbed".to_owned());
     }

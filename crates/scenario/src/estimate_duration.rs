@@ -45,7 +45,7 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
             planned + TURN * each * u32::from(nodes) + SETTLE
         }
     };
-    let faults = faults.max(scenario.actions_over().0);
+    let faults = faults.max(scenario.actions_over().0) + scenario.hold_after_actions().0;
     let drawn = scenario.random.as_ref().map_or(Duration::ZERO, |random| random.lasting.0 + SETTLE);
     let extra = [
         (scenario.expects(InvariantId::NodeAgreement.name()) || scenario.replaces_versions(), WALK),

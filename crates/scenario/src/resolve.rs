@@ -174,6 +174,7 @@ fn check(
         shares_keys: raw.keys.is_some(),
         scales_leases: raw.lease_ttl.is_some(),
         watches_alerts: raw.alerts.is_some() || rules.is_some(),
+        has_actions: actions.as_deref().is_none_or(|actions| !actions.is_empty()),
         changes_settings: actions.as_deref().is_none_or(changes_settings),
         runs_clients: !raw.clients.is_empty(),
         runs_applications: !raw.applications.is_empty(),

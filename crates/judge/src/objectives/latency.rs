@@ -5,6 +5,7 @@
 //! would make the cluster look fast. `errors` counts them. Requests that timed out, or failed
 //! later than the limit, stay in: their clients waited too.
 
+use super::latency_by_step::{self, StepSpan, step_spans};
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{quantile_ranks, samples_for_quantile};
@@ -37,6 +38,10 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
     };
     let parts = facts.parts.iter().filter(|part| level.includes(part.op, &part.route));
     let (ramps, parts): (Vec<&Part>, Vec<&Part>) = parts.partition(is_ramp);
+    let steps = if phase == Phase::Fault { step_spans(facts, span) } else { Vec::new() };
+    let scenario = &facts.run.info.scenario;
+    let ends_before_actions =
+        phase == Phase::Steady && !scenario.actions.is_empty() && scenario.expects(&level.to_string());
     let of_part = |part: &Part| {
         let (requests, bound_us) = (facts.of_part(part), bound.value * unit_ms * 1e3);
         let ops =
@@ -62,6 +67,16 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             let why =
                 format!("{} of {all} requests failed at once and have no latency", all - figure.samples);
             figure = figure.doubted(why);
+        }
+        let of_step = |step: &StepSpan| {
+            let ops = requests.unsorted_within(step.start_ms, step.end_ms);
+            Latencies::of(ops.filter(|op| op.has_latency(bound_us)).map(|op| op.latency_us()))
+        };
+        if let Some(note) = latency_by_step::note(&steps, percent / 100.0, of_step) {
+            figure = figure.noted(&note);
+        }
+        if ends_before_actions {
+            figure = figure.noted("measured only before the first action");
         }
         (part.name.clone(), figure)
     };

@@ -20,6 +20,7 @@ mod error_budget;
 mod failover;
 mod incident_alerts;
 mod latency;
+mod latency_by_step;
 mod measurement;
 mod pod_startup;
 mod quorum;

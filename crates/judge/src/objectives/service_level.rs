@@ -17,7 +17,7 @@ mod tests {
     use vaultquake_model::Verdict::*;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{ObjectiveRow, Verdict};
+    use vaultquake_model::{Event, FaultKind, ObjectiveRow, Verdict};
 
     fn row(run: &SavedRun, id: &str) -> ObjectiveRow {
         let result = crate::verdict::judge(run);
@@ -62,6 +62,21 @@ mod tests {
     fn a_refused_request_does_not_make_a_fault_look_fast() {
         // A third of the reads is refused after 1 ms. All others take 1.5 ms.
         check(kill_run(), "read.fault.p25", "< 1.2 ms", Fail, Some(1.5), "");
+    }
+
+    #[test]
+    fn the_note_has_a_latency_for_each_fault_and_action() {
+        let action = Event::ActionRequested { action: "a1".into(), what: "write tidy".into() };
+        let run = RunBuilder::new()
+            .load("kv2.read", "leader", 100.0)
+            .phases(1e3, 5e3, 15e3, 16e3)
+            .requested(5e3, "f1", FaultKind::Pause, "n3", &["n3"])
+            .applied(5_001.0, "f1")
+            .healed(8e3, "f1")
+            .event(10e3, action)
+            .traffic(0, 0.0, 16e3, |t_ms| Response::ok(if t_ms < 10e3 { 1.0 } else { 2.0 }));
+        let note = "by step: f1 (pause) 1.0 ms of 300 requests, a1 2.0 ms of 500 requests";
+        check(run, "read.fault.p90", "< 5 ms", Pass, Some(2.0), note);
     }
 
     #[test]

@@ -12,6 +12,7 @@ mod action_rows;
 mod busy_machine;
 mod catch_panic;
 mod chart_data;
+mod early_latency;
 mod invariant_rows;
 mod limited_load;
 mod load_rows;
@@ -41,6 +42,7 @@ mod thin_load;
 mod upgrade_losses;
 
 pub use chart_data::picture;
+pub use early_latency::latencies_before_actions;
 pub(crate) use objective_rows::is_about_safety;
 pub use run_validity::{Cause, Reason, Unfinished, Validity};
 pub use thin_load::thin_load;

@@ -16,6 +16,7 @@ pub struct ScenarioFeatures<'a> {
     pub scales_leases: bool,
     /// Whether `alerts` lists the alerts that must fire.
     pub watches_alerts: bool,
+    pub has_actions: bool,
     /// Whether an action changes the settings.
     pub changes_settings: bool,
     /// Whether `clients` lists clients that run for the whole scenario.
@@ -33,6 +34,7 @@ impl<'a> ScenarioFeatures<'a> {
             shares_keys: scenario.keys.is_some(),
             scales_leases: scenario.lease_ttl.is_some(),
             watches_alerts: scenario.alerts.is_some(),
+            has_actions: !scenario.actions.is_empty(),
             changes_settings: scenario.actions.iter().any(changes_settings),
             runs_clients: !scenario.deployment.client_path.clients.is_empty(),
             runs_applications: !scenario.deployment.client_path.applications.is_empty(),

@@ -88,6 +88,15 @@ impl Scenario {
         self.expect.iter().any(|id| needs_the_whole_machine(id))
     }
 
+    /// How long the fault phase goes on after the last action. The server may still work when it has responded, so a
+    /// scenario that judges this phase without any fault watches it for as long as the steady one.
+    pub fn hold_after_actions(&self) -> crate::Span {
+        let mut levels = self.expect.iter().filter_map(|id| ServiceLevel::of(id));
+        let has_only_actions = self.timeline.is_empty() && self.random.is_none() && !self.actions.is_empty();
+        let judges_actions = has_only_actions && levels.any(|level| level.phase == Some(Phase::Fault));
+        if judges_actions { self.steady } else { crate::Span::default() }
+    }
+
     /// Whether the length of an outage decides the verdict.
     pub fn limits_an_outage(&self) -> bool {
         use ObjectiveId::{FailoverMttr, FailoverRto, UpgradeRolling};
@@ -151,7 +160,8 @@ fn has_requests_for(scenario: &Scenario, level: &ServiceLevel) -> bool {
         level.includes(load.workload, &load.route) && !(features::is_ramp(load) && level.is_latency())
     };
     let needs_faults = matches!(level.phase, Some(Phase::Fault | Phase::Recovery));
-    scenario.load.iter().any(counts) && !(needs_faults && scenario.timeline.is_empty())
+    let is_undisturbed = scenario.timeline.is_empty() && scenario.actions.is_empty();
+    scenario.load.iter().any(counts) && !(needs_faults && is_undisturbed)
 }
 
 #[cfg(test)]

@@ -53,6 +53,7 @@ pub(super) async fn run(acting: &ActionContext, scenario: &Scenario, stop: &Stop
             progress.note(&format!("{id} did not succeed: {}", ended.words()));
         }
     }
+    stop.wait(scenario.hold_after_actions().0).await;
 }
 
 /// Asks the nodes what the scenario expects of them, unless the run is stopped.

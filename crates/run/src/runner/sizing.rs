@@ -33,6 +33,7 @@ pub(super) fn longest(scenario: &Scenario) -> Duration {
         + scenario.unseal_takes().0 * unseals
         + steady
         + timeline.max().unwrap_or_default().max(scenario.actions_over().0)
+        + scenario.hold_after_actions().0
         + scenario.recovery.within.0
         + scenario.recovery.hold.0
 }
@@ -47,7 +48,7 @@ pub(super) fn faults_for(scenario: &Scenario) -> Option<Duration> {
         let turns = if step.target == Target::Each { u32::from(scenario.blueprint.nodes) } else { 1 };
         step.at.0 + turn * turns
     };
-    let actions = scenario.actions.iter().map(|action| action.at.0);
+    let actions = scenario.actions.iter().map(|action| action.at.0 + scenario.hold_after_actions().0);
     scenario.timeline.iter().map(over).chain(actions).max()
 }
 

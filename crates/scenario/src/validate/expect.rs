@@ -40,7 +40,7 @@ pub(crate) fn check(
             continue;
         }
         let missing = match ServiceLevel::of(id) {
-            Some(level) => service_level::missing(&level, features.load, features.timeline),
+            Some(level) => service_level::missing(&level, features),
             None => Criterion::find(id)
                 .and_then(|criterion| criterion.missing(features))
                 .map(|missing| (missing.why.to_owned(), missing.help.to_owned()))

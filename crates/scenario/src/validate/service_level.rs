@@ -1,13 +1,10 @@
 //! Checks what a scenario needs so that a service level can be judged.
 
-use vaultquake_model::{Load, Phase, Route, ServiceLevel, Step, Workload};
+use vaultquake_model::{Load, Phase, Route, ScenarioFeatures, ServiceLevel, Step, Workload};
 
 /// Why the scenario cannot test the service level, and how to fix it. A part of the scenario with errors is `None`.
-pub(crate) fn missing(
-    level: &ServiceLevel,
-    load: Option<&[Load]>,
-    timeline: Option<&[Step]>,
-) -> Option<(String, String)> {
+pub(crate) fn missing(level: &ServiceLevel, features: &ScenarioFeatures) -> Option<(String, String)> {
+    let ScenarioFeatures { load, timeline, has_actions, .. } = *features;
     let reason = |why: &str, help: &str| Some((why.to_owned(), help.to_owned()));
     let has_faults = timeline.is_some_and(|steps| !steps.is_empty());
     let has_ramp = load.is_some_and(|load| load.iter().any(|load| load.rate.ramp_length().is_some()));
@@ -24,7 +21,7 @@ pub(crate) fn missing(
         );
     }
     let needs_faults = level.phase.is_some_and(|phase| phase > Phase::Steady);
-    if needs_faults && timeline.is_some_and(<[Step]>::is_empty) {
+    if needs_faults && !has_actions && timeline.is_some_and(<[Step]>::is_empty) {
         return reason(
             "there are no faults",
             "add a `timeline` with a fault such as `kill: leader`, or leave the phase out of the id",
