@@ -2,12 +2,10 @@
 
 use super::incident_alerts::{concerns, judge_incidents, sentence};
 use super::measurement::{Judged, Measurement};
-use crate::facts::{
-    Activation, CONTAMINATED_SHARE_MAX, Contamination, DEFAULT_CONTAMINATION_MS, Facts, RuleSeen, seconds,
-};
+use crate::facts::{Activation, Facts, RuleSeen, seconds};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use vaultquake_model::{Account, AlertRow, AlertRule, Bound, IncidentRow, Unit, Verdict};
+use vaultquake_model::{Account, AlertRow, Bound, IncidentRow, Unit, Verdict};
 
 /// The note names so many findings. The parts of the row have all.
 const NOTES_MAX: usize = 6;
@@ -15,6 +13,19 @@ const NOTES_MAX: usize = 6;
 /// The share of the rules and incidents that were shown harmless. An incident that was missed fails the row, whatever
 /// the share.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
+    judge_except(facts, bound, &|_| false)
+}
+
+/// Whether the promise is missed even if the rules that are explained count as undecided.
+pub(crate) fn are_alerts_missed_without(
+    facts: &Facts,
+    bound: Bound,
+    is_explained: &dyn Fn(&AlertRow) -> bool,
+) -> bool {
+    judge_except(facts, bound, is_explained).figure.verdict == Verdict::Fail
+}
+
+fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) -> bool) -> Judged {
     if bound.unit != Unit::Percent {
         return Measurement::unknown(format!("the promise `{bound}` is not a percentage")).into();
     }
@@ -31,7 +42,8 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     for rule in rules.iter().filter(|rule| rule.is_judged) {
         let documented =
             rules.iter().find(|other| other.loaded.alert == rule.loaded.alert && !other.is_judged);
-        let judged = judge_rule(facts, (rule, documented), &incidents, doubts.is_empty(), &mut asides);
+        let judged =
+            judge_rule(facts, (rule, documented), &incidents, doubts.is_empty(), is_explained, &mut asides);
         if judged.0 != Verdict::Pass || !rule.fired().is_empty() {
             notes.push(judged.clone());
         }
@@ -73,16 +85,14 @@ fn judge_rule(
     (rule, documented): (&RuleSeen, Option<&RuleSeen>),
     incidents: &[IncidentRow],
     is_complete: bool,
+    is_explained: &dyn Fn(&AlertRow) -> bool,
     asides: &mut Vec<String>,
 ) -> (Verdict, String) {
     let row = &facts.alert_row(rule);
-    let (mut verdict, mut text) =
+    let (mut verdict, text) =
         if row.firing_ms.is_some() { fired(facts, rule, row, incidents) } else { silent(row) };
-    if verdict == Verdict::Fail
-        && let Some(why) = the_machines(facts, row)
-    {
+    if verdict == Verdict::Fail && is_explained(row) {
         verdict = Verdict::Inconclusive;
-        text += &format!(" ({why})");
     }
     // An alert that was seen is proof. One that was not seen may have been missed.
     if !is_complete && row.firing_ms.is_none() {
@@ -92,33 +102,13 @@ fn judge_rule(
         && let Some(aside) = beside(&documented, row)
     {
         // The load can only excuse an alert that should not have fired.
-        let excuse = the_machines(facts, &documented).filter(|_| row.within_ms.is_none());
-        if aside.contradicts && is_complete && excuse.is_none() {
+        let is_excused = row.within_ms.is_none() && is_explained(&documented);
+        if aside.contradicts && is_complete && !is_excused {
             return (Verdict::Fail, aside.text);
         }
-        asides.push(excuse.map_or(aside.text.clone(), |why| format!("{} ({why})", aside.text)));
+        asides.push(aside.text);
     }
     (verdict, text)
-}
-
-/// Why this machine may be the reason that an alert fired. A busy machine delays servers, so scrapes time out and
-/// responses are late. If the machine has no more cores than the cluster has nodes, the load alone can do that.
-fn the_machines(facts: &Facts, row: &AlertRow) -> Option<String> {
-    row.firing_ms?;
-    if was_busy(facts) {
-        return Some("the machine was too busy to tell the cause".to_owned());
-    }
-    let cores = facts.too_few_cores().filter(|_| AlertRule::reads_latency(&row.expr));
-    let cramped = cores.map(|cores| {
-        format!("{} nodes and the load shared {cores} cores, which may be the reason", facts.nodes())
-    });
-    cramped.or_else(|| facts.host_overload())
-}
-
-fn was_busy(facts: &Facts) -> bool {
-    let (from_ms, to_ms) = (facts.loaded_from_ms(), facts.watched_until_ms());
-    let seen = Contamination::of(&facts.control, from_ms, to_ms, DEFAULT_CONTAMINATION_MS);
-    seen.bad_ms > seen.covered_ms * CONTAMINATED_SHARE_MAX
 }
 
 fn silent(row: &AlertRow) -> (Verdict, String) {
@@ -253,6 +243,17 @@ mod tests {
         watched: Event,
         extras: RuleExtras,
     ) -> (Verdict, Option<f64>, String) {
+        let run = run_with(fires, seen, watched, extras);
+        let figure = judge(&Facts::of(&run), ">= 100 %".parse().unwrap()).figure;
+        (figure.verdict, figure.measured, figure.note)
+    }
+
+    fn run_with(
+        fires: &[&str],
+        seen: &[(&str, AlertForm, f64)],
+        watched: Event,
+        extras: RuleExtras,
+    ) -> record::SavedRun {
         let rules = vec![
             rule(DOWN, Some("up == 0"), None),
             rule(ERRORS, Some("vault_none > 0"), Some("vault_some > 0")),
@@ -277,59 +278,36 @@ mod tests {
                     run.event(t_ms, Event::AlertChanged { alert, form: *form, instance, state, previous_ms });
             }
         }
-        let mut run = run.event(40e3, watched).build();
+        let mut run = run.event(40e3, watched).promise("alerts", ">= 100 %").build();
         let fires = fires
             .iter()
             .map(|alert| ExpectedAlert { alert: (*alert).to_owned(), within: Span::from_secs(20) });
         run.info.scenario.alerts = Some(AlertWatch { scale: 0.1, fires: fires.collect() });
         run.info.scenario.blueprint.alerts = rules;
         run.info.scenario.deployment.rules = extras;
-        let figure = judge(&Facts::of(&run), ">= 100 %".parse().unwrap()).figure;
-        (figure.verdict, figure.measured, figure.note)
+        run
     }
 
     #[test]
-    fn a_false_alarm_on_a_busy_machine_is_inconclusive() {
-        let window = |stall_p99_ms| Event::Control {
-            window_ms: 20e3,
-            stall_p99_ms,
-            stall_max_ms: stall_p99_ms,
-            echo_p99_ms: 1.0,
-            echo_max_ms: 1.0,
+    fn a_stalling_machine_explains_a_false_alarm_but_not_a_late_one() {
+        let judged = |fires: &[&str], after_ms: f64, stall_ms: f64| {
+            let seen = [(DOWN, AlertForm::Documented, fault_ms() + after_ms)];
+            let mut run = run_with(fires, &seen, watched(&[]), RuleExtras::default());
+            run.info.scenario.expect = vec!["alerts".into()];
+            run.info.machine.cores = 2;
+            for entry in &mut run.journal {
+                if let Event::Control { stall_p99_ms, .. } = &mut entry.event {
+                    *stall_p99_ms = stall_ms;
+                }
+            }
+            let result = crate::verdict::judge(&run);
+            let row = result.objectives.iter().find(|row| row.id == "alerts").unwrap();
+            let used = result.excuses.iter().find(|used| used.check == "alerts");
+            (row.verdict, used.map(|used| used.excuse))
         };
-        let of = |stall_ms| {
-            let run = kill_run().event(30e3, window(stall_ms)).build();
-            was_busy(&Facts::of(&run))
-        };
-        assert!(of(9.0) && !of(1.0));
-    }
-
-    #[test]
-    fn a_latency_that_the_load_itself_explains_raises_no_alarm() {
-        let of = |expr: &str, cores| {
-            let mut run = kill_run().build();
-            run.info.machine.cores = cores;
-            let facts = Facts::of(&run);
-            let row = AlertRow {
-                alert: "HighLatency".into(),
-                form: AlertForm::Working,
-                expr: expr.into(),
-                wait_ms: 6e3,
-                documented_wait_ms: 60e3,
-                within_ms: None,
-                fault_ms: Some(12e3),
-                pending_ms: None,
-                firing_ms: Some(19e3),
-                resolved_ms: None,
-                instance: "n1".into(),
-                missing_metrics: vec![],
-            };
-            the_machines(&facts, &row)
-        };
-        let latency = r#"max(vault_core_handle_request{quantile="0.99"}) > 50"#;
-        assert_eq!(of(latency, 2).unwrap(), "3 nodes and the load shared 2 cores, which may be the reason");
-        assert_eq!(of(latency, 4), None);
-        assert_eq!(of("vault_core_unsealed == 0", 2), None);
+        assert_eq!(judged(&[], 9e3, 1.0), (Verdict::Fail, None));
+        assert_eq!(judged(&[], 9e3, 9.0), (Verdict::Inconclusive, Some(Excuse::BusyMachine)));
+        assert_eq!(judged(&[DOWN], 25e3, 9.0), (Verdict::Fail, None));
     }
 
     fn watched(troubles: &[&str]) -> Event {

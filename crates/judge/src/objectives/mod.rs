@@ -34,6 +34,7 @@ mod unended_failures;
 mod unseal;
 mod write_recovery;
 
+pub(crate) use alerts::are_alerts_missed_without;
 pub(crate) use cluster::has_bad_health_status;
 pub use error_budget::budget;
 pub(crate) use error_budget::error_budget_row;

@@ -3,13 +3,15 @@
 
 use super::missed_shares::is_missed_without;
 use crate::facts::leadership_from_logs::{Mark, marks};
-use crate::facts::{ELECTION_MS, Facts, FaultFact, Spans, Waiting, seconds};
+use crate::facts::{DEFAULT_CONTAMINATION_MS, ELECTION_MS, Facts, FaultFact, Spans, Waiting, seconds};
 use crate::history::{Request, Shape};
 use crate::invariants::time_span_ms;
-use crate::objectives::{Promise, cpu, had_no_failover, has_bad_health_status, slow_control_probe};
+use crate::objectives::{
+    Promise, are_alerts_missed_without, cpu, had_no_failover, has_bad_health_status, slow_control_probe,
+};
 use vaultquake_model::{
-    Bound, Criterion, ErrorKind, FaultKind, ObjectiveId, ObjectiveRow, Operation, Phase, Role, ServiceLevel,
-    Unit, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
+    AlertRow, Bound, Criterion, ErrorKind, FaultKind, ObjectiveId, ObjectiveRow, Operation, Phase, Role,
+    ServiceLevel, Unit, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
 /// A request wakes about so many threads one after the other. Each can be as late as the timer of the control probe.
@@ -38,6 +40,9 @@ impl<'f> BusyMachine<'f> {
     /// The evidence, if waiting explains that the row has missed its promise.
     pub fn explains_miss(&self, promise: &Promise, row: &ObjectiveRow) -> Option<String> {
         let bound = promise.target?;
+        if row.id == ObjectiveId::Alerts.name() {
+            return self.explains_alerts(bound);
+        }
         let level = ServiceLevel::of(&row.id);
         if needs_the_whole_machine(&row.id) {
             return match bound.unit {
@@ -52,6 +57,28 @@ impl<'f> BusyMachine<'f> {
             Some(unit_ms) => self.explains_time(bound, row, unit_ms),
             None => self.explains_errors(promise),
         }
+    }
+
+    fn explains_alerts(&self, bound: Bound) -> Option<String> {
+        if are_alerts_missed_without(self.facts, bound, &|row| self.explains_firing(row).is_some()) {
+            return None;
+        }
+        self.facts.alerts()?.rows.iter().find_map(|row| self.explains_firing(row))
+    }
+
+    /// For an alert that fired late, or although it should not. A busy machine lets scrapes time out and responses be slow.
+    fn explains_firing(&self, row: &AlertRow) -> Option<String> {
+        let firing_ms = row.firing_ms?;
+        if let Some((fault_ms, within_ms)) = row.fault_ms.zip(row.within_ms)
+            && firing_ms - fault_ms > within_ms
+        {
+            return self.explains_delay(firing_ms - fault_ms, |ms| ms <= within_ms);
+        }
+        let from_ms = row.pending_ms.unwrap_or(firing_ms) - ELECTION_MS;
+        if self.overload.is_some() && self.waiting.share_between(from_ms, firing_ms) >= NOTICEABLE_SHARE {
+            return self.overload.clone();
+        }
+        slow_control_probe(self.facts, from_ms, firing_ms, DEFAULT_CONTAMINATION_MS)
     }
 
     fn explains_time(&self, bound: Bound, row: &ObjectiveRow, unit_ms: f64) -> Option<String> {
