@@ -93,6 +93,14 @@ excuses! {
         evidence: "An overload, and the time that the servers waited for a core.",
         bound: "The limit holds without that time. A timeout or a count needs waiting for a tenth of the time.",
     }
+    FewStragglers {
+        name: "few-stragglers",
+        outcomes: &[Missed],
+        leaves: Verdict::Pass,
+        covers: "Database users that were removed a little late.",
+        evidence: "The control probe or other requests to the database were slow at that time.",
+        bound: "One user in twenty, by at most 2 s.",
+    }
     ConnectionLimit {
         name: "connection-limit",
         outcomes: &[Missed],

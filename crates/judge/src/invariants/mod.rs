@@ -62,7 +62,7 @@ pub(crate) use actions::action_end;
 pub(crate) use finding_conditions::time_span_ms;
 pub use known_findings::{KnownFindings, judged};
 pub(crate) use known_findings::{UncutRow, uncut_row};
-pub(crate) use lease_expiry::overstays_ms;
+pub(crate) use lease_expiry::{overstays_ms, tolerated_stragglers};
 pub(crate) use of_secrets::check_together;
 pub use running_clients::{ClientFailure, ClientFindings, client_findings};
 

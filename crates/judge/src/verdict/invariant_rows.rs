@@ -6,7 +6,7 @@ use super::catch_panic::guarded;
 use super::{nature_of_fault, undecide};
 use crate::facts::Facts;
 use crate::invariants::{
-    Checked, Checker, KnownFindings, UncutRow, add_metrics, check_together, of_the_scenario, uncut_row,
+    Checked, Checker, KnownFindings, UncutRow, add_metrics, check_together, of_the_scenario, tolerated_stragglers, uncut_row,
     unjudged,
 };
 use rayon::prelude::*;
@@ -50,6 +50,13 @@ pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid
                 add_metrics(id, facts, &mut uncut.row);
                 if id == InvariantId::NoLostWrites {
                     all.lost_writes = uncut.unknown;
+                }
+                if id == InvariantId::LeaseExpiry
+                    && let Some(evidence) = tolerated_stragglers(facts)
+                {
+                    let mut observation = Observation::new(id.name(), CheckOutcome::Missed);
+                    observation.claim(Excuse::FewStragglers, evidence);
+                    all.observations.push(observation);
                 }
                 all.add(&claims, uncut);
             }

@@ -74,6 +74,16 @@ struct Tally {
     by_clock: ByClock,
 }
 
+impl Tally {
+    fn ended(&self) -> usize {
+        self.ran_out + self.revoked + self.ended_somehow
+    }
+
+    fn has_only_few_stragglers(&self) -> bool {
+        self.undecided <= self.stragglers.min(self.ended() / LEASES_PER_STRAGGLER)
+    }
+}
+
 /// What wrong clocks explain, each with the time by which it missed the end of its lease.
 #[derive(Default)]
 struct ByClock {
@@ -108,6 +118,23 @@ impl ByClock {
 }
 
 pub fn check(facts: &Facts) -> Checked {
+    check_and_tally(facts).0
+}
+
+/// The evidence for the excuse `few-stragglers`, if the check has tolerated users that were late.
+pub(crate) fn tolerated_stragglers(facts: &Facts) -> Option<String> {
+    let (_, tally) = check_and_tally(facts);
+    if tally.undecided == 0 || !tally.has_only_few_stragglers() {
+        return None;
+    }
+    Some(format!(
+        "{} of {} users were late while the machine or the database was slow",
+        tally.undecided,
+        tally.ended()
+    ))
+}
+
+fn check_and_tally(facts: &Facts) -> (Checked, Tally) {
     let watch = Watch::from_facts(facts);
     let operations: Vec<_> = facts.read_operations(Workload::is_of_the_database).collect();
     let operations: Vec<&Operation> = operations.iter().map(Cow::as_ref).collect();
@@ -127,9 +154,9 @@ pub fn check(facts: &Facts) -> Checked {
         check_orphans(facts, &operations, &leases, &watch, &grace, &mut tally.by_clock);
     violations.extend(orphans);
 
-    let ended = tally.ran_out + tally.revoked + tally.ended_somehow;
+    let ended = tally.ended();
     let mut missing = Vec::new();
-    if tally.undecided > tally.stragglers.min(ended / LEASES_PER_STRAGGLER) {
+    if !tally.has_only_few_stragglers() {
         let late = tally.undecided;
         missing.push(format!(
             "{late} database users were removed late, but a busy machine or slow database requests can \
@@ -158,13 +185,14 @@ pub fn check(facts: &Facts) -> Checked {
     if ended < LEASES_MIN {
         missing.push(format!("only {ended} leases were observed until they ended; {LEASES_MIN} are needed"));
     }
-    Checked::new(ended as u64, missing, violations).noted([
+    let checked = Checked::new(ended as u64, missing, violations).noted([
         documented(facts),
         note(facts, &operations, &leases, &tally),
         tally.by_clock.note(),
         grace.note(),
         orphan_note,
-    ])
+    ]);
+    (checked, tally)
 }
 
 /// For each lease, the least and the most that its user can have outlived it. The latter is infinite if the user remained.

@@ -383,6 +383,29 @@ fn late_on_a_machine_that_was_too_busy_is_undecided_and_much_later_is_late() {
 }
 
 #[test]
+fn one_straggler_in_twenty_passes_with_a_listed_excuse() {
+    let judged = |late: usize| {
+        let asked = (0..20).map(|n| 2_000.0 + f64::from(n) * 250.0);
+        let mut fates: Vec<Fate> = asked.map(|asked| Fate { asked, gone: Some(asked + 5_060.0) }).collect();
+        for fate in &mut fates[..late] {
+            fate.gone = Some(fate.asked + 7_000.0);
+        }
+        let mut built = run(&fates, vec![], quiet());
+        for entry in &mut built.journal {
+            if let Event::Control { stall_p99_ms, .. } = &mut entry.event {
+                *stall_p99_ms = 40.0;
+            }
+        }
+        let excuses = crate::verdict::judge(&built).excuses;
+        (found(&built).0, excuses.iter().any(|used| used.excuse == vaultquake_model::Excuse::FewStragglers))
+    };
+    assert_eq!(
+        [0, 1, 2].map(judged),
+        [(Verdict::Pass, false), (Verdict::Pass, true), (Verdict::Inconclusive, false)]
+    );
+}
+
+#[test]
 fn inconclusive_without_the_databases_own_word_or_with_too_few_leases() {
     let mut blind = run(&fates(), vec![], quiet());
     blind.journal.retain(|entry| {
