@@ -25,7 +25,7 @@ const OF_A_MOUNT: [&str; 7] = [
     "mount-read-only",
 ];
 
-/// What a server logs when a write to its audit devices fails, which a busy machine causes too.
+/// What a server logs when a write to its audit devices fails. It refuses that request.
 const AUDIT_REFUSED: &str = "audit-refused";
 
 const REPEATED_MIN: u64 = 5;
@@ -341,13 +341,18 @@ fn known_causes(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings)
             continue;
         }
         reported.push(means);
-        match audits && is_among(means, &[AUDIT_REFUSED]) {
-            true => found.add(
-                Pass,
-                "Some audit entries could not be written. Later ones could.",
-                "A busy machine causes that too.",
-            ),
-            false => found.add(Fail, means, row.advice.clone()),
+        if !audits || !is_among(means, &[AUDIT_REFUSED]) {
+            found.add(Fail, means, row.advice.clone());
+            continue;
+        }
+        // Since a device works again, it counts like any other new error in the log.
+        let what = format!("Audit entries that could not be written: {}. Later ones could.", row.times);
+        if row.times >= REPEATED_MIN {
+            let advice =
+                "Rehearse again on an idle machine. If it recurs, find its cause before you upgrade.";
+            found.add_obstacle(AUDIT_REFUSED.to_owned(), what, advice);
+        } else {
+            found.add(Pass, what, "Read them in the table of log messages.");
         }
     }
 }

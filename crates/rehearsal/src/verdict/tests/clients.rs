@@ -252,10 +252,16 @@ fn audit_entries_that_timed_out_do_not_overrule_a_device_that_works() {
     let logged = LogGroup {
         message: "failed to audit request".into(),
         cause: Some(cause),
+        times: 4,
         ..facts.logs[1].groups[0].clone()
     };
     facts.logs[1].groups.push(logged);
     assert_eq!(sheet(&facts, &client_facts(Vec::new()), &[]).copy.verdict, Pass);
+    facts.logs[1].groups.last_mut().unwrap().times = 500;
+    assert_eq!(
+        sheet(&facts, &client_facts(Vec::new()), &[]).copy.verdict,
+        vaultquake_model::Verdict::Inconclusive
+    );
     facts.after = None;
     assert_eq!(sheet(&facts, &client_facts(Vec::new()), &[]).copy.headline, "No audit device works.");
 }
