@@ -48,6 +48,7 @@ mod quiet_periods;
 mod ramp;
 mod redundancy;
 mod removed_members;
+mod restores;
 mod retries;
 mod roles;
 mod route_recovery;

@@ -127,7 +127,7 @@ fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
 
 /// A restore does not take back a wrong response that clients had got before it, nor one that no earlier state explains.
 fn check_despite_restore(facts: &Facts, id: InvariantId) -> Found {
-    let restore_ms = nature_of_fault::first_restore_ms(facts);
+    let restore_ms = facts.first_restore_ms();
     let mut found = (Checker::new(id).check)(facts);
     found
         .violations

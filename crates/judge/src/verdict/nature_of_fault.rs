@@ -2,9 +2,7 @@
 
 use crate::facts::{ELECTION_MS, Facts, FaultFact};
 use crate::invariants::time_span_ms;
-use vaultquake_model::{
-    ActionKind, Breakage, Criterion, Event, InvariantId, Operation, Violation, ViolationCode as Code,
-};
+use vaultquake_model::{Breakage, Criterion, InvariantId, Operation, Violation, ViolationCode as Code};
 
 /// The evidence, if a fault that took effect causes the violation of this row by its nature.
 pub(super) fn explains(facts: &Facts, row: &str, violation: &Violation) -> Option<String> {
@@ -67,19 +65,4 @@ fn all_requests(violation: &Violation, is_wanted: impl Fn(&Operation) -> bool) -
     let is_wanted_request =
         |line: &String| serde_json::from_slice::<Operation>(line.as_bytes()).is_ok_and(|op| is_wanted(&op));
     !violation.evidence.is_empty() && violation.evidence.iter().all(is_wanted_request)
-}
-
-/// When the first restore began, as a fault or as an action. Infinite if none did.
-pub(super) fn first_restore_ms(facts: &Facts) -> f64 {
-    let faults = facts.faults.iter().filter(|fault| fault.kind.breaks().contains(&Breakage::LaterChanges));
-    let actions = (1..).zip(&facts.run.info.scenario.actions);
-    let restores: Vec<String> = actions
-        .filter(|(_, action)| matches!(action.deed, ActionKind::Restore { .. }))
-        .map(|(number, _)| format!("a{number}"))
-        .collect();
-    let actions_ms = facts.events().filter_map(|(t_ms, event)| match event {
-        Event::ActionRequested { action, .. } if restores.contains(action) => Some(t_ms),
-        _ => None,
-    });
-    faults.map(|fault| fault.requested_ms).chain(actions_ms).fold(f64::INFINITY, f64::min)
 }

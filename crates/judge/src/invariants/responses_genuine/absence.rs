@@ -8,7 +8,7 @@ use super::flaw::{Flaw, Judgement};
 use crate::facts::{Facts, KeyOp, RoleTrack};
 use crate::history::KeyHistory;
 use std::collections::BTreeMap;
-use vaultquake_model::{ActionKind, ErrorKind, FaultKind, NodeId};
+use vaultquake_model::{ErrorKind, FaultKind, NodeId};
 
 /// These can take a secret away from nodes that keep running.
 const REPLACING_DATA: [FaultKind; 3] = [FaultKind::Lose, FaultKind::ForceRestore, FaultKind::Corrupt];
@@ -32,12 +32,8 @@ pub fn judge(facts: &Facts, secret: &KeyHistory, mut take: impl FnMut(u32, Judge
 
 /// From when the cluster may have other data than the load gave it.
 fn data_replaced_ms(facts: &Facts) -> f64 {
-    let actions = &facts.run.info.scenario.actions;
-    if actions.iter().any(|action| matches!(action.deed, ActionKind::Restore { .. })) {
-        return facts.judged_from_ms();
-    }
     let replacing = facts.faults.iter().filter(|fault| REPLACING_DATA.contains(&fault.kind));
-    replacing.map(|fault| fault.requested_ms).fold(f64::INFINITY, f64::min)
+    replacing.map(|fault| fault.requested_ms).fold(facts.first_restore_ms(), f64::min)
 }
 
 /// What shows that the secret exists.
