@@ -19,6 +19,17 @@ pub enum CheckOutcome {
     Violated,
 }
 
+/// For a check that is not about safety.
+impl From<Verdict> for CheckOutcome {
+    fn from(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Pass => Self::Held,
+            Verdict::Inconclusive => Undecided,
+            Verdict::Fail => Missed,
+        }
+    }
+}
+
 /// What an excuse may do, and what it needs.
 pub struct ExcuseRule {
     /// The name in results and reports. It never changes.

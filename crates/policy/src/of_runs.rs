@@ -33,12 +33,7 @@ pub fn safety_violations(result: &RunResult) -> Vec<SafetyViolation> {
 impl Observation {
     /// For a check that states its result as a verdict, because released reports have it so.
     pub fn judged(check: impl Into<String>, verdict: Verdict) -> Self {
-        let outcome = match verdict {
-            Verdict::Pass => CheckOutcome::Held,
-            Verdict::Inconclusive => CheckOutcome::Undecided,
-            Verdict::Fail => CheckOutcome::Missed,
-        };
-        Self::new(check, outcome)
+        Self::new(check, verdict.into())
     }
 
     /// Names the run, among several, in which it was seen.

@@ -6,8 +6,8 @@ use super::catch_panic::guarded;
 use super::{nature_of_fault, undecide};
 use crate::facts::Facts;
 use crate::invariants::{
-    Checked, Checker, KnownFindings, UncutRow, add_metrics, check_together, of_the_scenario, tolerated_stragglers, uncut_row,
-    unjudged,
+    Checked, Checker, KnownFindings, UncutRow, add_metrics, check_together, of_the_scenario,
+    tolerated_stragglers, uncut_row, unjudged,
 };
 use rayon::prelude::*;
 use std::collections::BTreeMap;
@@ -167,7 +167,7 @@ impl InvariantRows {
             row.violations.iter().all(|it| it.details.excused_by == Some(Excuse::NatureOfFault));
         row.gating = is_required || worst != Verdict::Pass || uncut.counted > 0 && !is_all_natural;
         if row.gating {
-            observations.push(Observation::new(&row.id, super::outcome_of(uncut.rest)));
+            observations.push(Observation::judged(&row.id, uncut.rest));
             if let Some(why) = why_undecided
                 && worst.max(uncut.rest) == Verdict::Inconclusive
             {

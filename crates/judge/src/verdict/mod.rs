@@ -249,15 +249,6 @@ pub fn harness_failed(run: &SavedRun) -> Option<String> {
     })
 }
 
-/// What a row with this verdict has seen, unless it is about safety.
-fn outcome_of(verdict: Verdict) -> CheckOutcome {
-    match verdict {
-        Verdict::Pass => CheckOutcome::Held,
-        Verdict::Inconclusive => CheckOutcome::Undecided,
-        Verdict::Fail => CheckOutcome::Missed,
-    }
-}
-
 /// Writes into a row that an excuse with this evidence leaves its miss undecided.
 fn undecide(verdict: &mut Verdict, note: &mut String, evidence: &str) {
     *verdict = Verdict::Inconclusive;

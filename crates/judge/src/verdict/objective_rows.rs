@@ -3,7 +3,7 @@
 use super::busy_machine::BusyMachine;
 use super::catch_panic::guarded;
 use super::invariant_rows::InvariantRows;
-use super::{NOT_EXPECTED, limited_load, outcome_of, own_files, undecide};
+use super::{NOT_EXPECTED, limited_load, own_files, undecide};
 use crate::facts::Facts;
 use crate::invariants::unjudged;
 use crate::objectives::{self, LostWrites, Promise};
@@ -61,7 +61,7 @@ impl Circumstances<'_> {
         let is_one_of =
             |ids: &[ObjectiveId]| ObjectiveId::from_id(&promise.id).is_some_and(|id| ids.contains(&id));
         let is_violated = row.verdict == Verdict::Fail && is_one_of(&OF_SAFETY);
-        let outcome = if is_violated { CheckOutcome::Violated } else { outcome_of(row.verdict) };
+        let outcome = if is_violated { CheckOutcome::Violated } else { row.verdict.into() };
         let mut observation = Observation::new(&row.id, outcome);
         if outcome == CheckOutcome::Missed
             && let Some((excuse, evidence)) = self.claim(promise, row)
