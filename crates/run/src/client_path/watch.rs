@@ -71,6 +71,27 @@ struct Seen {
     has_exited: bool,
 }
 
+/// What a client has delivered.
+#[derive(Debug, PartialEq)]
+enum Content {
+    /// The number of a value of its secret.
+    Written(u32),
+    /// A value of another secret.
+    Foreign,
+    /// For example a file that is still being written.
+    NoValue,
+}
+
+impl Seen {
+    fn identify(&self, text: &str, keys: &Keyspace) -> Content {
+        match self.values.iter().rposition(|value| text.contains(value)) {
+            Some(number) => Content::Written(number as u32),
+            None if keys.shows_only_foreign_values(text, |_| false) => Content::Foreign,
+            None => Content::NoValue,
+        }
+    }
+}
+
 impl Watch {
     pub fn new(
         id: &str,
@@ -215,14 +236,13 @@ impl Watch {
             };
             if let Some(text) = text.as_ref().filter(|_| text != previous) {
                 let mut seen = self.seen.lock().unwrap();
-                let value =
-                    seen.values.iter().rposition(|value| text.contains(value)).map(|value| value as u32);
-                if let Some(value) = value.filter(|value| seen.delivered != Some(*value)) {
-                    self.record(ClientSeen::Delivered { value, previous_ms });
-                    seen.delivered = Some(value);
-                }
-                if value.is_none() && self.keys.shows_only_foreign_values(text, |_| false) {
-                    self.record_foreign(&mut seen);
+                match seen.identify(text, &self.keys) {
+                    Content::Written(value) if seen.delivered != Some(value) => {
+                        self.record(ClientSeen::Delivered { value, previous_ms });
+                        seen.delivered = Some(value);
+                    }
+                    Content::Foreign => self.record_foreign(&mut seen),
+                    Content::Written(_) | Content::NoValue => {}
                 }
             }
             (previous_ms, previous) = (began_ms, text);
@@ -302,4 +322,21 @@ impl Watch {
 fn file(path: &Path) -> Option<String> {
     let path = Some(path).filter(|path| path.is_file())?;
     read_bytes(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_load::KeyspacePlan;
+
+    #[test]
+    fn the_value_of_another_secret_is_foreign_and_half_a_value_is_not() {
+        let keys =
+            Keyspace::new(KeyspacePlan { shared: 1, cas: 0 }, "kv".into(), Vec::new(), "canary".into());
+        let seen = Seen { values: vec![keys.fresh_value(), keys.fresh_value()], ..Seen::default() };
+        let identify = |value: &str| seen.identify(&format!("api_secret={value}"), &keys);
+        assert_eq!(identify(&seen.values[1]), Content::Written(1));
+        assert_eq!(identify(&keys.fresh_value()), Content::Foreign);
+        assert_eq!(identify(&seen.values[1][..20]), Content::NoValue);
+    }
 }
