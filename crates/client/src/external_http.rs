@@ -1,11 +1,12 @@
 //! Requests to programs other than the server under test. They need no [`crate::Endpoint`].
 
+use reqwest::redirect::Policy;
 use rustls::{ClientConfig, RootCertStore};
 use std::error::Error;
 use std::sync::Arc;
 
 /// A reqwest builder with its own TLS configuration. Without one reqwest looks for a process-wide
-/// configuration and panics, for plain http too.
+/// configuration and panics, for plain http too. It follows no redirect.
 ///
 /// # Errors
 /// The TLS library does not support its own protocol versions.
@@ -13,7 +14,7 @@ pub fn client(roots: RootCertStore) -> Result<reqwest::ClientBuilder, rustls::Er
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let tls = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
     let tls = tls.with_root_certificates(roots).with_no_client_auth();
-    Ok(reqwest::Client::builder().tls_backend_preconfigured(tls))
+    Ok(reqwest::Client::builder().redirect(Policy::none()).tls_backend_preconfigured(tls))
 }
 
 /// The innermost cause. reqwest's own text only says that sending failed, and it shows the address with its

@@ -2,6 +2,7 @@
 //! to live systems in code that judges runs, and a few rules for every file.
 
 mod import_cycles;
+mod redirects;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,13 +16,12 @@ const LIVE: [&str; 7] =
     ["std::net", "std::process", "std::thread", "std::fs", "Instant", "SystemTime", "Timestamp::now"];
 
 /// Banned calls, each with its replacement.
-const BANNED: [(&str, &str); 6] = [
+const BANNED: [(&str, &str); 5] = [
     (concat!("tod", "o!("), "finish it, or leave it out"),
     (concat!("unimplement", "ed!("), "finish it, or leave it out"),
     (concat!("db", "g!("), "write to the journal, or print what a person needs"),
     (concat!("#[ign", "ore"), "skip by name, with the reason"),
     (concat!("serde_", "yaml"), "serde-saphyr"),
-    (concat!("Redirect", "Policy"), "redirects are answers here and are never followed"),
 ];
 
 const LINES_MAX: usize = 600;

@@ -59,7 +59,7 @@ impl Prometheus {
         }
         let mut roots = rustls::RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        let http = external_http::client(roots)?.redirect(reqwest::redirect::Policy::none());
+        let http = external_http::client(roots)?;
         Ok(Self {
             http: http.timeout(RESPONSE_WITHIN).build()?,
             url,

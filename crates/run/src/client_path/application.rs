@@ -131,7 +131,9 @@ impl RunningApplication {
                 Some(docker.create_application(&spec.id, image, arguments, env, &folder).await?.into());
         }
         let tls = TlsMaterial::unverified(None)?.client_config(TlsVersions::All)?;
+        // An application may redirect its health check, as it may a probe of Kubernetes.
         let http = reqwest::Client::builder()
+            .redirect(reqwest::redirect::Policy::default())
             .no_proxy()
             .timeout(CHECK_WITHIN)
             .tls_backend_preconfigured(tls)
