@@ -1,7 +1,7 @@
 //! A history that the harness could have recorded: reads, writes and check-and-sets of several clients, all answered
 //! correctly.
 
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use std::collections::VecDeque;
 use vaultquake_model::record::SavedRun;
@@ -28,7 +28,7 @@ pub fn keys(size: usize) -> u32 {
 /// Each operation takes effect at a different moment within its duration.
 pub fn run_of(shape: &Shape) -> SavedRun {
     let &Shape { size, clients, gap_us, scenario } = shape;
-    let mut rng = StdRng::seed_from_u64(1);
+    let mut rng = ChaCha12Rng::seed_from_u64(1);
     let keys = keys(size);
     // For each key: the newest versions and their values.
     let mut stored: Vec<VecDeque<(u64, u64)>> = vec![VecDeque::new(); keys as usize];

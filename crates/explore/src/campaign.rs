@@ -16,7 +16,7 @@ use crate::session::{Knowledge, Session};
 use crate::vocabulary::{Area, VOCABULARY};
 use crate::{known, sequence, shrink};
 use rand::SeedableRng;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -211,7 +211,7 @@ impl Campaign<'_> {
             player: Player::new(launchers[server].fresh(theme.topology())?),
             generator: Generator::new(
                 repertoire,
-                StdRng::seed_from_u64(self.plan.seed.rotate_left(32) ^ number as u64),
+                ChaCha12Rng::seed_from_u64(self.plan.seed.rotate_left(32) ^ number as u64),
             ),
             description: &api.description,
             knowledge: &self.apis[server].knowledge,

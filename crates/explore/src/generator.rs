@@ -5,7 +5,7 @@ use crate::request::{Argument, Method, Operation, Reference, Request, StepId};
 use crate::response::Response;
 use crate::vocabulary::{Area, Example, VOCABULARY, fits_field};
 use rand::RngExt;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -110,7 +110,7 @@ struct Product {
 
 pub struct Generator<'a> {
     pub repertoire: &'a Repertoire,
-    pub random: StdRng,
+    pub random: ChaCha12Rng,
     /// Whether lifetimes are so short that they end within the sequence.
     pub short_lived: bool,
     products: Vec<Product>,
@@ -121,7 +121,7 @@ pub struct Generator<'a> {
 }
 
 impl<'a> Generator<'a> {
-    pub fn new(repertoire: &'a Repertoire, random: StdRng) -> Self {
+    pub fn new(repertoire: &'a Repertoire, random: ChaCha12Rng) -> Self {
         let views = repertoire.views.iter().collect();
         Self { repertoire, random, views, short_lived: false, products: Vec::new(), deck: Vec::new() }
     }

@@ -4,7 +4,7 @@ use crate::cluster::Topology::{OneNode, TwoNodes};
 use crate::generator::Repertoire;
 use crate::sequence::{Part, Theme};
 use rand::SeedableRng;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::seq::SliceRandom;
 
 const OPERATIONS_PER_PART: usize = 50;
@@ -29,7 +29,7 @@ pub fn rota(repertoires: &[&[Repertoire]], seed: u64) -> Vec<Turn> {
             visits.extend((0..of).map(|index| (source, area, Part { index, of })));
         }
     }
-    visits.shuffle(&mut StdRng::seed_from_u64(seed));
+    visits.shuffle(&mut ChaCha12Rng::seed_from_u64(seed));
     // Whoever names two servers wants their differences first.
     visits.sort_by_key(|(source, ..)| *source != SHARED);
     let mut turns = Vec::new();

@@ -1,6 +1,6 @@
 //! The times at which requests are due: offsets from the start of the load, from a seeded generator.
 
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use vaultquake_model::{Arrivals, Rate, RatePlan};
 
 /// Endless for a fixed rate. For a ramp it ends after the last stage.
 pub struct Schedule {
-    rng: StdRng,
+    rng: ChaCha12Rng,
     arrivals: Arrivals,
     stages: Vec<(Rate, Duration)>,
     stage: usize,
@@ -48,7 +48,7 @@ impl Schedule {
                 lead_in.into_iter().chain(stages.iter().map(|rate| (*rate, every.0))).collect()
             }
         };
-        let rng = StdRng::seed_from_u64(seed);
+        let rng = ChaCha12Rng::seed_from_u64(seed);
         Self {
             rng,
             arrivals,

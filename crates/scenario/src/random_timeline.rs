@@ -1,8 +1,10 @@
 //! Turns `random` and a seed into a timeline. All faults are drawn before the run. Only the leader and the moment at
 //! which the cluster is ready are not known by then; each step finds them out itself.
+//!
+//! The generator is named, because an update of `rand` may replace its standard one, and a seed must keep its timeline.
 
 use crate::validate::random::possible_aims;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use std::time::Duration;
 use vaultquake_model::{RandomFaults, ResourceFault, Scenario, Span, SpanRange, Step};
@@ -23,7 +25,7 @@ pub fn with_faults_drawn(scenario: &Scenario, seed: u64) -> Scenario {
 
 /// Draws faults one after the other. None starts before the previous ones are healed.
 fn draw(random: &RandomFaults, seed: u64) -> Vec<Step> {
-    let mut rng = StdRng::seed_from_u64(seed ^ 0x5eed_0f50);
+    let mut rng = ChaCha12Rng::seed_from_u64(seed ^ 0x5eed_0f50);
     let mut steps = Vec::new();
     let mut at = Span::default();
     while at <= random.lasting {
@@ -35,7 +37,7 @@ fn draw(random: &RandomFaults, seed: u64) -> Vec<Step> {
     steps
 }
 
-fn one(random: &RandomFaults, at: Span, rng: &mut StdRng) -> Option<Step> {
+fn one(random: &RandomFaults, at: Span, rng: &mut ChaCha12Rng) -> Option<Step> {
     let kind = *pick(random.faults.iter(), rng)?;
     let target = pick(possible_aims(random, kind), rng)?.clone();
     let lasts = span(&random.lasts, rng);
@@ -71,7 +73,7 @@ pub(super) fn fault_phase(scenario: &Scenario) -> Option<Span> {
     Some(faults.max(scenario.actions_over()))
 }
 
-fn pick<'a, T>(weighted: impl Iterator<Item = &'a (T, u16)>, rng: &mut StdRng) -> Option<&'a T> {
+fn pick<'a, T>(weighted: impl Iterator<Item = &'a (T, u16)>, rng: &mut ChaCha12Rng) -> Option<&'a T> {
     let weighted: Vec<_> = weighted.collect();
     let total: u32 = weighted.iter().map(|(_, weight)| u32::from(*weight)).sum();
     let mut left = rng.random_range(0..total.max(1));
@@ -84,7 +86,7 @@ fn pick<'a, T>(weighted: impl Iterator<Item = &'a (T, u16)>, rng: &mut StdRng) -
     None
 }
 
-fn span(range: &SpanRange, rng: &mut StdRng) -> Span {
+fn span(range: &SpanRange, rng: &mut ChaCha12Rng) -> Span {
     let (from, to) = (range.from.0.as_millis() as u64, range.to.0.as_millis() as u64);
     let drawn = rng.random_range(from..=to);
     // Rounding must not leave the requested range.
@@ -113,6 +115,24 @@ mod tests {
     fn the_same_seed_draws_the_same_and_another_seed_does_not() {
         assert_eq!(draw(&random(), 7), draw(&random(), 7));
         assert_ne!(draw(&random(), 7), draw(&random(), 8));
+    }
+
+    /// Users repeat runs by their seeds. If an update of `rand` changes this timeline, do not renew it.
+    #[test]
+    fn a_seed_keeps_its_timeline() {
+        let describe = |step: &Step| {
+            let lasts = step.heal_after.unwrap_or_default();
+            format!("{} {} {} for {lasts}", step.at, step.fault, step.target)
+        };
+        let steps: Vec<String> = draw(&random(), 7).iter().take(5).map(describe).collect();
+        let released = [
+            "0s kill follower for 3s100ms",
+            "8s kill follower for 6s",
+            "19s700ms pause follower for 9s700ms",
+            "29s400ms kill follower for 6s900ms",
+            "38s200ms pause leader for 9s900ms",
+        ];
+        assert_eq!(steps, released);
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 use super::fixture::{block_on, everything};
 use crate::harness::{FAST_STEADY, Running, place, processes_with, signal, vaultquake};
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use std::collections::BTreeSet;
 use std::fs;
@@ -38,7 +38,7 @@ pub fn leave_the_machine_as_it_was(_: &ServerBinary) {
     let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u32>().expect(name));
     let seed = number("VQ_SEED").unwrap_or_else(|| rand::rng().random());
     eprintln!("VQ_SEED={seed}");
-    let mut rng = StdRng::seed_from_u64(seed.into());
+    let mut rng = ChaCha12Rng::seed_from_u64(seed.into());
     let before = machine();
     for cycle in 1..=number("VQ_CYCLES").unwrap_or(CYCLES_DEFAULT) {
         let (fault, on_processes) = FAULTS[rng.random_range(0..FAULTS.len())];

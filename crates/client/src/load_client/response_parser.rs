@@ -159,7 +159,7 @@ fn lists(value: &[u8], word: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::rngs::StdRng;
+    use rand::rngs::ChaCha12Rng;
     use rand::{RngExt, SeedableRng};
 
     /// Self-delimiting responses: with their status, their body, and whether the connection stays.
@@ -225,7 +225,7 @@ mod tests {
 
     #[test]
     fn damaged_answers_read_the_same_in_any_pieces() {
-        let mut rng = StdRng::seed_from_u64(1);
+        let mut rng = ChaCha12Rng::seed_from_u64(1);
         for (text, ..) in ANSWERS.iter().cycle().take(20_000) {
             let mut text = text.as_bytes().to_vec();
             for _ in 0..rng.random_range(1..4) {

@@ -142,7 +142,7 @@ fn windows(ops: &Requests) -> impl Iterator<Item = (u64, u64)> {
 #[cfg(test)]
 mod tests {
     use super::super::{Facts, Sizes};
-    use rand::rngs::StdRng;
+    use rand::rngs::ChaCha12Rng;
     use rand::{RngExt, SeedableRng};
     use vaultquake_model::Operation;
     use vaultquake_model::testing::*;
@@ -179,7 +179,7 @@ mod tests {
         let mut count = 0;
         for seed in 0..100 {
             let response =
-                |t_ms: f64| match StdRng::seed_from_u64(seed << 32 | t_ms as u64).random_range(0..40) {
+                |t_ms: f64| match ChaCha12Rng::seed_from_u64(seed << 32 | t_ms as u64).random_range(0..40) {
                     0..10 => Response::refused(1.0),
                     10..20 => Response::ok(10.0),
                     tens => Response::ok(f64::from(tens - 19) * 10.0),

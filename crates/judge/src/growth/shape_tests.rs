@@ -1,7 +1,7 @@
 //! Seeded series of known shapes, and how often each is mistaken. `--nocapture` prints the table of docs/growth.md.
 
 use super::shape::{self, Kind, Point};
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 
 const SEEDS: u64 = 50;
@@ -18,7 +18,7 @@ fn saw(t_s: f64, period_s: f64, phase: f64) -> f64 {
 
 /// The curve with noise in which each sample keeps 70 % of the one before, and with a spike in 2 % of the samples.
 fn series(curve: Curve, (minutes, count): (f64, usize), seed: u64) -> Vec<Point> {
-    let mut rng = StdRng::seed_from_u64(seed);
+    let mut rng = ChaCha12Rng::seed_from_u64(seed);
     let (draw, mut noise) = (rng.random::<f64>(), 0.0);
     let mut point = |index: usize| {
         let share = (index + 1) as f64 / count as f64;

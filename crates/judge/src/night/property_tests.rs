@@ -3,7 +3,7 @@
 use super::{Measured, NightEvidence, NightRun};
 use crate::disruption::Disruption;
 use crate::verdict::judge_and_picture;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use std::sync::LazyLock;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
@@ -103,7 +103,7 @@ impl Sketch {
     }
 }
 
-fn sketch_night(random: &mut StdRng, expects_failover: bool) -> Vec<Sketch> {
+fn sketch_night(random: &mut ChaCha12Rng, expects_failover: bool) -> Vec<Sketch> {
     let mut all = Vec::new();
     for scenario in SCENARIOS {
         let is_benchmark = scenario == SCENARIOS[0];
@@ -132,7 +132,7 @@ struct Team {
 }
 
 impl Team {
-    fn new(random: &mut StdRng) -> Self {
+    fn new(random: &mut ChaCha12Rng) -> Self {
         let promise = |(id, target): (&str, &str)| Objective {
             id: id.into(),
             target: target.parse().unwrap(),
@@ -191,9 +191,9 @@ impl Team {
 }
 
 /// Each case has its number as its seed.
-fn for_each_case(check: impl Fn(u64, &mut StdRng, &mut Team, Vec<Sketch>)) {
+fn for_each_case(check: impl Fn(u64, &mut ChaCha12Rng, &mut Team, Vec<Sketch>)) {
     for seed in 0..CASES {
-        let mut random = StdRng::seed_from_u64(seed);
+        let mut random = ChaCha12Rng::seed_from_u64(seed);
         let mut team = Team::new(&mut random);
         let night = sketch_night(&mut random, team.expects_failover);
         check(seed, &mut random, &mut team, night);

@@ -5,7 +5,7 @@ use super::NightRun;
 use super::benchmark::{CONFIRMING_RUNS_MAX, compare, update_baseline, wants_repeat};
 use super::evidence::{ItemRuns, Night};
 use super::tests::{BENCHMARK, Nights, item, runs};
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use vaultquake_model::BenchmarkOutcome;
 
@@ -13,7 +13,7 @@ use vaultquake_model::BenchmarkOutcome;
 const PLANNED_RUNS: usize = 3;
 
 /// With Raft's default timers, it lasts until both followers have noticed 5 s of silence. Each looks every 5 to 10 s.
-fn outage_s(random: &mut StdRng) -> f64 {
+fn outage_s(random: &mut ChaCha12Rng) -> f64 {
     let mut notices = || {
         let mut at_s: f64 = -random.random_range(20.0..40.0);
         while at_s < 5.0 {
@@ -27,7 +27,7 @@ fn outage_s(random: &mut StdRng) -> f64 {
 /// The first night with a regression, counted from 1. `factor` stretches the outages of a night.
 fn first_red_night(
     pool: &mut [NightRun],
-    random: &mut StdRng,
+    random: &mut ChaCha12Rng,
     count: i32,
     factor: &impl Fn(i32) -> f64,
 ) -> Option<i32> {
@@ -58,7 +58,7 @@ fn first_red_night(
 /// For each team that gets one, the night of its first regression, in order.
 fn red_nights(teams: usize, nights: i32, factor: impl Fn(i32) -> f64) -> Vec<i32> {
     let mut pool = runs(BENCHMARK, &[9.0; CONFIRMING_RUNS_MAX]);
-    let mut random = StdRng::seed_from_u64(1);
+    let mut random = ChaCha12Rng::seed_from_u64(1);
     let mut all: Vec<_> =
         (0..teams).filter_map(|_| first_red_night(&mut pool, &mut random, nights, &factor)).collect();
     all.sort_unstable();

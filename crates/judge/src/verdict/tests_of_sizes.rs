@@ -1,7 +1,7 @@
 //! The result must not depend on how the history is cut into blocks and chunks, nor on whether it is read from a folder.
 
 use super::*;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::testing::{Record, Simulation, kill_run, save, without_choice_of_proof};
@@ -49,7 +49,7 @@ fn simulated(seed: u64) -> SavedRun {
 }
 
 /// Changes one response, often to what another request got, however long before or after.
-fn plant(rng: &mut StdRng, history: &mut Vec<Operation>) {
+fn plant(rng: &mut ChaCha12Rng, history: &mut Vec<Operation>) {
     let place = rng.random_range(0..history.len());
     let alike: Vec<_> = history.iter().filter(|op| op.key == history[place].key).cloned().collect();
     let (other, op) = (&alike[rng.random_range(0..alike.len())], &mut history[place]);
@@ -70,7 +70,7 @@ fn random_runs_with_planted_bugs_have_the_same_result_from_a_folder_in_tiny_piec
     let seeds = 48;
     let mut failed = 0;
     for seed in 0..seeds {
-        let (rng, mut run) = (&mut StdRng::seed_from_u64(seed), simulated(seed));
+        let (rng, mut run) = (&mut ChaCha12Rng::seed_from_u64(seed), simulated(seed));
         let bugs = seed % 5;
         (0..bugs).for_each(|_| plant(rng, &mut run.history));
         let (whole, picture) = judge_and_picture(&run);

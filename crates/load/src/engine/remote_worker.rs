@@ -9,7 +9,7 @@ use crate::keyspace::{Keyspace, KeyspacePlan};
 use crate::mount_paths::Mounts;
 use crate::schedule::Schedule;
 use crate::workload::plan::LoadPlan;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -75,7 +75,7 @@ struct Runner {
     lanes: BTreeMap<u16, (Arc<Lane>, Arrivals)>,
     /// A load is sent until its entry is dropped.
     sending: BTreeMap<u16, oneshot::Sender<()>>,
-    seeds: StdRng,
+    seeds: ChaCha12Rng,
     threads: Vec<DedicatedRuntime>,
 }
 
@@ -113,7 +113,7 @@ impl Runner {
         let reads = plan.loads.iter().zip(0..).filter(|(load, _)| load.workload.reads_a_secret());
         let lanes =
             reads.map(|(load, at)| (at, (engine.lane(at, load, &works, &plan), load.arrivals))).collect();
-        let seeds = StdRng::seed_from_u64(seed.wrapping_add(number.into()));
+        let seeds = ChaCha12Rng::seed_from_u64(seed.wrapping_add(number.into()));
         Ok(Self {
             number,
             engine,

@@ -115,7 +115,7 @@ fn read_entry(state: &mut impl BufRead, value: &mut Vec<u8>) -> io::Result<Vec<u
 mod tests {
     use super::*;
     use crate::snapshot::testing::{packed, snapshot};
-    use rand::rngs::StdRng;
+    use rand::rngs::ChaCha12Rng;
     use rand::{RngExt, SeedableRng};
 
     fn of(entries: &[(&str, &str)]) -> Contents {
@@ -157,7 +157,7 @@ mod tests {
     fn a_malformed_store_is_an_error_and_never_a_panic() {
         let read = |state: &[u8]| Contents::read(&packed(&[(STATE, state)])[..]);
         assert!(read(b"\x09\x0a\x01k\x12\x04v").unwrap_err().to_string().contains("entry 1 is malformed"));
-        let mut random = StdRng::seed_from_u64(1);
+        let mut random = ChaCha12Rng::seed_from_u64(1);
         for _ in 0..200 {
             let mut state = b"\x06\x0a\x01k\x12\x01v".repeat(3);
             let place = random.random_range(0..state.len());

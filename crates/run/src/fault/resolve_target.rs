@@ -1,7 +1,6 @@
 //! Resolves the target of a fault to nodes at the moment of injection.
 
-use rand::RngExt;
-use rand::rngs::StdRng;
+use rand::{Rng, RngExt};
 use vaultquake_cluster::backend::{ClusterView, Presence};
 use vaultquake_model::{NodeId, Target};
 
@@ -18,7 +17,7 @@ pub enum TargetError {
 }
 
 /// The nodes to hit together. `Each` gives all of them, followers first and the leader last.
-pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<Vec<NodeId>, TargetError> {
+pub fn resolve(target: &Target, view: &ClusterView, rng: &mut impl Rng) -> Result<Vec<NodeId>, TargetError> {
     let ids = view.running();
     let leader = || view.leader().ok_or(TargetError::NoLeader);
     let without = |index: usize| ids.iter().filter(move |id| *id != view.id(index)).cloned();
@@ -64,7 +63,7 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<
 }
 
 /// A different node for each target.
-fn several(targets: &[Target], view: &ClusterView, rng: &mut StdRng) -> Result<Vec<NodeId>, TargetError> {
+fn several(targets: &[Target], view: &ClusterView, rng: &mut impl Rng) -> Result<Vec<NodeId>, TargetError> {
     // Asked only once, because another node may lead a moment later.
     let leader = view.leader().map(|index| view.id(index));
     let mut followers: Vec<&NodeId> =
@@ -90,7 +89,7 @@ mod tests {
     use vaultquake_model::Role;
 
     fn names(target: &Target, view: &ClusterView) -> Result<Vec<String>, TargetError> {
-        let nodes = resolve(target, view, &mut StdRng::seed_from_u64(3))?;
+        let nodes = resolve(target, view, &mut rand::rngs::ChaCha12Rng::seed_from_u64(3))?;
         Ok(nodes.into_iter().map(|id| id.0).collect())
     }
 

@@ -205,7 +205,7 @@ fn write_of(accesses: &[Access], place: usize) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::rngs::StdRng;
+    use rand::rngs::ChaCha12Rng;
     use rand::{RngExt, SeedableRng};
 
     /// Tries every order. Slow, obvious, and without any code of the decision.
@@ -227,7 +227,7 @@ mod tests {
     }
 
     /// Requests with correct responses. With `lies`, some reads then return another value, and some times are wrong.
-    fn history(rng: &mut StdRng, lies: u32) -> Vec<Access> {
+    fn history(rng: &mut ChaCha12Rng, lies: u32) -> Vec<Access> {
         let spread = [2u64, 6, 15][rng.random_range(0..3)];
         let mut held = None;
         let mut accesses = Vec::new();
@@ -269,7 +269,7 @@ mod tests {
     fn the_decision_is_that_of_trying_every_order_and_the_proof_suffices() {
         let (histories, mut decided) = (super::super::testing::history_count(60_000), [0; 2]);
         for seed in 0..histories {
-            let mut rng = StdRng::seed_from_u64(seed);
+            let mut rng = ChaCha12Rng::seed_from_u64(seed);
             let accesses = history(&mut rng, seed as u32 % 3);
             let found = clash(&accesses);
             let holds = linearizable(&accesses, 0, None);

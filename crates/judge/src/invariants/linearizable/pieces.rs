@@ -323,7 +323,7 @@ mod tests {
     use super::super::decide::decide;
     use super::super::testing::{falsify, history_count, right};
     use super::*;
-    use rand::rngs::StdRng;
+    use rand::rngs::ChaCha12Rng;
     use rand::{RngExt, SeedableRng};
 
     /// Whether it is linearizable, and how often it was cut.
@@ -345,7 +345,7 @@ mod tests {
     #[test]
     fn the_order_of_the_last_steps_changes_no_decision_and_no_counterexample() {
         for seed in 0..history_count(20_000) {
-            let rng = &mut StdRng::seed_from_u64(seed);
+            let rng = &mut ChaCha12Rng::seed_from_u64(seed);
             let mut steps = right(rng, 30, seed % 4 == 0);
             if !steps.is_empty() {
                 falsify(rng, &mut steps);
@@ -363,7 +363,7 @@ mod tests {
     fn pieces_are_linearizable_exactly_if_the_whole_is() {
         let (mut cuts, mut violations, count) = (0, 0, history_count(100_000));
         for seed in 0..count {
-            let rng = &mut StdRng::seed_from_u64(seed);
+            let rng = &mut ChaCha12Rng::seed_from_u64(seed);
             let mut steps = right(rng, 30, seed % 8 == 0);
             for _ in 0..rng.random_range(0..3) {
                 if !steps.is_empty() {

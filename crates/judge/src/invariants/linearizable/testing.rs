@@ -4,7 +4,7 @@
 
 use super::step::{Kind, OPEN, Step};
 use rand::RngExt;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 
 /// How many random histories a test compares with the exhaustive search: `all` of them if `VQ_LONG_SEARCH` is set, as
 /// in `.ci/weekly`. Otherwise a tenth.
@@ -78,7 +78,7 @@ fn go(steps: &[Step], done: u32, store: &Store) -> bool {
 }
 
 /// A correct history of up to `most` steps, some with an unknown outcome.
-pub fn right(rng: &mut StdRng, most: usize, deletions: bool) -> Vec<Step> {
+pub fn right(rng: &mut ChaCha12Rng, most: usize, deletions: bool) -> Vec<Step> {
     let count = rng.random_range(1..=most);
     let mut versions: Vec<(u64, bool, bool)> = Vec::new();
     let mut steps = Vec::new();
@@ -141,7 +141,7 @@ pub fn right(rng: &mut StdRng, most: usize, deletions: bool) -> Vec<Step> {
 }
 
 /// One change that may or may not break the history.
-pub fn falsify(rng: &mut StdRng, steps: &mut [Step]) {
+pub fn falsify(rng: &mut ChaCha12Rng, steps: &mut [Step]) {
     let count = steps.len();
     let step = &mut steps[rng.random_range(0..count)];
     match rng.random_range(0..5) {

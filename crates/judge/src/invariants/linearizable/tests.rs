@@ -7,7 +7,7 @@ use super::*;
 use crate::invariants::testing::*;
 use proptest::prelude::*;
 use rand::SeedableRng;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, Operation, Outcome, Workload};
 
@@ -289,7 +289,7 @@ fn a_search_that_hits_its_bound_gives_up_and_says_neither() {
 fn the_decision_is_that_of_trying_every_order() {
     let (histories, mut decided) = (testing::history_count(150_000), [0; 2]);
     for seed in 0..histories {
-        let mut rng = StdRng::seed_from_u64(seed);
+        let mut rng = ChaCha12Rng::seed_from_u64(seed);
         let mut steps = testing::right(&mut rng, 9, seed % 2 == 0);
         let falsified = seed % 3;
         for _ in 0..falsified {
@@ -307,7 +307,7 @@ fn the_decision_is_that_of_trying_every_order() {
 proptest! {
     #[test]
     fn what_is_left_after_shrinking_still_breaks_and_nothing_more_can_go(seed in any::<u64>(), deletions in any::<bool>()) {
-        let mut rng = StdRng::seed_from_u64(seed);
+        let mut rng = ChaCha12Rng::seed_from_u64(seed);
         let mut steps = testing::right(&mut rng, 8, deletions);
         for _ in 0..3 {
             testing::falsify(&mut rng, &mut steps);

@@ -2,7 +2,7 @@
 //! heal comes at 62 s.
 
 use super::*;
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use vaultquake_model::Role;
 
@@ -150,7 +150,7 @@ fn a_balancer_that_keeps_a_dead_follower_misses_the_promise_of_an_upgrade_too() 
 #[test]
 fn more_failures_never_improve_a_verdict() {
     for seed in 0..9 {
-        let mut random = StdRng::seed_from_u64(seed);
+        let mut random = ChaCha12Rng::seed_from_u64(seed);
         let heal_ms = [28e3, 40e3, 62e3][seed as usize % 3];
         let mut failing = Vec::new();
         let mut before = [Pass; 5];

@@ -53,7 +53,7 @@ mod tests {
 
     #[test]
     fn many_dates_need_about_one_stop_a_day() {
-        let (mut random, snapshot) = (rand::rngs::StdRng::seed_from_u64(1), Timestamp::UNIX_EPOCH);
+        let (mut random, snapshot) = (rand::rngs::ChaCha12Rng::seed_from_u64(1), Timestamp::UNIX_EPOCH);
         for count in [1, 5, 50, 5_000] {
             let dates =
                 Vec::from_iter((0..count).map(|_| snapshot + MARGIN * random.random_range(1..30 * 144)));

@@ -7,7 +7,7 @@ use crate::client_path::{PodStarter, Recorded};
 use crate::fault::{
     Applied, DamageChecks, Fault, FaultContext, Injected, OtherCluster, TargetError, for_run, resolve,
 };
-use rand::rngs::StdRng;
+use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -49,7 +49,7 @@ struct Occurrence {
 }
 
 fn occurrences(steps: &[Step], seed: u64) -> Vec<Occurrence> {
-    let mut rng = StdRng::seed_from_u64(seed ^ 0x7157_1a7e);
+    let mut rng = ChaCha12Rng::seed_from_u64(seed ^ 0x7157_1a7e);
     let mut all = Vec::new();
     for step in steps {
         for time in 0..u32::from(step.times.max(1)) {
@@ -178,7 +178,7 @@ impl Timeline {
 
     async fn perform(self: &Arc<Self>, occurrence: Occurrence) {
         let Occurrence { id, step, seed, .. } = occurrence;
-        let mut rng = StdRng::seed_from_u64(seed);
+        let mut rng = ChaCha12Rng::seed_from_u64(seed);
         if step.fault.is_of_credentials() {
             self.wait_for_leader().await;
         }
@@ -237,7 +237,7 @@ impl Timeline {
     }
 
     /// Resolves the target to nodes. A busy machine may delay the polls, so a missing leader is waited for.
-    async fn resolve(&self, target: &Target, rng: &mut StdRng) -> Result<Vec<NodeId>, TargetError> {
+    async fn resolve(&self, target: &Target, rng: &mut ChaCha12Rng) -> Result<Vec<NodeId>, TargetError> {
         let mut look = || match resolve(target, &self.faults.view, rng) {
             Err(TargetError::NoLeader) => None,
             resolved => Some(resolved),
