@@ -3,6 +3,7 @@
 use super::hcl::{Attribute, Form, Hcl};
 use serde_json::Value;
 use vaultquake_model::error::Result;
+use vaultquake_model::server_duration_s;
 
 /// One of the blocks under a key such as `listener`.
 pub struct Block<'c> {
@@ -141,26 +142,12 @@ impl Hcl {
         }
     }
 
-    /// Servers take seconds, whole days as in `30d`, or the durations of Go, which have no days.
+    /// The value as a duration of the server.
     pub fn seconds(&self) -> Option<f64> {
-        const UNITS: [(&str, f64); 7] =
-            [("ns", 1e-9), ("us", 1e-6), ("µs", 1e-6), ("ms", 1e-3), ("s", 1.0), ("m", 60.0), ("h", 3600.0)];
-        if let Self::Scalar(Value::Number(number)) = self {
-            return number.as_f64();
+        match self {
+            Self::Scalar(Value::Number(number)) => number.as_f64(),
+            _ => server_duration_s(&self.text()?),
         }
-        let text = self.text()?;
-        let (whole, scale) = text.strip_suffix('d').map_or((text.as_str(), 1.0), |days| (days, 86_400.0));
-        if let Ok(whole) = whole.parse::<i64>() {
-            return Some(whole as f64 * scale);
-        }
-        let (mut rest, mut total) = (text.trim_start_matches(['+', '-']), 0.0);
-        while !rest.is_empty() {
-            let (number, after) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
-            let (unit, scale) = UNITS.into_iter().find(|(unit, _)| after.starts_with(unit))?;
-            total += number.parse::<f64>().ok()? * scale;
-            rest = &after[unit.len()..];
-        }
-        Some(total)
     }
 }
 

@@ -159,13 +159,7 @@ fn is_part_of(written: &Value, read: &Value) -> bool {
 /// A number, or a duration such as `1h30m0s`.
 pub fn seconds(value: &Value) -> Option<f64> {
     let Some(text) = value.as_str().filter(|text| !text.is_empty()) else { return value.as_f64() };
-    let parts = text.split_inclusive(['h', 'm', 's']).map(|part| {
-        let units = [("h", 3600.0), ("m", 60.0), ("s", 1.0), ("", 1.0)];
-        units
-            .into_iter()
-            .find_map(|(unit, factor)| Some(part.strip_suffix(unit)?.parse::<f64>().ok()? * factor))
-    });
-    parts.sum()
+    vaultquake_model::server_duration_s(text).or_else(|| text.parse().ok())
 }
 
 #[cfg(test)]
@@ -190,14 +184,6 @@ mod tests {
             json!(["name", "id", "id"]),
         ] {
             assert!(!is_ignored(&kept[0], &kept[1], &kept[2]), "{kept}");
-        }
-    }
-
-    proptest::proptest! {
-        #[test]
-        fn durations_are_read_as_go_writes_them(hours in 0..999u32, minutes in 0..60u32, rest in 0..60u32) {
-            let expected = f64::from(hours * 3600 + minutes * 60 + rest);
-            assert_eq!(seconds(&json!(format!("{hours}h{minutes}m{rest}s"))), Some(expected));
         }
     }
 }

@@ -66,8 +66,8 @@ fn json(hcl: &Hcl) -> Value {
 }
 
 pub fn seconds(value: &Value) -> Option<u64> {
-    let Some(text) = value.as_str() else { return value.as_u64() };
-    text.parse().ok().or_else(|| Some(text.parse::<jiff::SignedDuration>().ok()?.as_secs().unsigned_abs()))
+    let Some(text) = value.as_str().filter(|text| !text.is_empty()) else { return value.as_u64() };
+    Some(vaultquake_model::server_duration_s(text)?.abs() as u64)
 }
 
 impl Rule {
