@@ -23,8 +23,8 @@ fn list(folder: &Path, before: &str, names: &mut Vec<String>) {
     for entry in entries {
         let path = entry.expect("the folder was opened").path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        // Skips temporary files of editors and caches of Python.
-        if name.starts_with(['.', '_']) || name.ends_with('~') {
+        // Skips temporary files of editors, caches of Python, and the page for visitors of the repository.
+        if name.starts_with(['.', '_']) || name.ends_with('~') || name == "README.md" {
             continue;
         }
         let name = format!("{before}{name}");

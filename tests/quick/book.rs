@@ -31,7 +31,7 @@ fn links(page: &Path) -> Vec<String> {
 #[test]
 fn every_link_resolves_and_none_leaves_the_book() {
     let (book, mut broken) = (fs::canonicalize("docs").unwrap(), Vec::new());
-    for page in [".", "docs", "docs/reference"].into_iter().flat_map(pages_in) {
+    for page in [".", "docs", "docs/reference", "scenarios", "tests"].into_iter().flat_map(pages_in) {
         for link in links(&page) {
             let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));
             let target =
