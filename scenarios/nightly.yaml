@@ -1,9 +1,10 @@
 # The scenarios of one night. Groups with `per_night` rotate, by date or by `--seed`. If the time is too short, the last
 # groups are left out, and come earlier on their next turn. `vaultquake validate scenarios/nightly.yaml` shows tonight's plan.
+# It lacks `kubernetes/`, `migration/`, most of `storage/`, two scenarios of `clients/` and `takeover/many-leases`.
 kind: suite
 name: nightly
 summary: >-
-  Runs every scenario within four nights, many of them also in containers, and upgrades the
+  Runs most scenarios within four nights, many of them also in containers, and upgrades the
   server each night.
 within: 60m
 fail_on: news
