@@ -22,7 +22,8 @@ const KINDS: [&str; 4] = ["steady", "faults", "hot-keys", "kv1"];
 /// 1,000 requests a second. All but `steady` have a fault every nine seconds, and request ids.
 fn simulation(kind: &str, operations: u64) -> Simulation {
     let keys = if matches!(kind, "hot-keys" | "kv1") { 8 } else { 10_000 };
-    let (kv_version, is_rough) = (if kind == "kv1" { 1 } else { 2 }, kind != "steady");
+    let kv_version = if kind == "kv1" { 1 } else { 2 };
+    let is_rough = kind != "steady";
     Simulation {
         operations,
         keys,
@@ -69,7 +70,8 @@ fn generate(folder: &RunFolder, simulation: &Simulation) -> io::Result<()> {
     let mut encoder = (simulation.operations > PLAIN_MAX).then(FrameEncoder::new).transpose()?;
     let mut history =
         File::create(if encoder.is_some() { folder.compressed_history() } else { folder.history() })?;
-    let (mut journal, mut lines) = (BufWriter::new(File::create(folder.journal())?), Vec::new());
+    let mut journal = BufWriter::new(File::create(folder.journal())?);
+    let mut lines = Vec::new();
     let mut flush = |lines: &mut Vec<u8>| {
         let frame = encoder.as_mut().map(|encoder| encoder.frame(lines).unwrap());
         history.write_all(frame.as_ref().unwrap_or(lines)).unwrap();
@@ -116,7 +118,8 @@ impl Usage {
             let fields: Vec<&str> = stat.rsplit(") ").next().unwrap().split(' ').collect();
             fields[times.clone()].iter().map(|ticks| ticks.parse::<f64>().unwrap() / 100.0).sum::<f64>()
         };
-        let (began, before_s) = (Instant::now(), cpu_s());
+        let began = Instant::now();
+        let before_s = cpu_s();
         let peak_kb = work();
         Self { wall: began.elapsed(), cpu_s: cpu_s() - before_s, peak_kb }
     }
@@ -130,7 +133,8 @@ impl Usage {
 /// On one thread, and decompressed if need be.
 fn read_once(history: &Path) -> Usage {
     Usage::measure(11..13, || {
-        let (mut text, mut buffer) = (open_text(history).unwrap(), vec![0; 1 << 18]);
+        let mut text = open_text(history).unwrap();
+        let mut buffer = vec![0; 1 << 18];
         while text.read(&mut buffer).unwrap() > 0 {}
         None
     })

@@ -81,7 +81,8 @@ where
     let before = cpu::own().unwrap();
     let until = Instant::now() + LASTS;
     let clients = (0..CONNECTIONS).map(|_| {
-        let (one, done) = (one.clone(), done.clone());
+        let one = one.clone();
+        let done = done.clone();
         tokio::spawn(async move {
             while Instant::now() < until {
                 assert!(one().await, "the server answers every request");

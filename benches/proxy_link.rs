@@ -36,7 +36,8 @@ fn main() {
 fn round_trips(address: SocketAddr) -> Vec<f64> {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_nodelay(true).unwrap();
-    let (message, mut response) = ([7; BYTES], [0; BYTES]);
+    let message = [7; BYTES];
+    let mut response = [0; BYTES];
     let mut us: Vec<f64> = (0..ROUND_TRIPS)
         .map(|_| {
             std::thread::sleep(EVERY);

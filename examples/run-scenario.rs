@@ -21,7 +21,9 @@ pub fn main() -> Result<(), Box<dyn Error>> {
     let scenario = scenario::scenario_from_text(Path::new("example.yaml"), SCENARIO)?;
     let options = server::ProvisionOptions::from_env()?;
     let bao = server::provision(&"openbao@2.7.2".parse()?, &options, &mut |step| println!("{step}"))?;
-    let (out, now, seed) = (tempfile::tempdir()?, jiff::Timestamp::now(), 1);
+    let out = tempfile::tempdir()?;
+    let now = jiff::Timestamp::now();
+    let seed = 1;
     let folder = record::RunFolder::create(out.path(), now, &scenario.name, seed)?;
     let request = RunRequest {
         overrides: scenario::overrides(&scenario),

@@ -37,13 +37,15 @@ fn client() -> Result<VaultClient, Box<dyn Error>> {
 }
 
 async fn read() -> Result<(), Box<dyn Error>> {
-    let (mount, path) = (env::var("VQ_MOUNT")?, env::var("VQ_PATH")?);
+    let mount = env::var("VQ_MOUNT")?;
+    let path = env::var("VQ_PATH")?;
     let secret: serde_json::Value = kv2::read(&client()?, &mount, &path).await?;
     secret["api_secret"].as_str().map(drop).ok_or_else(|| "the secret has no api_secret".into())
 }
 
 async fn write() -> Result<(), Box<dyn Error>> {
-    let (mount, path) = (env::var("VQ_MOUNT")?, env::var("VQ_PATH")?);
+    let mount = env::var("VQ_MOUNT")?;
+    let path = env::var("VQ_PATH")?;
     let secret: serde_json::Value = serde_json::from_reader(std::io::stdin())?;
     kv2::set(&client()?, &mount, &path, &secret).await?;
     Ok(())

@@ -143,7 +143,8 @@ impl Up {
             &format!("steady: {lasts_s}s\nexpect: [read.p99]"),
         )?;
         let steady = result.phases.iter().find(|row| row.phase == Phase::Steady.name())?;
-        let (mut cpu_s, mut seconds) = (0.0, 0.0);
+        let mut cpu_s = 0.0;
+        let mut seconds = 0.0;
         for entry in saved.journal.iter().filter(|entry| entry.t_ms <= steady.end_ms) {
             if let Event::Cpu { window_ms, harness, .. } = entry.event
                 && entry.t_ms - window_ms >= steady.start_ms
@@ -155,7 +156,8 @@ impl Up {
         let load = result.load.iter().find(|row| row.phase == Phase::Steady.name())?;
         let requests = (load.sent as f64 * seconds * 1e3 / (steady.end_ms - steady.start_ms)) as u64;
         let ms = |us: u64| us as f64 / 1e3;
-        let (p50_ms, p99_ms) = (ms(load.latency_us.p50), ms(load.latency_us.p99));
+        let p50_ms = ms(load.latency_us.p50);
+        let p99_ms = ms(load.latency_us.p99);
         Some(Row { requests, seconds, cpu_s, p50_ms, p99_ms })
     }
 }

@@ -69,7 +69,8 @@ fn request(mut cluster: Up, rate: u32) {
     // It also simplifies the policy `default`.
     cluster.leader();
     cluster.keep_versions();
-    let (reads, mut sums) = ([READ, REQUEST], [(0, 0.0); 2]);
+    let reads = [READ, REQUEST];
+    let mut sums = [(0, 0.0); 2];
     for turn in [0, 1, 1, 0] {
         let Some(row) = cluster.steady(reads[turn], rate) else { return println!("skipped: a run failed") };
         sums[turn] = (sums[turn].0 + row.requests, sums[turn].1 + row.cpu_s);
@@ -94,7 +95,8 @@ fn knee(cluster: &Up) {
 
 /// By the rules of a ramp: in steps of 10 %, until two in a row are missed.
 fn knee_of_peer(name: &str, peer: Peer, leader: &Leader, ours: f64) {
-    let (mut held, mut missed) = (None, 0);
+    let mut held = None;
+    let mut missed = 0;
     for rate in (-3..8).map(|step| ours * 1.1_f64.powi(step)) {
         let Some(row) = peer(leader, rate as u32) else {
             return println!("{name} skipped: it is not installed, or could not send");

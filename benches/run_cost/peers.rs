@@ -37,7 +37,8 @@ fn wrk2(leader: &Leader, rate: u32) -> Option<Row> {
 
 fn vegeta(leader: &Leader, rate: u32) -> Option<Row> {
     let folder = tempfile::tempdir().ok()?;
-    let (targets, results) = (folder.path().join("targets"), folder.path().join("results"));
+    let targets = folder.path().join("targets");
+    let results = folder.path().join("results");
     std::fs::write(&targets, format!("GET {}/v1/{SECRET}\n", leader.url)).ok()?;
     let mut attack = Command::new("vegeta");
     attack.args(["attack", "-http2=false", &format!("-rate={rate}"), &format!("-duration={LASTS_S}s")]);

@@ -51,7 +51,8 @@ fn vault() -> Result<PathBuf, Unmet> {
 
 /// A request with the root token: a POST if it has a body.
 fn request(file: &AttachFile, path: &str, body: Option<Value>) -> Result<Value, Failed> {
-    let (nodes, token) = (nodes_of(file)?, std::fs::read_to_string(&file.token_file)?);
+    let nodes = nodes_of(file)?;
+    let token = std::fs::read_to_string(&file.token_file)?;
     runtime().block_on(async {
         let operator = Client::new(&active_node(&nodes, WITHIN).await?.endpoint)?.with_token(token.trim());
         Ok(match body {
@@ -126,7 +127,8 @@ impl Haproxy {
             let address = std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?;
             config += &format!("listen {id}\n bind {address}\n");
             for node in nodes_of(file)? {
-                let (name, address) = (node.id, node.endpoint.address);
+                let name = node.id;
+                let address = node.endpoint.address;
                 config += &format!(" server {name} {address} check check-ssl verify none fall 2 {checks}\n");
             }
             services.push(AttachService { id: id.to_owned(), api_addr: format!("https://{address}") });
@@ -154,7 +156,8 @@ fn clients_of_a_balancer_decide(cluster: &Testbed) -> Result<(), Failed> {
         kill.load.push(Load { route: Route::from(route), ..kill.load[0].clone() });
     }
     for (id, target) in [("failover.mttr", "< 10 s"), ("failover.mttr.service:fast", "< 60 s")] {
-        let (target, source) = (target.parse()?, "the test".to_owned());
+        let target = target.parse()?;
+        let source = "the test".to_owned();
         kill.blueprint.objectives.push(Objective { id: id.to_owned(), target, source, words: None });
         kill.expect.push(id.to_owned());
     }
@@ -164,7 +167,8 @@ fn clients_of_a_balancer_decide(cluster: &Testbed) -> Result<(), Failed> {
     let is_missed = worst.verdict != Verdict::Pass && worst.note.contains("kv2.write via service:slow");
     check(is_missed && fast.verdict == Verdict::Pass, || format!("{worst:?}\n{fast:?}"))?;
 
-    let (written, balancer) = (cluster.private_file("init.yaml"), &file.services[1].api_addr);
+    let written = cluster.private_file("init.yaml");
+    let balancer = &file.services[1].api_addr;
     let mut init = vaultquake();
     init.args(["attach", "init", "--addr", balancer, "--token-file"]).arg(&file.token_file);
     let output = init.arg("--ca-cert").args(&file.ca_cert).arg("--out").arg(&written).output()?;

@@ -57,7 +57,8 @@ fn agrees(product: &str, program: &Path) -> Result<(), Failed> {
 }
 
 fn judges(program: &Path) -> Result<(), Failed> {
-    let (config, server) = (tempfile::NamedTempFile::new()?, format!("openbao={}", program.display()));
+    let config = tempfile::NamedTempFile::new()?;
+    let server = format!("openbao={}", program.display());
     for (old, new, headline, line) in [
         ("#top", "", "No problem found", None),
         (
@@ -83,8 +84,10 @@ fn judges(program: &Path) -> Result<(), Failed> {
 }
 
 fn try_case(case: &Case, release: &str, program: &Path) -> Result<(), Failed> {
-    let (folder, ports) = (tempfile::tempdir()?, ports::reserve(2)?);
-    let (config, log) = (folder.path().join("server.hcl"), folder.path().join("log"));
+    let folder = tempfile::tempdir()?;
+    let ports = ports::reserve(2)?;
+    let config = folder.path().join("server.hcl");
+    let log = folder.path().join("log");
     let [api, cluster] = [0, 1].map(|index| format!(":{}\"", ports[index].port()));
     fs::write(&config, case.text.replace(":8200\"", &api).replace(":8201\"", &cluster))?;
     let (report, _) = check(&config, release, &["--text-only"])?;

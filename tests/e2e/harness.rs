@@ -178,7 +178,8 @@ impl Running {
     pub fn end(mut self, within: Duration) -> Ended {
         let status = wait_for("the program's end", within, || self.child.try_wait().unwrap());
         let text = |name| String::from_utf8_lossy(&fs::read(self.place.join(name)).unwrap()).into_owned();
-        let (stdout, stderr) = (text("stdout"), text("stderr"));
+        let stdout = text("stdout");
+        let stderr = text("stderr");
         Ended { code: status.code(), signal: status.signal(), stdout, stderr }
     }
 }

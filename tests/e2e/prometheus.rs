@@ -30,7 +30,9 @@ fn runtime() -> tokio::runtime::Runtime {
 }
 
 fn rule(alert: &str, expr: &str) -> LoadedRule {
-    let (alert, expr, form) = (alert.to_owned(), expr.to_owned(), AlertForm::Documented);
+    let alert = alert.to_owned();
+    let expr = expr.to_owned();
+    let form = AlertForm::Documented;
     LoadedRule { alert, form, expr, wait_ms: 0.0, documented_wait_ms: 60_000.0 }
 }
 
@@ -59,7 +61,8 @@ async fn scrapes(program: &Path) -> Result<(), Failed> {
     let rules = [rule("Sealed", "vault:unsealed == 0"), rule("Never", "vault_no_such_metric > 0")];
     let nodes = vec![("n1".to_owned(), node().await)];
     let watched = Watched { nodes, ca_file: None, client: None, token: Some("t0k3n"), rules: &rules };
-    let (record, expr) = ("vault:unsealed".to_owned(), r#"vault_core_unsealed{job="prod"}"#.to_owned());
+    let record = "vault:unsealed".to_owned();
+    let expr = r#"vault_core_unsealed{job="prod"}"#.to_owned();
     let extras = RuleExtras {
         recordings: vec![RecordingRule { record, expr, labels: Labels::new() }],
         target_labels: [("job".to_owned(), "prod".to_owned())].into(),
@@ -75,7 +78,9 @@ async fn scrapes(program: &Path) -> Result<(), Failed> {
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     };
-    let (alert, form, instance) = ("Sealed".to_owned(), "documented".to_owned(), "n1".to_owned());
+    let alert = "Sealed".to_owned();
+    let form = "documented".to_owned();
+    let instance = "n1".to_owned();
     assert_eq!(active, [ActiveAlert { alert, form, instance, firing: true }]);
     let metrics = prometheus.metrics().await?;
     assert!(metrics.contains(&"vault_core_unsealed".to_owned()), "{metrics:?}");

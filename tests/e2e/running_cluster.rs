@@ -59,7 +59,9 @@ fn url(number: u8) -> String {
 }
 
 fn start_node(vault: &Path, place: &Path, number: u8) -> Result<Process, Failed> {
-    let (name, own, first) = (format!("n{number}"), address(number), url(1));
+    let name = format!("n{number}");
+    let own = address(number);
+    let first = url(1);
     let config = format!(
         r#"disable_mlock = true
 api_addr = "http://{own}"

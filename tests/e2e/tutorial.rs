@@ -8,12 +8,15 @@ use std::process::Command;
 /// A `sh` block has commands. The first line of a `text` block that follows it must be in their output.
 /// A `console` block is optional for the reader, and is not run.
 pub fn commands_work(page: &str) -> Result<(), Failed> {
-    let (place, root, program) = (place(page), Path::new(env!("CARGO_MANIFEST_DIR")), vaultquake());
+    let place = place(page);
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let program = vaultquake();
     std::os::unix::fs::symlink(root.join("examples"), place.join("examples"))?;
     let folder = Path::new(program.get_program()).parent().ok_or("the program has no folder")?;
     let path = format!("{}:{}", folder.display(), std::env::var("PATH")?);
-    let (tutorial, mut output, mut checked) =
-        (std::fs::read_to_string(root.join(format!("docs/{page}.md")))?, String::new(), 0);
+    let tutorial = std::fs::read_to_string(root.join(format!("docs/{page}.md")))?;
+    let mut output = String::new();
+    let mut checked = 0;
     for block in tutorial.split("```").skip(1).step_by(2) {
         match block.split_once('\n') {
             Some(("sh", commands)) => {

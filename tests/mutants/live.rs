@@ -127,7 +127,8 @@ fn run_with(
             prometheus: None,
             postgres,
         };
-        let (now, zero) = (Timestamp::now(), Instant::now());
+        let now = Timestamp::now();
+        let zero = Instant::now();
         let run = runner::run(request, folder.clone(), now, zero, Arc::new(Quiet), Stop::default());
         Ok(run.await?)
     });

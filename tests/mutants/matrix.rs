@@ -40,7 +40,8 @@ pub fn wrong(mutant: &Mutant, verdicts: &Verdicts, result: &RunResult) -> Option
     }
     for row in &result.invariants {
         let summary = row.violations.first().map(|violation| violation.summary.as_str());
-        let (id, note) = (&row.id, summary.unwrap_or(&row.note));
+        let id = &row.id;
+        let note = summary.unwrap_or(&row.note);
         wrong.push(format!("  {id} {} after {}: {note}", row.verdict, row.checked));
     }
     wrong.extend(result.reasons.iter().map(|reason| format!("  {reason}")));
@@ -50,7 +51,8 @@ pub fn wrong(mutant: &Mutant, verdicts: &Verdicts, result: &RunResult) -> Option
 /// The rows that only the plan of `validate` lists, or only the report of the run.
 pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     use InvariantId::*;
-    let (scenario, result) = (&run.info.scenario, judge(run));
+    let scenario = &run.info.scenario;
+    let result = judge(run);
     let objectives = result.objectives.iter().filter(|row| row.exercised && !row.gating).map(|row| &row.id);
     let invariants = result.invariants.iter().filter(|row| !row.gating).map(|row| &row.id);
     let judged: Vec<&String> = objectives.chain(invariants).collect();

@@ -138,7 +138,8 @@ fn once(
     seed: u64,
     out: &Path,
 ) -> Result<(RunFolder, SavedRun, RunResult)> {
-    let (now, zero) = (Timestamp::now(), Instant::now());
+    let now = Timestamp::now();
+    let zero = Instant::now();
     let folder = RunFolder::create(out, now, &scenario.name, seed)?;
     let backend = BackendChoice::Process { binary: server.path.clone(), upgrade_to: None };
     let request = RunRequest {

@@ -30,7 +30,8 @@ fn links(page: &Path) -> Vec<String> {
 
 #[test]
 fn every_link_resolves_and_none_leaves_the_book() {
-    let (book, mut broken) = (fs::canonicalize("docs").unwrap(), Vec::new());
+    let book = fs::canonicalize("docs").unwrap();
+    let mut broken = Vec::new();
     for page in [".", "docs", "docs/reference", "scenarios", "tests"].into_iter().flat_map(pages_in) {
         for link in links(&page) {
             let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));

@@ -21,7 +21,8 @@ fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
 
 #[test]
 fn only_errors_and_warnings_that_are_not_allowed_fail() {
-    let (slow, slower) = (SOUND.replace("multiplier = 1", "multiplier = 5"), SOUND.replace("= 1\n", "= 9\n"));
+    let slow = SOUND.replace("multiplier = 1", "multiplier = 5");
+    let slower = SOUND.replace("= 1\n", "= 9\n");
     for (text, arguments, code, words) in [
         (SOUND, &[][..], 0, "for Vault 2.0.1, but 1 of 9 values is not verified. That server is a guess"),
         (

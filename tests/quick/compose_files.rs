@@ -25,7 +25,8 @@ fn committed(name: &str) -> PathBuf {
 #[test]
 fn committed_copies_are_current() {
     for name in ["alphapulse", "helpers"] {
-        let (rendered, path) = (printed(&[name]), committed(name));
+        let rendered = printed(&[name]);
+        let path = committed(name);
         if std::env::var("VAULTQUAKE_UPDATE_COMPOSE").as_deref() == Ok("1") {
             fs::write(&path, &rendered).unwrap();
         }

@@ -121,7 +121,8 @@ fn apply(text: &mut Vec<u8>, damage: &Damage) {
             }
         }
         Damage::SwapLines(a, b) => {
-            let (a, b) = (a.index(lines.len()), b.index(lines.len()));
+            let a = a.index(lines.len());
+            let b = b.index(lines.len());
             lines.swap(a, b);
         }
     }

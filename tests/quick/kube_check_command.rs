@@ -23,10 +23,8 @@ fn check(objects: impl AsRef<[u8]>, accept: &str, arguments: &[&str]) -> (Output
 
 #[test]
 fn only_problems_that_are_not_accepted_and_unread_objects_fail() {
-    let (rolling, unreadable) = (
-        SOUND.replace("OnDelete", "RollingUpdate"),
-        SOUND.replace("maxUnavailable: 1", "maxUnavailable: {}"),
-    );
+    let rolling = SOUND.replace("OnDelete", "RollingUpdate");
+    let unreadable = SOUND.replace("maxUnavailable: 1", "maxUnavailable: {}");
     let entry = |object: &str| format!("{{ code: rolling-update, object: '{object}', reason: by Argo }}");
     for (objects, accept, code, words) in [
         (SOUND, "", 0, "\nunknown: whether volumes can follow"),

@@ -167,7 +167,8 @@ impl SharedText {
         assert_eq!(self.differences.get_or_insert_with(|| differences.to_owned()), differences);
         let (before, rest) = plan.split_once("\nalso judged and shown\n").unwrap();
         let (rows, after) = rest.split_at(rest.find("\noverrides\n").unwrap_or(rest.len()));
-        let (mut ids, mut own) = (Vec::new(), String::new());
+        let mut ids = Vec::new();
+        let mut own = String::new();
         for row in rows.split_inclusive('\n') {
             let id = row.split_whitespace().next().unwrap();
             ids.push(id);

@@ -13,7 +13,8 @@ fn of_node(config: &str) -> (String, String) {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("vault.hcl"), config).unwrap();
     let scenario = scenario_from_text(&folder.path().join("x.yaml"), SCENARIO).unwrap();
-    let (address, known) = ("127.0.0.1:7".parse().unwrap(), "127.0.0.1:7".to_owned());
+    let address = "127.0.0.1:7".parse().unwrap();
+    let known = "127.0.0.1:7".to_owned();
     let addresses =
         NodeAddresses { api: address, cluster: address, known_api: known.clone(), known_cluster: known };
     let folder = Path::new("/node");

@@ -105,7 +105,8 @@ impl World {
 
     /// Writes a pip3 whose `download` records its arguments and then runs `body`.
     fn pip(&self, body: &str) {
-        let (wheel, log) = (self.at("wheel"), self.at("pip.log"));
+        let wheel = self.at("wheel");
+        let log = self.at("pip.log");
         let script = format!(
             "#!/bin/sh\n[ \"$1\" = --version ] && {{ echo 'pip 99.0 from nowhere'; exit 0; }}\n\
              wheel='{}'\necho \"$*\" >>'{}'\n\
@@ -155,7 +156,8 @@ impl World {
 
     fn other_run(&self) -> Command {
         let mut command = Command::new(std::env::current_exe().unwrap());
-        let (cache, bin) = (self.cache(), self.bin());
+        let cache = self.cache();
+        let bin = self.bin();
         command.env(OTHER_RUN, format!("{}\n{}\n{}", cache.display(), bin.display(), self.sha256));
         command.args(["--exact", "server_provision::two_processes_download_once", "--nocapture"]);
         command.stdout(Stdio::null()).stderr(Stdio::piped());

@@ -145,7 +145,8 @@ fn unwritable_folders_are_reported_with_a_way_out() {
     let seen = String::from_utf8_lossy(&seen.stdout).into_owned();
     for (disk, way) in [("disk for servers", "VAULTQUAKE_CACHE=DIR"), ("disk for reports", "--out DIR")] {
         let mut lines = seen.lines().skip_while(|line| !line.starts_with(disk));
-        let (state, way_out) = (lines.next().unwrap_or_default(), lines.next().unwrap_or_default());
+        let state = lines.next().unwrap_or_default();
+        let way_out = lines.next().unwrap_or_default();
         assert!(state.contains("missing") && way_out.contains(way), "{seen}");
     }
 }

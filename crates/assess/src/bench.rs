@@ -88,11 +88,14 @@ impl Bench {
         if self.obstacle(2 * time_for(waiting.iter().map(Job::length), places.now)).is_none() {
             waiting.make_contiguous().sort_by_key(|job| std::cmp::Reverse(job.length()));
         }
-        let (began, total, mut done) = (Instant::now(), waiting.len(), 0);
+        let began = Instant::now();
+        let total = waiting.len();
+        let mut done = 0;
         let estimate = duration(time_for(waiting.iter().map(Job::length), places.now).as_secs_f64());
         self.console.line(&format!("{purpose}: {}, about {estimate}", counted(total as u64, "run")));
         let bar = frontend::installed().and_then(|frontend| frontend.progress_bar(String::new()));
-        let (siblings, mut busy_share) = (&ParallelRuns::crowded(places.most), BusyShare::watch());
+        let siblings = &ParallelRuns::crowded(places.most);
+        let mut busy_share = BusyShare::watch();
         std::thread::scope(|scope| {
             let mut running: Vec<Running> = Vec::new();
             while !(waiting.is_empty() && running.is_empty()) {
@@ -210,8 +213,8 @@ impl Bench {
         };
         variant.differences.lock().unwrap().extend(files.differences);
         let failure = files.failure.ok_or_else(stopped)?;
-        let (why, run) =
-            (failure.what.clone(), Path::new("runs").join(files.folder.file_name().unwrap_or_default()));
+        let why = failure.what.clone();
+        let run = Path::new("runs").join(files.folder.file_name().unwrap_or_default());
         variant.failures.lock().unwrap().push(FailedSetup { failure, first_host: drill.first_host, run });
         Err(if variant.cannot_set_up(event) {
             stopped()

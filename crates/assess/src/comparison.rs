@@ -34,7 +34,8 @@ fn outcome(metric: &Metric, before: &[f64], after: &[f64]) -> Outcome {
     if before.is_empty() || after.is_empty() {
         return Outcome::Unclear;
     }
-    let (old, new) = (Spread::from_samples(before), Spread::from_samples(after));
+    let old = Spread::from_samples(before);
+    let new = Spread::from_samples(after);
     let matters = if metric.is_a_time() {
         (new.typical - old.typical).abs() >= (SHARE_MIN * old.typical.max(new.typical)).max(SECONDS_MIN)
     } else {

@@ -280,8 +280,8 @@ mod tests {
 
     #[test]
     fn a_grave_risk_with_a_guessed_link_leaves_the_verdict_undecided() {
-        let (variant, mut risk) =
-            (variant(&SOUND), Risk::new(Code::BackupDeletable, Harm::LosesData, String::new()));
+        let variant = variant(&SOUND);
+        let mut risk = Risk::new(Code::BackupDeletable, Harm::LosesData, String::new());
         assert_eq!(unmeasured(&variant, &[risk.clone()]).count(), 0);
         risk.guesses.push("the backups go to this bucket".to_owned());
         assert!(unmeasured(&variant, &[risk]).any(|doubt| doubt.contains("holds if the backups go")));

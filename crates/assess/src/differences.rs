@@ -166,7 +166,8 @@ impl Difference {
     }
 
     pub fn with_way_out(&self) -> String {
-        let (place, Self { done, untested, code, .. }) = (self.place(), self);
+        let place = self.place();
+        let Self { done, untested, code, .. } = self;
         format!(
             "{place}{}{done} Not tested: {untested}. If you have checked that, give --accept an entry with \
              `code: {}`.",

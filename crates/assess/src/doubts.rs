@@ -78,7 +78,8 @@ fn lost_audit(variant: &Variant) -> Option<String> {
 
 /// What only a minority of the runs shows is no risk yet, and must not pass in silence.
 fn seen_rarely(variant: &Variant, event: Event) -> Option<String> {
-    let (readings, deployment) = (variant.readings(event), &variant.deployment);
+    let readings = variant.readings(event);
+    let deployment = &variant.deployment;
     let count = |readings: &[DrillResult]| blockers(event, readings, deployment).len();
     let agreed = count(&readings);
     let rare = Vec::from_iter(readings.chunks(1).filter(|one| count(one) > agreed));
@@ -100,7 +101,8 @@ fn unconfirmed(variant: &Variant, risks: &[Risk]) -> Vec<String> {
             && risk.guesses.iter().any(|guess| !of_sheet.contains(guess))
     };
     let sentence = |risk: &Risk| {
-        let (code, guesses) = (risk.code.name(), listed(risk.guesses.iter().cloned(), "and"));
+        let code = risk.code.name();
+        let guesses = listed(risk.guesses.iter().cloned(), "and");
         format!("The risk `{code}` holds if {guesses}. Remove it, or accept it with --accept.")
     };
     risks.iter().filter(is_open).map(sentence).collect()

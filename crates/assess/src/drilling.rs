@@ -88,7 +88,8 @@ impl Session<'_> {
             .iter()
             .try_for_each(|record| collecting::write(record, &self.folder.join(RECORD_FILE)))?;
         let current = self.variant(None, deployment)?;
-        let (options, deployment) = (self.options, &current.deployment);
+        let options = self.options;
+        let deployment = &current.deployment;
         let rehearsals = Rehearsals {
             bench: &self.bench,
             options,
@@ -99,7 +100,9 @@ impl Session<'_> {
         let restored = if old.is_none() { rehearsals.restore() } else { None };
 
         let lock = self.bench.console.lock_machine().map_err(|error| error.why)?;
-        let (mut fixes, mut patch, mut change) = (Vec::new(), None, None);
+        let mut fixes = Vec::new();
+        let mut patch = None;
+        let mut change = None;
         let mut of_change = Vec::new();
         let mut without_key = None;
         match old {

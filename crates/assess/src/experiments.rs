@@ -257,7 +257,8 @@ fn run_ahead(
     helped: &[&Fix],
     edited: &impl Fn(&'static str, &[Edit]) -> Result<Rc<Variant>>,
 ) -> Result<()> {
-    let (mut edits, mut quicker) = (Vec::new(), Vec::new());
+    let mut edits = Vec::new();
+    let mut quicker = Vec::new();
     for (kind, label) in QUICKER {
         if let Some(fix) = helped.iter().find(|fix| fix.kind == kind) {
             edits.extend(fix.edits.clone());

@@ -162,14 +162,18 @@ pub fn forecast(variant: &Variant, slo_percent: Option<f64>) -> Forecast {
 }
 
 fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<EventCost> {
-    let (readings, deployment) = (&variant.readings(drill.event), &variant.deployment);
+    let readings = &variant.readings(drill.event);
+    let deployment = &variant.deployment;
     readings.first()?;
-    let (event, described, fault_s) = (drill.event, describe(drill.event), drill.hold.0.as_secs_f64());
+    let event = drill.event;
+    let described = describe(drill.event);
+    let fault_s = drill.hold.0.as_secs_f64();
     let added_s =
         variant.takeover.get().filter(|_| !described.keeps_leader).map_or(0.0, |takeover| takeover.added_s);
     let measured_s =
         Spread::from_samples(&Vec::from_iter(readings.iter().map(|run| run.outage_s() + added_s)));
-    let (paged, mut blockers) = (paged(readings), blockers(event, readings, deployment));
+    let paged = paged(readings);
+    let mut blockers = blockers(event, readings, deployment);
     if variant.loses_quorum() && described.loses_voter {
         blockers = vec![(Blocker::Cluster, 1.0)];
     }
@@ -256,7 +260,8 @@ mod tests {
 
     #[test]
     fn an_overloaded_run_gives_a_bound_that_is_never_compared_and_yields_to_a_calm_one() {
-        let (variant, event) = (variant(&[RAFT]), Event::LeaderLost);
+        let variant = variant(&[RAFT]);
+        let event = Event::LeaderLost;
         let cost = || forecast(&variant, None).events.pop().map(|cost| (cost.outage_s, cost.is_upper_bound));
         variant.record_upper_bound(event, outage(14.0));
         assert_eq!(cost(), Some((14.0, true)));
@@ -289,7 +294,8 @@ mod tests {
 
     #[test]
     fn what_only_one_of_two_runs_shows_needs_no_person() {
-        let (variant, mut stuck) = (variant(&[RAFT]), outage(40.0));
+        let variant = variant(&[RAFT]);
+        let mut stuck = outage(40.0);
         stuck.direct.lasting_share = 1.0;
         let blockers = |readings: &[DrillResult]| blockers(Event::LeaderLost, readings, &variant.deployment);
         assert_eq!(blockers(&[stuck.clone(), stuck.clone(), outage(9.0)]), [(Blocker::Cluster, 1.0)]);

@@ -102,8 +102,8 @@ impl Rehearsals<'_> {
         let mut command = Command::new(own_program()?);
         // In the terminal's group it would get a Ctrl-C twice, and end without cleaning up.
         command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(errors).process_group(0);
-        let (mut child, mut is_stopped) =
-            (command.spawn().context("cannot start this program again")?, false);
+        let mut child = command.spawn().context("cannot start this program again")?;
+        let mut is_stopped = false;
         while child.try_wait()?.is_none() {
             if !is_stopped && self.bench.obstacle(Duration::ZERO).is_some() {
                 is_stopped = kill_process(Pid::from_child(&child), Signal::INT).is_ok();

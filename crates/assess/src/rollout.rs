@@ -78,7 +78,8 @@ mod tests {
     #[test]
     fn harm_must_be_seen_twice_and_only_with_the_new_files() {
         let broken = DrillResult { breakdown: Some("n2 stays sealed".into()), ..outage(1.0) };
-        let (good, bad) = ((Event::Rollout, &outage(1.0)), (Event::Rollout, &broken));
+        let good = (Event::Rollout, &outage(1.0));
+        let bad = (Event::Rollout, &broken);
         assert!(matches!(judged(&[good]), Rollout::Harmless));
         assert!(
             matches!(judged(&[bad, bad]), Rollout::Harmful(risk) if risk.causes[0].contains("stays sealed"))

@@ -139,7 +139,8 @@ impl Statements {
         let rpo = deployment.promises.rpo.map(seconds);
         let age_s = restore.and_then(|report| report.age_ms).map(|ms| ms / 1e3);
         if let Some((age_s, rpo)) = age_s.zip(rpo).filter(|(age_s, rpo)| age_s > rpo) {
-            let (age, rpo) = (duration(age_s), duration(rpo));
+            let age = duration(age_s);
+            let rpo = duration(rpo);
             self.undecided.push(format!(
                 "The newest snapshot is {age} old, and the RPO is {rpo}. Give a fresh one, to show that the \
                  backup still runs."
@@ -183,11 +184,9 @@ impl Statements {
         let count = |is_it: fn(&Paged) -> bool| {
             forecast.events.iter().filter(|cost| cost.paged.as_ref().is_some_and(is_it)).count()
         };
-        let (all, silent, open) = (
-            count(|_| true),
-            count(|paged| *paged == Paged::Nobody),
-            count(|paged| *paged == Paged::Undecided),
-        );
+        let all = count(|_| true);
+        let silent = count(|paged| *paged == Paged::Nobody);
+        let open = count(|paged| *paged == Paged::Undecided);
         let (standing, mut text) = match (all, silent) {
             (0, _) if deployment.rules.is_none() => match deployment.facts.monitoring.known() {
                 Some(Monitoring::None) => (Standing::AtRisk, "An outage pages nobody.".to_owned()),

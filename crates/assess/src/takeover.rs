@@ -46,7 +46,8 @@ fn extrapolate(points: &[(f64, f64)]) -> f64 {
     let mean = |term: &dyn Fn(f64, f64) -> f64| {
         points.iter().map(|(share, time)| term(*share, *time)).sum::<f64>() / points.len() as f64
     };
-    let (mean_share, mean_time) = (mean(&|share, _| share), mean(&|_, time| time));
+    let mean_share = mean(&|share, _| share);
+    let mean_time = mean(&|_, time| time);
     let variance = mean(&|share, _| (share - mean_share).powi(2));
     let covariance = mean(&|share, time| (share - mean_share) * (time - mean_time));
     let slope = if variance > 0.0 { covariance / variance } else { 0.0 };

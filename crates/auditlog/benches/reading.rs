@@ -72,7 +72,8 @@ fn hash(n: u64) -> String {
 fn generate(log: &Path, requests: u64) {
     let mut file = BufWriter::new(File::create(log).unwrap());
     for n in 0..requests {
-        let (role, is_write) = (format!("app-{}", n % 200), n % 5 == 0);
+        let role = format!("app-{}", n % 200);
+        let is_write = n % 5 == 0;
         let entity = format!("c3f5eb66-8537-6dbf-a131-{:012x}", n % 200);
         let secret = json!({"password": hash(n + 1000), "user": hash(n % 200)});
         let mut entry = json!({

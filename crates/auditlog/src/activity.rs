@@ -61,7 +61,8 @@ impl Activity {
 fn typical_requests(minutes: &[Minute]) -> u64 {
     let mut counts: Vec<u64> = minutes.iter().map(|minute| minute.requests).collect();
     counts.sort_unstable();
-    let (total, mut seen) = (counts.iter().sum::<u64>(), 0);
+    let total = counts.iter().sum::<u64>();
+    let mut seen = 0;
     let is_half = |count: &u64| {
         seen += count;
         2 * seen >= total

@@ -146,13 +146,15 @@ impl CredentialHistory {
         };
         self.requests.add(time);
         self.days.insert(time.as_second().div_euclid(DAY_S));
-        let (path, outcome) = (entry.path(), entry.outcome());
+        let path = entry.path();
+        let outcome = entry.outcome();
         let sender = entry.sent_token().map(|token| {
             let key = Fingerprint::new(token.name());
             let used = self.token(token);
             used.uses.add(time);
             used.is_revoked |= path == "auth/token/revoke-self" && outcome == Outcome::Succeeded;
-            let (client, secret_id) = (used.holder, used.secret_id);
+            let client = used.holder;
+            let secret_id = used.secret_id;
             if let Some(secret_id) = secret_id.and_then(|key| self.secret_ids.get_mut(&key)) {
                 secret_id.uses.add(time);
             }

@@ -56,7 +56,8 @@ impl<R> AsLines<R> {
 impl<R: BufRead> Read for AsLines<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.joined.fill_buf()?.is_empty() {
-            let (piece, mut joined) = (self.text.fill_buf()?, Vec::new());
+            let piece = self.text.fill_buf()?;
+            let mut joined = Vec::new();
             let length = piece.len();
             if length == 0 {
                 return Ok(0);

@@ -99,8 +99,15 @@ type Each<'a> = &'a mut dyn FnMut(&Entry);
 
 impl<'f> Unwrapper<'f> {
     pub fn new(file: &'f Path) -> Self {
-        let (lines, held, last_in_line) = Default::default();
-        Self { lines, has_request: false, has_response: false, file, number: 0, held, last_in_line }
+        Self {
+            lines: Default::default(),
+            has_request: false,
+            has_response: false,
+            file,
+            number: 0,
+            held: Default::default(),
+            last_in_line: Default::default(),
+        }
     }
 
     /// Takes none for a line that was too long. Request entries may be left out once there was a response.
@@ -153,7 +160,10 @@ impl<'f> Unwrapper<'f> {
             return LineKind::Request;
         }
         // `line[..done]` is dealt with, and `line[..at]` has no further start of an entry.
-        let (mut done, mut at, mut kind, mut has_remains) = (0, 0, LineKind::Other, false);
+        let mut done = 0;
+        let mut at = 0;
+        let mut kind = LineKind::Other;
+        let mut has_remains = false;
         let mut budget = PASSES_MAX * line.len();
         while budget > 0
             && let Some(brace) = line[at..].find('{')

@@ -14,7 +14,8 @@ pub(crate) fn split(
     mut each: impl FnMut(Option<&str>, u64) -> ControlFlow<()>,
 ) -> io::Result<()> {
     let mut line = Vec::new();
-    let (mut is_too_long, mut number) = (false, 1);
+    let mut is_too_long = false;
+    let mut number = 1;
     loop {
         let buffer = text.fill_buf()?;
         let is_last = buffer.is_empty();

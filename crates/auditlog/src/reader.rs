@@ -70,7 +70,9 @@ pub fn read_credentials(
 }
 
 fn first_time(file: &Path) -> Option<jiff::Timestamp> {
-    let (gauge, mut found, mut time) = (Gauge::default(), Unwrapper::new(file), None);
+    let gauge = Gauge::default();
+    let mut found = Unwrapper::new(file);
+    let mut time = None;
     let text = decompress::open(file, decompress::length(file).ok()?, &gauge).ok()?;
     let read = line_splitter::split(text, |line, number| {
         found.line(line, number, &mut |entry| time = entry.time());
@@ -87,7 +89,8 @@ fn read_into(
     let length = |file: &PathBuf| decompress::length(file).map_err(|cause| LogError::new(file, cause));
     let lengths = files.iter().map(length).collect::<Result<Vec<_>, _>>()?;
     let total = lengths.iter().sum();
-    let (mut done, mut reported) = (0, 0);
+    let mut done = 0;
+    let mut reported = 0;
     for (file, length) in files.iter().zip(lengths) {
         let mut report = |position| {
             if done + position >= reported + PROGRESS_STEP {
@@ -105,7 +108,8 @@ fn read_into(
 /// Only the end of a file shows that it has no responses. It is then read again, for the second half of its progress.
 fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut(u64)) -> Result<(), Cause> {
     for kind in [Kind::Response, Kind::Request] {
-        let (gauge, mut found) = (Gauge::default(), Unwrapper::new(file));
+        let gauge = Gauge::default();
+        let mut found = Unwrapper::new(file);
         let mut add = |entry: &Entry| {
             if entry.kind == kind {
                 tally.add(entry);
@@ -144,8 +148,10 @@ pub fn check(paths: &[PathBuf]) -> Result<Vec<PathBuf>, LogError> {
         }
         named.extend(files);
     }
-    let (mut files, mut seen) = (Vec::new(), HashSet::new());
-    let (mut has_entry, mut complaint) = (false, None);
+    let mut files = Vec::new();
+    let mut seen = HashSet::new();
+    let mut has_entry = false;
+    let mut complaint = None;
     for file in named {
         let metadata = fs::metadata(&file).map_err(|error| LogError::new(&file, error))?;
         if !seen.insert((metadata.dev(), metadata.ino())) {
@@ -181,7 +187,8 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, LogError> {
 
 /// False for an empty file.
 fn begins_with_entry(file: &Path) -> Result<bool, Cause> {
-    let (gauge, mut found) = (Gauge::default(), Unwrapper::new(file));
+    let gauge = Gauge::default();
+    let mut found = Unwrapper::new(file);
     let mut text = decompress::open(file, decompress::length(file)?, &gauge)?;
     let head = String::from_utf8_lossy(text.fill_buf()?).into_owned();
     let mut searched = 0;

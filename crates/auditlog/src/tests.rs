@@ -389,7 +389,8 @@ proptest! {
         wrap in 0..WRAPPINGS.len(),
         encode in 0..ENCODINGS.len(),
     ) {
-        let (mut plain, mut kept) = (String::new(), String::new());
+        let mut plain = String::new();
+        let mut kept = String::new();
         for (path, cut) in &lines {
             plain += &at(path);
             let cut = &at("cut")[..cut.unwrap_or(0)];

@@ -14,7 +14,8 @@ pub(crate) fn unquote(text: &str) -> Option<(String, usize)> {
     if !is_csv && !text.starts_with("{\\") {
         return None;
     }
-    let (bytes, mut end) = (text.as_bytes(), 0);
+    let bytes = text.as_bytes();
+    let mut end = 0;
     loop {
         end += memchr::memchr2(b'"', b'\\', bytes.get(end..)?)?;
         match (bytes[end], is_csv) {
@@ -46,7 +47,8 @@ pub(crate) fn parse_time(json: &str) -> Option<Timestamp> {
 /// The time of the record that has an entry at `line[start..end]`.
 pub(crate) fn time_of_record(line: &str, start: usize, end: usize) -> Option<Timestamp> {
     let value_at = |at: usize| parse_time(line[at..].split([',', '}']).next()?.trim());
-    let (bytes, from) = (line.as_bytes(), start.saturating_sub(NEAR_BYTES));
+    let bytes = line.as_bytes();
+    let from = start.saturating_sub(NEAR_BYTES);
     let until = line.len().min(end + NEAR_BYTES);
     TIME_KEYS.into_iter().find_map(|key| {
         let before = memchr::memmem::rfind(&bytes[from..start], key.as_bytes()).map(|at| from + at);

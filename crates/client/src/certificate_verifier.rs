@@ -217,7 +217,8 @@ mod tests {
 
     fn check(trusted: &str, shown: &CertificateDer, name: &str, at: u64) -> Result<(), rustls::Error> {
         let trusted = Some(Arc::new(Trusted::new(vec![certificate(trusted)])));
-        let (name, at) = (name.try_into().unwrap(), UnixTime::since_unix_epoch(Duration::from_secs(at)));
+        let name = name.try_into().unwrap();
+        let at = UnixTime::since_unix_epoch(Duration::from_secs(at));
         Verifier { trusted, ..Verifier::default() }.verify_server_cert(shown, &[], &name, &[], at).map(drop)
     }
 

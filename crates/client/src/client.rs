@@ -102,7 +102,8 @@ impl Client {
         let http = builder.and_then(reqwest::ClientBuilder::build);
         let http = http.map_err(|error| ClientError::NoAnswer { what: what(), why: reason(&error) })?;
         let host = other_name.and_then(|_| endpoint.authority());
-        let (quota, hang_limit) = (Some(endpoint.quota.clone()), endpoint.hang_limit.clone());
+        let quota = Some(endpoint.quota.clone());
+        let hang_limit = endpoint.hang_limit.clone();
         Ok(Self {
             http,
             base,
@@ -227,7 +228,8 @@ impl Client {
                     return Err(ClientError::NoAnswer { what: what.to_owned(), why });
                 }
                 // A body that is streamed from a file cannot be sent again.
-                let (again, sent) = (request.try_clone(), Instant::now());
+                let again = request.try_clone();
+                let sent = Instant::now();
                 let received = self.receive_once(request, what).await;
                 if let Some(limit) = &self.hang_limit {
                     limit.record(sent, Instant::now(), received.is_ok());
@@ -327,7 +329,8 @@ where
         tracing::debug!("waiting until {what}; last status: {}", request_log::redact_status(last));
     }
     log_start(what, within);
-    let (began, mut logged) = (Instant::now(), String::new());
+    let began = Instant::now();
+    let mut logged = String::new();
     loop {
         let left = within.saturating_sub(began.elapsed());
         let last = match tokio::time::timeout(left.max(every), probe()).await {

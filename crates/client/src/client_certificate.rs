@@ -13,8 +13,8 @@ pub struct ClientCertificate(Arc<SingleCertAndKey>);
 
 impl ClientCertificate {
     pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self> {
-        let (chain, key) =
-            (vec![CertificateDer::from_pem_slice(certificate)?], PrivateKeyDer::from_pem_slice(key)?);
+        let chain = vec![CertificateDer::from_pem_slice(certificate)?];
+        let key = PrivateKeyDer::from_pem_slice(key)?;
         let certified = CertifiedKey::from_der(chain, key, &rustls::crypto::ring::default_provider())?;
         Ok(Self(Arc::new(certified.into())))
     }

@@ -142,7 +142,8 @@ mod tests {
         std::thread::spawn(move || {
             for _ in 0..requests {
                 let (mut stream, _) = listener.accept().unwrap();
-                let (mut head, mut byte) = (Vec::new(), [0]);
+                let mut head = Vec::new();
+                let mut byte = [0];
                 while !head.ends_with(b"\r\n\r\n") {
                     stream.read_exact(&mut byte).unwrap();
                     head.push(byte[0]);

@@ -71,7 +71,8 @@ mod tests {
         // Nothing listens at the first address.
         std::fs::write(&file, "127.0.0.9 bao-0.bao-internal\n127.0.0.1 bao-1.bao-internal\n").unwrap();
         let endpoint = Endpoint::found_in(&file, &url, None).unwrap();
-        let (client, load) = (Client::new(&endpoint).unwrap(), LoadClient::new(&endpoint).unwrap());
+        let client = Client::new(&endpoint).unwrap();
+        let load = LoadClient::new(&endpoint).unwrap();
         assert!(client.get("sys/health").await.is_err());
         std::fs::write(&file, "127.0.0.1 bao-0.bao-internal\n").unwrap();
         assert_eq!(client.get("sys/health").await.unwrap().body["here"], true);

@@ -187,11 +187,13 @@ mod tests {
     /// Gives every request this response, and then joins the connection to `node`. Returns its address and the requests.
     async fn proxy(response: String, node: Option<SocketAddr>) -> (SocketAddr, Arc<Mutex<Vec<String>>>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (address, requests) = (listener.local_addr().unwrap(), Arc::new(Mutex::new(Vec::new())));
+        let address = listener.local_addr().unwrap();
+        let requests = Arc::new(Mutex::new(Vec::new()));
         let log = requests.clone();
         tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
-                let (log, response) = (log.clone(), response.clone());
+                let log = log.clone();
+                let response = response.clone();
                 tokio::spawn(async move {
                     let mut request = Vec::new();
                     while !request.ends_with(b"\r\n\r\n") {
@@ -225,7 +227,8 @@ mod tests {
         let files = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
         let node = TlsTestServer::start(&ca.ca_file(), &files.cert_file, &files.key_file).await.endpoint;
         let (proxy, requests) = proxy("HTTP/1.0 200 OK\r\n\r\n".to_owned(), Some(node.address)).await;
-        let (tls, unverified) = (node.tls.unwrap(), TlsMaterial::unverified(None).unwrap());
+        let tls = node.tls.unwrap();
+        let unverified = TlsMaterial::unverified(None).unwrap();
         for (tls, name, is_accepted) in [(&tls, "n1", true), (&tls, "n2", false), (&unverified, "n2", true)] {
             let endpoint = behind(proxy, "https", tls).known_as(name).unwrap();
             assert_eq!(Client::new(&endpoint).unwrap().get("sys/health").await.is_ok(), is_accepted);

@@ -41,7 +41,8 @@ impl QuotaRefusals {
 
     /// Returns since when every request was refused.
     fn record(&self, is_refused: bool) -> Option<Instant> {
-        let (mut refusals, now) = (self.0.lock().unwrap(), Instant::now());
+        let mut refusals = self.0.lock().unwrap();
+        let now = Instant::now();
         let going_on = refusals.span.filter(|(_, last)| now - *last < CONTINUOUS_WITHIN);
         let first = is_refused.then(|| going_on.map_or(now, |(first, _)| first));
         refusals.span = first.map(|first| (first, now));
@@ -87,8 +88,8 @@ mod tests {
             Some((if requests % 3 == 0 { 200 } else { 429 }, json!({})))
         })
         .await;
-        let (client, load) =
-            (Client::new(&server.endpoint).unwrap(), LoadClient::new(&server.endpoint).unwrap());
+        let client = Client::new(&server.endpoint).unwrap();
+        let load = LoadClient::new(&server.endpoint).unwrap();
         let within = Duration::from_secs(10);
         assert_eq!(client.post("kv/a", json!({ "a": 1 })).await.unwrap().status, 200);
         assert_eq!(load.waiting_for_quotas().get("kv/a", None, within).await.unwrap().status, 200);

@@ -17,7 +17,8 @@ pub(super) async fn send(request: RequestBuilder) -> reqwest::Result<Response> {
         return request.send().await;
     }
     let (http, request) = request.build_split();
-    let (request, began) = (request?, Instant::now());
+    let request = request?;
+    let began = Instant::now();
     let url = request.url();
     let line = format!("{} {} {}", request.method(), url.origin().ascii_serialization(), redact(url.path()));
     let response = http.execute(request).await;

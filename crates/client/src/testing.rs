@@ -57,7 +57,8 @@ impl TlsTestServer {
         let url = format!("https://{}", listener.local_addr().unwrap());
         let shown = Arc::new(Mutex::new(server_config(certificate, key)));
         let connections = Arc::new(AtomicUsize::new(0));
-        let (showing, counted) = (shown.clone(), connections.clone());
+        let showing = shown.clone();
+        let counted = connections.clone();
         let script: Arc<Mutex<Box<Script>>> =
             Arc::new(Mutex::new(Box::new(|_: &str, _: &Value| Some((200, json!({}))))));
         tokio::spawn(async move {
@@ -103,7 +104,8 @@ async fn serve(
 ) -> Option<()> {
     let mut stream = BufReader::new(stream);
     loop {
-        let (mut what, mut length) = (String::new(), 0);
+        let mut what = String::new();
+        let mut length = 0;
         loop {
             let mut line = String::new();
             stream.read_line(&mut line).await.ok().filter(|read| *read > 0)?;

@@ -44,8 +44,8 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     }
     let reaches_several = [routing.leader, routing.standby].iter().all(|count| *count < ROUTING_SAMPLES);
     let entrance = Source { endpoint: target.endpoint.clone(), is_balancer: reaches_several };
-    let (seal, leadership) =
-        (reader.read(&entrance, "sys/seal-status").await, reader.read(&entrance, "sys/leader").await);
+    let seal = reader.read(&entrance, "sys/seal-status").await;
+    let leadership = reader.read(&entrance, "sys/leader").await;
     let has_raft = seal["storage_type"] == "raft" || leadership.get("raft_committed_index").is_some();
     let is_alone = leadership["ha_enabled"] == false;
     let mut lists = read_lists(reader, &entrance, has_raft).await;
@@ -68,7 +68,8 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     let reached = reach(reader, target, running, &health).await;
     let own = reached.first().filter(|(node, _)| node.leads).map(|(_, source)| source);
     let leader = own.unwrap_or(&entrance);
-    let (config, host) = (reader.read(leader, CONFIGURATION).await, reader.read(leader, HOST).await);
+    let config = reader.read(leader, CONFIGURATION).await;
+    let host = reader.read(leader, HOST).await;
     let name = if own.is_some() || routing.standby == 0 {
         Some(leader_name)
     } else {
@@ -102,7 +103,8 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
         record.autopilot =
             responses::autopilot(&reader.read(leader, "sys/storage/raft/autopilot/configuration").await);
     }
-    let (engines, methods) = (reader.read(leader, "sys/mounts").await, reader.read(leader, "sys/auth").await);
+    let engines = reader.read(leader, "sys/mounts").await;
+    let methods = reader.read(leader, "sys/auth").await;
     record.size = read_size(reader, leader, [&engines, &methods]).await;
     for source in reached.iter().map(|(_, source)| source).chain((!is_of_node).then_some(&entrance)) {
         record.certificates.extend(certificates::of_listener(reader, &source.endpoint).await);
@@ -120,7 +122,8 @@ fn is_same(one: &Endpoint, other: &Endpoint) -> bool {
 
 /// Also returns the health of an unsealed node, and if possible that of the leader.
 async fn sample_routing(reader: &mut Reader<'_>, endpoint: &Endpoint) -> (Routing, Value) {
-    let (mut routing, mut best) = (Routing::default(), Value::Null);
+    let mut routing = Routing::default();
+    let mut best = Value::Null;
     for _ in 0..ROUTING_SAMPLES {
         let health = reader.public(endpoint, HEALTH).await;
         match health["sealed"].as_bool() {

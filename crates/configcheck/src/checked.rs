@@ -74,7 +74,8 @@ impl Checked {
         what: impl Into<String>,
         fix: impl Into<String>,
     ) -> &mut Finding {
-        let (index, place) = (self.findings.len(), Some((at.path.to_owned(), at.line)));
+        let index = self.findings.len();
+        let place = Some((at.path.to_owned(), at.line));
         self.findings.push(Finding {
             place,
             fix: Fix::by_hand(fix),

@@ -15,7 +15,8 @@ pub struct EditedFile {
 
 impl EditedFile {
     pub fn new(given: &ConfigFile) -> Self {
-        let (text, expected) = (given.text.clone(), lines(&given.text));
+        let text = given.text.clone();
+        let expected = lines(&given.text);
         Self { text, given: given.clone(), expected, explained: Vec::new() }
     }
 
@@ -61,7 +62,8 @@ impl EditedFile {
 
     fn splice(&mut self, mut parts: Vec<(Range<usize>, String)>) {
         parts.sort_by_key(|(span, _)| span.start);
-        let (mut text, mut copied) = (String::new(), 0);
+        let mut text = String::new();
+        let mut copied = 0;
         for (span, new) in parts {
             let span = span.start.max(copied)..span.end.max(copied);
             let line_ends = "\n".repeat(self.text[span.clone()].matches('\n').count());

@@ -187,7 +187,8 @@ impl Finding {
 /// A finding about an object is an item of a list. One about a file begins with its place, which editors can open.
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (what, code) = (&self.what, self.code.name());
+        let what = &self.what;
+        let code = self.code.name();
         let severity_or = |word| if self.accepted.is_some() { word } else { self.severity_name() };
         let mut details = self.details().into_iter().chain(self.command.clone().map(|it| ("see it", it)));
         if let Some(object) = &self.object {

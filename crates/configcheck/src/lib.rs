@@ -74,7 +74,8 @@ pub fn check_texts_in(
     release: &Release,
     surroundings: Surroundings,
 ) -> Result<Checked, &'static str> {
-    let (mut files, mut checked) = (Vec::new(), Checked::default());
+    let mut files = Vec::new();
+    let mut checked = Checked::default();
     for ConfigText { path, text, has_byte_order_mark } in texts {
         if *has_byte_order_mark {
             let what = "the file begins with a byte-order mark, so the server does not start";

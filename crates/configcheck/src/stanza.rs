@@ -70,7 +70,8 @@ impl<'c> Config<'c> {
                 _ => continue,
             };
             for block in entry.blocks() {
-                let (kind, Block { labels, line, body }) = (block.kind(name), block);
+                let kind = block.kind(name);
+                let Block { labels, line, body } = block;
                 let label = labels.last().copied();
                 let labels: Vec<_> = labels.iter().map(|label| label.key.as_str()).collect();
                 let section = match (name, kind.as_deref()) {

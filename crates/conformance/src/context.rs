@@ -39,7 +39,9 @@ const STANDBYS: [&str; 4] = ["first standby ", "second standby ", "third standby
 
 impl CaseContext {
     pub(super) fn new(subject: Arc<ServerUnderTest>, recorder: Arc<Recorder>) -> Self {
-        let (client, node, name) = (subject.operator(), subject.nodes[0].clone(), subject.next_name());
+        let client = subject.operator();
+        let node = subject.nodes[0].clone();
+        let name = subject.next_name();
         Self {
             subject,
             recorder,
@@ -177,7 +179,8 @@ impl CaseContext {
     where
         P: Future<Output = Checked<T>>,
     {
-        let (began, begin) = (Instant::now(), self.recorder.begin());
+        let began = Instant::now();
+        let begin = self.recorder.begin();
         loop {
             match questions().await {
                 Err(CaseError::Differs { .. }) if began.elapsed() < within && !self.recorder.noticed() => {}

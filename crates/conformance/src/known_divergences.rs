@@ -77,7 +77,8 @@ impl Divergences {
     /// Adds a difference that the user accepts on this server, and on no later one.
     #[doc(hidden)]
     pub fn accept(&mut self, case: String, server: Server, reason: &str) {
-        let (versions, reason) = (vec![format!("{ONLY}{}", server.version)], format!("accepted: {reason}"));
+        let versions = vec![format!("{ONLY}{}", server.version)];
+        let reason = format!("accepted: {reason}");
         self.divergences.push(Divergence {
             case,
             server: server.product,
@@ -120,7 +121,8 @@ mod tests {
         let reason = |case: &str, version: &str| {
             known.listed_or_inherited(case, &Server { product: "openbao".into(), version: version.into() })
         };
-        let (lasting, fixed) = ("sys/metrics/raft-leader", "approle/secret-id/expires");
+        let lasting = "sys/metrics/raft-leader";
+        let fixed = "approle/secret-id/expires";
         assert!(reason(lasting, "2.7.2").unwrap().starts_with("this metric does not exist"));
         assert!(reason(lasting, "99.0.0").unwrap().starts_with("inherited from "));
         assert_eq!([reason("own", "99.0.0"), reason("own", "99.0.1")], [Some("accepted: a".into()), None]);

@@ -38,8 +38,10 @@ mod tests {
     #[test]
     fn a_leadership_that_came_back_was_interrupted() {
         let parse = |is_self, time| Leadership::parse(&json!({ "is_self": is_self, "active_time": time }));
-        let (first, again) = (parse(true, "2026-01-01T00:00:00Z"), parse(true, "2026-01-01T00:00:09Z"));
-        let (lost, unknown) = (parse(false, "0001-01-01T00:00:00Z"), Leadership::parse(&Value::Null));
+        let first = parse(true, "2026-01-01T00:00:00Z");
+        let again = parse(true, "2026-01-01T00:00:09Z");
+        let lost = parse(false, "0001-01-01T00:00:00Z");
+        let unknown = Leadership::parse(&Value::Null);
         for (before, after) in [(&first, &again), (&first, &lost), (&lost, &again), (&unknown, &lost)] {
             assert!(after.was_interrupted_since(before), "{before:?}, {after:?}");
         }

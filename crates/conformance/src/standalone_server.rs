@@ -101,7 +101,8 @@ impl SpareServers {
         let folder = self.folder.join(&name);
         std::fs::create_dir_all(folder.join("data")).map_err(CaseError::broken)?;
         let ports = ports::reserve(2).map_err(CaseError::broken)?;
-        let (api, cluster) = (ports[0].port(), ports[1].port());
+        let api = ports[0].port();
+        let cluster = ports[1].port();
         let data = folder.join("data");
         let storage = match &config.storage {
             Storage::Memory => "storage \"inmem\" {}".to_owned(),

@@ -135,7 +135,8 @@ impl AcceptFile {
         let filled = |key| get(key).filter(|text| !text.trim().is_empty());
         let reason = filled("reason").ok_or("say in `reason` why this is accepted")?;
         let reason = reason.replace(|c: char| c.is_control() && c != '\n', "\u{fffd}");
-        let (name, text) = (get(kind).unwrap_or_default(), filled("match").unwrap_or_default());
+        let name = get(kind).unwrap_or_default();
+        let text = filled("match").unwrap_or_default();
         if entry.contains_key("match") && text.is_empty() {
             bail!("`match` is empty, and so would match everything; add a text, or remove it");
         }

@@ -82,7 +82,8 @@ pub fn execute_run(
         RunOutcome::HarnessError(error)
     };
     let harness_error = |text: String| report(text.into());
-    let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
+    let started_at = jiff::Timestamp::now();
+    let zero = Instant::now();
     let folder = match RunFolder::create(&options.out, started_at, scenario, seed) {
         Ok(folder) => folder,
         Err(error) => return harness_error(error.to_string()),
@@ -257,7 +258,8 @@ pub fn request(
 /// The command for this run alone, wherever its folder goes.
 fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
     let RunOptions { out, repeat, deny_skips, kube, .. } = RunOptions::default();
-    let (paths, seed) = (vec![as_typed(path)], Some(seed));
+    let paths = vec![as_typed(path)];
+    let seed = Some(seed);
     let mut alone = RunOptions { paths, seed, out, repeat, deny_skips, kube, ..options.clone() };
     if options.kube.is_named() {
         // The attach file and the remarks were made for this run.
@@ -274,7 +276,8 @@ mod tests {
 
     #[test]
     fn a_run_in_a_pod_is_repeated_as_it_was_started() {
-        let (backend, cluster) = (Backend::Attach, Some("cluster.yaml".into()));
+        let backend = Backend::Attach;
+        let cluster = Some("cluster.yaml".into());
         let mut options =
             RunOptions { backend, cluster, repeat: 3, out: "/pod".into(), ..RunOptions::default() };
         (options.kube.place.context, options.kube.remarks) = (Some("test".into()), vec!["a remark".into()]);

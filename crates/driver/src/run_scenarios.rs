@@ -51,9 +51,11 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         });
     }
     keep_own_shard(options, &mut planned)?;
-    let (first_seed, found) = (first_seed(options)?, planned.len());
+    let first_seed = first_seed(options)?;
+    let found = planned.len();
     check_options(options, &planned)?;
-    let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
+    let terminal = Console::new();
+    let interrupts = Interrupts::listen()?;
     let TwinOfRun { ref options, twin, snapshot } = TwinOfRun::read(options, &terminal, &interrupts)?;
     let flag_or = |short_form| if twin.is_whole() { "--like" } else { short_form };
     keep_fitting(&mut planned, flag_or("--config"), |planned| planned.use_twin(&twin))?;
@@ -137,7 +139,8 @@ fn keep_fitting(
 }
 
 fn first_seed(options: &RunOptions) -> Result<u64, CommandError> {
-    let (seed, repeat) = (options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000)), options.repeat);
+    let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
+    let repeat = options.repeat;
     match seed.checked_add(u64::from(repeat) - 1) {
         Some(_) => Ok(seed),
         None => {

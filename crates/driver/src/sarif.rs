@@ -102,7 +102,8 @@ mod tests {
             &[finding(Code::Syntax, None), finding(Code::Quota, Some("known".into()))],
             &[(Severity::Error, "unread".into())],
         );
-        let (run, results) = (&log["runs"][0], &log["runs"][0]["results"]);
+        let run = &log["runs"][0];
+        let results = &log["runs"][0]["results"];
         assert_eq!(run["tool"]["driver"]["rules"][1]["id"], "syntax");
         assert_eq!([&results[0]["ruleIndex"], &results[0]["level"]], [&json!(1), &json!("error")]);
         assert_eq!(

@@ -154,7 +154,8 @@ pub(super) fn in_containers(
     };
     progress(&format!("{} {} in the image {}", image.server.product, image.server.version, image.image.name));
     // By its id: the name may refer to another image before the last run starts.
-    let (id, here) = (image.image.id, program.clone());
+    let id = image.image.id;
+    let here = program.clone();
     let backend = BackendChoice::Docker { image: id, program: image.program, upgrade_to: None, here };
     Ok(ServerUnderTest::new(backend, image.server, overrides, program))
 }

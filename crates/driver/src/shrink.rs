@@ -229,7 +229,8 @@ impl Search<'_> {
             seed: None,
             ..self.planned.scenario.clone()
         };
-        let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
+        let started_at = jiff::Timestamp::now();
+        let zero = Instant::now();
         let folder = RunFolder::create(&self.options.out, started_at, &scenario.name, self.seed)?;
         let mut request = request(self.options, self.planned, scenario, self.seed, self.target);
         request.command = format!("vaultquake run {}", shrink::SCHEDULE);

@@ -36,7 +36,8 @@ pub fn resolve_versions(
             }
         }
     };
-    let (first, second) = (find(&from)?, find(to)?);
+    let first = find(&from)?;
+    let second = find(to)?;
     if first.server == second.server {
         return Err(usage(format!(
             "--from {from} and --to {to} are the same version; use two different ones"

@@ -107,7 +107,8 @@ fn check_scenario(path: &Path, seed: Option<u64>) -> Checked {
 
 /// Prints the warnings of these scenarios with their seeds, and returns what their runs would refuse.
 fn check_runs<'p>(runs: impl Iterator<Item = (&'p LoadedScenario, u64)>) -> Result<()> {
-    let (mut warnings, mut errors) = (BTreeSet::new(), BTreeSet::new());
+    let mut warnings = BTreeSet::new();
+    let mut errors = BTreeSet::new();
     for (planned, seed) in runs {
         warnings.extend(planned.warnings(seed));
         errors.extend(planned.refusal(seed));
@@ -141,7 +142,8 @@ fn check_yaml(
             scenario::read_yaml_with(path, Divergences::check).map(|count| listed("known divergences", count))
         }
         FileKind::Rules => scenario::load_rules(&[path.to_owned()]).map(|it| {
-            let (alerts, recordings) = (it.alerts.len(), it.extras.recordings.len());
+            let alerts = it.alerts.len();
+            let recordings = it.extras.recordings.len();
             let counted = format!("rules for Prometheus (alerts: {alerts}, recording rules: {recordings})");
             valid(path, counted + "; `run --rules` shows whether their functions and metrics exist")
         }),
@@ -196,7 +198,8 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
         return Err(errors.join("\n").into());
     }
     let faults = if file.disposable.is_some() { "allowed" } else { "not allowed without `disposable`" };
-    let (nodes, services) = (file.nodes.len(), file.services.len());
+    let nodes = file.nodes.len();
+    let services = file.services.len();
     Ok(valid(path, format!("an attach file (nodes: {nodes}, services: {services}; faults are {faults})")))
 }
 

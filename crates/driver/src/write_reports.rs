@@ -41,7 +41,8 @@ pub(crate) const REHEARSAL_JSON: &str = "copy.json";
 const PROGRESS_EVERY_S: u64 = 5;
 
 pub(crate) fn read(folder: &RunFolder) -> Result<FolderJudge, ReadError> {
-    let (began, shown) = (Instant::now(), AtomicU64::new(0));
+    let began = Instant::now();
+    let shown = AtomicU64::new(0);
     let progress = |share: f64| {
         let period = began.elapsed().as_secs() / PROGRESS_EVERY_S;
         if shown.fetch_max(period, Ordering::Relaxed) < period {
@@ -128,7 +129,8 @@ pub(crate) fn judge_with_details(folder: &RunFolder) -> Result<(JudgedRun, RunDe
     tracing::info!("judging {}", folder.root().display());
     let _lock = lock_reports(folder);
     let judge = read(folder)?;
-    let (run, (result, picture)) = (judge.run(), judge.result_and_picture());
+    let run = judge.run();
+    let (result, picture) = judge.result_and_picture();
     let result = with_rehearsal(folder, result);
     folder.write_whole("result.json", &json_of(&result))?;
     shrink::save_schedule(folder, run)?;
@@ -216,7 +218,8 @@ mod tests {
     #[test]
     fn a_sheet_can_only_worsen_the_verdict_and_a_broken_one_allows_no_pass() {
         let place = tempfile::tempdir().unwrap();
-        let (folder, result) = (RunFolder::at(place.path()), judge(&kill_run().build()));
+        let folder = RunFolder::at(place.path());
+        let result = judge(&kill_run().build());
         let with = |sheet: &str, verdict| {
             folder.write_whole(REHEARSAL_JSON, sheet.as_bytes()).unwrap();
             with_rehearsal(&folder, RunResult { verdict, ..result.clone() }).verdict

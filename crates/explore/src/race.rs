@@ -135,7 +135,9 @@ fn try_pair(session: &mut Session, mut case: Case) -> Option<()> {
 /// A part of a response on which both runs of an order agree, and the race does not.
 fn witness(observed: &[StepId], race: &Responses, runs: [&Responses; 2]) -> Option<Reference> {
     observed.iter().rev().find_map(|&step| {
-        let (raced, first, second) = (race.get(step)?, runs[0].get(step)?, runs[1].get(step)?);
+        let raced = race.get(step)?;
+        let first = runs[0].get(step)?;
+        let second = runs[1].get(step)?;
         // Whether a success has a body, such as a warning that nothing was left to do, does not matter.
         if first.is_success() && raced.is_success() && first.status() != raced.status() {
             return None;

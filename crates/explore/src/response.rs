@@ -75,7 +75,8 @@ impl Response {
         if self.status() != other.status() {
             return vec![vec!["status".into()]];
         }
-        let (ours, theirs) = (&self.0["data"], &other.0["data"]);
+        let ours = &self.0["data"];
+        let theirs = &other.0["data"];
         let names: BTreeSet<_> =
             [ours, theirs].into_iter().filter_map(Value::as_object).flat_map(Map::keys).collect();
         let changed = names.into_iter().filter(|name| !is_same(&ours[name], &theirs[name]));

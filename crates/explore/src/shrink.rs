@@ -66,7 +66,8 @@ pub fn guesses(case: &Case) -> Vec<Case> {
     let is_same_read = |request: &Request| core.contains(&request);
     let is_on_same_object = |request: &Request| {
         core.iter().any(|other| {
-            let (ours, theirs) = (&request.operation, &other.operation);
+            let ours = &request.operation;
+            let theirs = &other.operation;
             (ours.is_within(theirs) || theirs.is_within(ours))
                 && ours.parameters().all(|name| {
                     other.arguments.get(name).is_none_or(|value| *value == request.arguments[name])

@@ -58,7 +58,8 @@ pub struct HclError {
 
 impl Hcl {
     pub fn parse(text: &str) -> Result<Self, HclError> {
-        let (length, text) = (text.len(), text.trim_start_matches('\u{feff}'));
+        let length = text.len();
+        let text = text.trim_start_matches('\u{feff}');
         let is_json = text.trim_start().starts_with('{');
         let mut parser = Parser { length, rest: text, is_json, counted: text, line: 1 };
         parser.document().map_err(|why| HclError { line: parser.line(), why })
@@ -125,7 +126,9 @@ impl<'t> Parser<'t> {
     }
 
     fn block(&mut self, has_braces: bool, depth: usize) -> Parsed<Hcl> {
-        let (opened, mut attributes, mut is_separated) = (self.line(), Vec::new(), true);
+        let opened = self.line();
+        let mut attributes = Vec::new();
+        let mut is_separated = true;
         loop {
             if self.take('}')? {
                 return has_braces.then_some(Hcl::Block(attributes)).ok_or("this brace closes nothing");
@@ -148,7 +151,9 @@ impl<'t> Parser<'t> {
         if depth > DEPTH_MAX {
             return Err("blocks are nested too deeply");
         }
-        let (line, start, is_quoted) = (self.line(), self.offset(), self.take('"')?);
+        let line = self.line();
+        let start = self.offset();
+        let is_quoted = self.take('"')?;
         let key = if is_quoted { self.string()? } else { self.name()?.to_owned() };
         let key_span = start..self.offset();
         let form = if self.is_json {
@@ -194,7 +199,8 @@ impl<'t> Parser<'t> {
 
     /// What follows an opening bracket.
     fn list(&mut self, depth: usize) -> Parsed<Hcl> {
-        let (mut values, mut is_separated) = (Vec::new(), true);
+        let mut values = Vec::new();
+        let mut is_separated = true;
         loop {
             if self.take(']')? {
                 return Ok(Hcl::List(values));
@@ -243,7 +249,9 @@ impl<'t> Parser<'t> {
     /// What follows an opening quote. Inside `${…}`, HCL keeps quotes, backslashes and line breaks as they are.
     fn string(&mut self) -> Parsed<String> {
         const OPEN: &str = "a closing quote is missing";
-        let (mut text, mut braces, mut chars) = (String::new(), 0, self.rest.chars());
+        let mut text = String::new();
+        let mut braces = 0;
+        let mut chars = self.rest.chars();
         loop {
             let mut next = chars.next().ok_or(OPEN)?;
             match (next, braces) {
@@ -266,7 +274,8 @@ impl<'t> Parser<'t> {
     fn heredoc(&mut self) -> Parsed<String> {
         const OPEN: &str = "the end of a heredoc is missing";
         let (first, mut rest) = self.rest.split_once('\n').ok_or(OPEN)?;
-        let (marker, mut text) = (first.trim_start_matches(['<', '-']).trim(), String::new());
+        let marker = first.trim_start_matches(['<', '-']).trim();
+        let mut text = String::new();
         while !rest.is_empty() {
             let (line, after) = rest.split_once('\n').unwrap_or((rest, &rest[rest.len()..]));
             rest = after;
@@ -417,7 +426,8 @@ mod tests {
                 ("k {\n a = \"\\n\" }", Form::Block), ("k \"l\" m {\n},", Form::Labelled),
             ]),
         ), 0..20)) {
-            let (mut text, mut wanted) = (String::new(), Vec::new());
+            let mut text = String::new();
+            let mut wanted = Vec::new();
             for (gap, (attribute, form)) in written {
                 text.push_str(gap);
                 let alone = Hcl::parse(attribute).unwrap().all("k")[0].scalars().into_iter().cloned().collect();

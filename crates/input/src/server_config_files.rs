@@ -44,7 +44,8 @@ pub fn read_server_config(paths: &[impl AsRef<Path>]) -> Result<Vec<ConfigFile>,
 /// # Errors
 /// As there.
 pub fn read_server_config_texts(paths: &[impl AsRef<Path>]) -> Result<Vec<ConfigText>, InputError> {
-    let (mut texts, mut seen) = (Vec::new(), Vec::new());
+    let mut texts = Vec::new();
+    let mut seen = Vec::new();
     for given in paths.iter().map(AsRef::as_ref) {
         for path in if given.is_dir() { files_in(given)? } else { vec![given.to_owned()] } {
             let real = path.canonicalize().unwrap_or_else(|_| path.clone());

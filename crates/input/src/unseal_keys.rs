@@ -105,7 +105,8 @@ fn from_lines(text: &str) -> Result<Vec<Vec<u8>>, LineError> {
     // The output of `operator init` has other text after the keys, which is skipped.
     let names_keys = |line| label(line).is_some_and(|(label, _)| is_of_a_key(label) || is_recovery(label));
     let is_printed = text.lines().any(names_keys);
-    let (mut keys, mut has_recovery) = (Vec::new(), false);
+    let mut keys = Vec::new();
+    let mut has_recovery = false;
     for (number, line) in (1..).zip(text.lines()) {
         let line = line.trim();
         let line = line.split_once(" #").map_or(line, |(before, _)| before);
@@ -192,7 +193,8 @@ mod tests {
 
     #[test]
     fn keys_are_read_in_every_common_format() {
-        let (a, b) = (base64(1), base64(2));
+        let a = base64(1);
+        let b = base64(2);
         let printed = format!(
             "Unseal Key 1: {a}\nUnseal Key 2: {b}\n\nInitial Root Token: s.madeUpMadeUpMadeUpMadeU\n\nVault \
              initialized with 2 key shares and a key threshold of 2. Please securely\ndistribute the key \
@@ -224,7 +226,8 @@ mod tests {
 
     #[test]
     fn recovery_keys_are_read_only_where_they_are_asked_for() {
-        let (a, b) = (base64(1), base64(2));
+        let a = base64(1);
+        let b = base64(2);
         for text in [
             format!(
                 "Recovery Key 1: {a}\nRecovery Key 2: {b}\n\nInitial Root Token: \

@@ -47,7 +47,8 @@ impl Address {
         let is_short_for = |short: &str, long: &str| {
             short.contains(|c: char| c.is_ascii_digit()) && long.split('.').next() == Some(short)
         };
-        let (own, others) = (&self.host, &other.host);
+        let own = &self.host;
+        let others = &other.host;
         self.port == other.port && (own == others || is_short_for(own, others) || is_short_for(others, own))
     }
 }

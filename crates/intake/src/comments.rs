@@ -7,7 +7,9 @@ const COMMENTS: [(&str, &str); 5] = [("#", "\n"), ("//", "\n"), ("/*", "*/"), ("
 
 /// A mark counts only at the start of a word and outside quotes, so `$#`, URLs and globs stay.
 fn without_comments(text: &str) -> String {
-    let (mut code, mut rest, mut quote) = (String::new(), text, None);
+    let mut code = String::new();
+    let mut rest = text;
+    let mut quote = None;
     while let Some(letter) = rest.chars().next() {
         let may_begin = quote.is_none() && !code.ends_with(|last: char| !last.is_whitespace() && last != ';');
         if let Some((_, end)) = COMMENTS.iter().find(|(mark, _)| may_begin && rest.starts_with(mark)) {

@@ -5,7 +5,8 @@ use crate::Source;
 /// The texts directly in this one. They may hold further ones.
 pub fn embedded(source: &Source) -> Vec<Source> {
     let lines: Vec<&str> = source.text.lines().collect();
-    let (mut found, mut next) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut next = 0;
     while let Some(line) = lines.get(next) {
         next += 1;
         let rest = &lines[next..];
@@ -27,8 +28,10 @@ pub fn embedded(source: &Source) -> Vec<Source> {
         let indent = body.iter().filter(|line| !line.trim().is_empty()).map(|line| indent_of(line)).min();
         let indent = indent.unwrap_or(0);
         let text = body.iter().flat_map(|line| [line.get(indent..).unwrap_or_default(), "\n"]).collect();
-        let (first_line, indent) = (source.first_line + next, source.indent + indent);
-        let (file, is_editable) = (source.file.clone(), source.is_editable);
+        let first_line = source.first_line + next;
+        let indent = source.indent + indent;
+        let file = source.file.clone();
+        let is_editable = source.is_editable;
         found.push(Source { file, first_line, indent, text, is_editable, ..Source::default() });
         next += length;
     }

@@ -39,9 +39,11 @@ pub fn render(source: &Source, root: &Node) -> Rendered {
 
 pub fn render_in(chart: Option<&Chart>, source: &Source, root: &Node) -> Rendered {
     let scope = Scope { root, dot: root, chart };
-    let (mut text, mut rest) = (String::new(), source.text.as_str());
+    let mut text = String::new();
+    let mut rest = source.text.as_str();
     let mut blocks: Vec<Block> = Vec::new();
-    let (mut line, mut gap) = (1, None);
+    let mut line = 1;
+    let mut gap = None;
     while let Some((before, tail)) = rest.split_once("{{")
         && let Some((tag, after)) = tail.split_once("}}")
     {
@@ -212,7 +214,8 @@ impl<'n> Scope<'n> {
 
 /// Splits outside of quotes and brackets.
 pub fn split(text: &str, is_separator: impl Fn(char) -> bool) -> Vec<&str> {
-    let (mut depth, mut quote) = (0_usize, None);
+    let mut depth = 0_usize;
+    let mut quote = None;
     let mut is_escaped = false;
     let separates = |character: char| {
         match (quote, character) {

@@ -88,7 +88,8 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
         bail!("no rule reads a metric of Vault or OpenBao; add the file with those rules");
     }
     let (kept, left_out) = those_that_page(rules);
-    let (rules, left_out) = (kept, left_out.into_iter().filter_map(|rule| rule.value.alert).collect());
+    let rules = kept;
+    let left_out = left_out.into_iter().filter_map(|rule| rule.value.alert).collect();
     let for_drills = rules.iter().map(|rule| written(&rule.value)).collect::<String>();
     let alerts = alerts_of(&rules)
         .into_iter()

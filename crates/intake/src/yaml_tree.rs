@@ -31,10 +31,12 @@ pub(crate) enum Value {
 pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, Place> {
     let mut builder =
         Builder { source, lines: source.text.lines().collect(), anchors: HashMap::new(), copied: 0 };
-    let (mut open, mut documents) = (Vec::<Open>::new(), Vec::new());
+    let mut open = Vec::<Open>::new();
+    let mut documents = Vec::new();
     for event in Parser::new_from_str(&source.text) {
         let (event, span) = event.map_err(|error| source.place(error.marker().line()))?;
-        let (line, place) = (span.start.line(), source.place(span.start.line()));
+        let line = span.start.line();
+        let place = source.place(span.start.line());
         let (value, place, anchor) = match event {
             Event::SequenceStart(..) | Event::MappingStart(..) if open.len() >= DEPTH_MAX => {
                 return Err(place);
@@ -121,7 +123,9 @@ impl Builder<'_> {
 }
 
 fn mapping(children: Vec<Node>) -> Value {
-    let (mut entries, mut own, mut children) = (Vec::new(), Vec::new(), children.into_iter());
+    let mut entries = Vec::new();
+    let mut own = Vec::new();
+    let mut children = children.into_iter();
     while let (Some(key), Some(node)) = (children.next(), children.next()) {
         match key.as_text() {
             Some("<<") => {
@@ -143,7 +147,9 @@ enum Step {
 }
 
 fn steps(path: &str) -> Option<Vec<Step>> {
-    let (mut steps, mut key, mut characters) = (Vec::new(), String::new(), path.chars().chain(['.']));
+    let mut steps = Vec::new();
+    let mut key = String::new();
+    let mut characters = path.chars().chain(['.']);
     while let Some(character) = characters.next() {
         if matches!(character, '.' | '[') && !key.is_empty() {
             steps.push(Step::Key(std::mem::take(&mut key)));

@@ -124,7 +124,8 @@ mod tests {
     /// Forty seconds of four requests each. The fault lasts from 0 to 30 s.
     fn measure(failed: impl Fn(u32) -> u64, pauses: &[(f64, f64)]) -> Disruption {
         let second = |at: u32| {
-            let (start_ms, failed) = (f64::from(at) * 1e3, failed(at));
+            let start_ms = f64::from(at) * 1e3;
+            let failed = failed(at);
             Second { start_ms, served: 4 - failed, failed, unknown: 0, p50_us: 900, p99_us: 900, max_us: 900 }
         };
         let pause = |&(start_ms, end_ms): &(f64, f64)| Outage {
@@ -134,8 +135,8 @@ mod tests {
             end_ms,
             fault: None,
         };
-        let (seconds, pauses) =
-            (Vec::from_iter((0..40).map(second)), Vec::from_iter(pauses.iter().map(pause)));
+        let seconds = Vec::from_iter((0..40).map(second));
+        let pauses = Vec::from_iter(pauses.iter().map(pause));
         disruption(&Vec::from_iter(&seconds), &Vec::from_iter(&pauses), &[0.0, 30e3], Some(30e3))
     }
 
@@ -149,7 +150,8 @@ mod tests {
     fn an_outage_that_ends_shortly_before_the_run_does_not_last() {
         for (failing, lasts) in [(11, false), (13, true)] {
             let seconds = Vec::from_iter((0..13).map(|at| {
-                let (start_ms, failed) = (f64::from(at) * 1e3, u64::from(at < failing));
+                let start_ms = f64::from(at) * 1e3;
+                let failed = u64::from(at < failing);
                 Second { start_ms, served: 1 - failed, failed, unknown: 0, p50_us: 9, p99_us: 9, max_us: 9 }
             }));
             assert_eq!(

@@ -18,7 +18,8 @@ pub struct AddressWatcher {
 impl AddressWatcher {
     pub fn start(api: KubeApi, file: &Path) -> std::io::Result<Self> {
         let ended = Arc::new(AtomicBool::new(false));
-        let (file, is_over) = (file.to_owned(), ended.clone());
+        let file = file.to_owned();
+        let is_over = ended.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         std::thread::Builder::new().name("addresses".into()).spawn(move || {
             runtime.block_on(async {

@@ -89,7 +89,8 @@ pub fn describe_cluster(
     verification: &Verification,
     own_node: &str,
 ) -> Value {
-    let (scheme, port) = (if layout.is_tls() { "https" } else { "http" }, layout.port());
+    let scheme = if layout.is_tls() { "https" } else { "http" };
+    let port = layout.port();
     let is_beside = |pod: &str| layout.pod(pod).and_then(node_of) == Some(own_node);
     let node = |pod: &String| {
         let mut node = json!({ "id": pod, "api_addr": format!("{scheme}://{}:{port}", layout.host_of(pod)) });
@@ -177,8 +178,8 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, CommandError> {
             )),
         })?;
         verification.summary().iter().chain(&verification.remarks).for_each(|line| errln!("{line}"));
-        let (addresses, ca_file) =
-            (folder.join(format!("{name}.addresses")), folder.join(format!("{name}.ca.pem")));
+        let addresses = folder.join(format!("{name}.addresses"));
+        let ca_file = folder.join(format!("{name}.ca.pem"));
         let files = Files::here(options, addresses, &ca_file, &verification).map_err(setup_failed)?;
         refresh(&api, &files.addresses).await.map_err(setup_failed)?;
         let text =

@@ -15,7 +15,8 @@ pub async fn open(place: &KubeLocation) -> Result<KubeApi, CommandError> {
     let named = |value: &Option<String>, what: &str| {
         value.clone().ok_or_else(|| usage(format!("name the {what} with --{what} NAME")))
     };
-    let (context, namespace) = (named(&place.context, "context")?, named(&place.namespace, "namespace")?);
+    let context = named(&place.context, "context")?;
+    let namespace = named(&place.namespace, "namespace")?;
     KubeApi::open(Some(&context), &namespace).await.map_err(setup_failed)
 }
 

@@ -130,7 +130,8 @@ async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result
         _ => return Ok(()),
     }
     let nodes: String = options.drain.iter().map(|node| format!(" --node {node}")).collect();
-    let (context, namespace) = (options.place.context.as_deref().unwrap_or_default(), &api.namespace);
+    let context = options.place.context.as_deref().unwrap_or_default();
+    let namespace = &api.namespace;
     let context = vaultquake_driver::shell::shell_quote(context);
     Err(usage(format!(
         "a drain reaches beyond the namespace. Allow it first:\n  vaultquake kube role SCENARIO \
@@ -166,8 +167,8 @@ async fn check_upgrade(
     let image = image_of_upgrade(servers, named, &to.version).map_err(refusal)?;
     errln!("a pod pulls {image} and reports its version");
     let wanted = Wanted { image: &image, product: Some(product), version: &to.version };
-    let (unchanged, is_new) =
-        (format!("the StatefulSet {} is not changed", servers.name()), servers.image() != image.to_string());
+    let unchanged = format!("the StatefulSet {} is not changed", servers.name());
+    let is_new = servers.image() != image.to_string();
     match image_trial::run(api, servers, &wanted, PULLED_WITHIN).await {
         Ok(reported) => errln!("it is {reported}"),
         Err(TrialFailure::Interrupted) => return Err(interruption()),

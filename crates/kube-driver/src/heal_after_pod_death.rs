@@ -110,10 +110,12 @@ async fn open_and_clean(
 async fn forward(api: &KubeApi, pod: &str, port: u16) -> std::io::Result<u16> {
     let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
     let own = listener.local_addr()?.port();
-    let (api, pod) = (api.clone(), pod.to_owned());
+    let api = api.clone();
+    let pod = pod.to_owned();
     tokio::spawn(async move {
         while let Ok((mut client, _)) = listener.accept().await {
-            let (api, pod) = (api.clone(), pod.clone());
+            let api = api.clone();
+            let pod = pod.clone();
             tokio::spawn(async move {
                 if let Ok(mut server) = api.connect(&pod, port).await {
                     let _ = tokio::io::copy_bidirectional(&mut client, &mut server).await;

@@ -52,8 +52,8 @@ pub fn hook(options: &KubeHookOptions) -> Exit {
 
 async fn done(options: &KubeHookOptions) -> Result<String, KubeError> {
     let api = KubeApi::open(options.context.as_deref(), &options.namespace).await?;
-    let (cluster_id, version) =
-        (var("VQ_CLUSTER_ID").unwrap_or_default(), var("VQ_VERSION").unwrap_or_default());
+    let cluster_id = var("VQ_CLUSTER_ID").unwrap_or_default();
+    let version = var("VQ_VERSION").unwrap_or_default();
     let owner = var("VAULTQUAKE_POD").ok().zip(var("VAULTQUAKE_POD_UID").ok());
     let owner = owner.map(|(pod, uid)| Owner { pod, uid });
     let order = Order {

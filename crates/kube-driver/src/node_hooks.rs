@@ -76,7 +76,8 @@ pub async fn host_hook(
 async fn ask(hook: &str, node: &str) -> Result<()> {
     let home = Path::new(HOME);
     let id = std::process::id().to_string();
-    let (asked, response): (PathBuf, PathBuf) = (home.join(ASKS).join(&id), home.join(ANSWERS).join(&id));
+    let asked: PathBuf = home.join(ASKS).join(&id);
+    let response: PathBuf = home.join(ANSWERS).join(&id);
     std::fs::create_dir_all(home.join(ASKS))?;
     std::fs::write(&asked, format!("{hook} {node}"))?;
     let began = Instant::now();

@@ -70,7 +70,8 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
             ApiAction::Share(pods) | ApiAction::RunApplications(pods) => u64::from(*pods),
             _ => 0,
         };
-        let (image, pods) = (options.runner_image.as_deref(), wanted.iter().map(pods_of).sum());
+        let image = options.runner_image.as_deref();
+        let pods = wanted.iter().map(pods_of).sum();
         let placement = Placement { image, avoid: &avoid, patch: &inputs.patch, pods };
         let pod = manifest(RUNNER, &layout, &placement).map_err(|why| bad_patch(options, &why))?;
         let preparation =
@@ -165,7 +166,9 @@ async fn restore(lost_nodes: &BTreeSet<String>, options: &KubeOptions) {
 
 /// Prints what the run says until it ends. The error means that the pod is gone.
 async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit> {
-    let (mut known, mut heard, mut is_stopped) = (0, Instant::now(), false);
+    let mut known = 0;
+    let mut heard = Instant::now();
+    let mut is_stopped = false;
     let here = args.out.to_string_lossy();
     let mut lost_nodes: BTreeSet<String> = BTreeSet::new();
     loop {

@@ -98,7 +98,8 @@ pub struct Preparation<'p> {
 
 impl Preparation<'_> {
     pub async fn start(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, CommandError> {
-        let (options, home) = (&self.args.kube, Path::new(HOME));
+        let options = &self.args.kube;
+        let home = Path::new(HOME);
         let program = own_program().map_err(setup_failed)?;
         runner.wait_until_it_runs(|line| errln!("{line}")).await.map_err(setup_failed)?;
         let servers: Vec<_> = preflight.servers.values().copied().collect();

@@ -180,7 +180,8 @@ impl TlsCandidates {
 
     async fn choose(&self, servers: &BTreeMap<String, SocketAddr>) -> Result<Verification> {
         let authorities = self.authorities()?;
-        let (mut chosen, mut certificates) = (Verification::default(), Vec::new());
+        let mut chosen = Verification::default();
+        let mut certificates = Vec::new();
         for (pod, address) in servers {
             let (at, names) = self.signer_and_names(pod, *address, &authorities).await?;
             let (tls, file) = &authorities[at];
@@ -426,7 +427,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_client_certificate_is_asked_for_and_used() {
-        let (signer, folder) = (ca("right"), tempfile::tempdir().unwrap());
+        let signer = ca("right");
+        let folder = tempfile::tempdir().unwrap();
         let mut preflight = cluster(&signer, [TUTORIAL; 2], true).await;
         assert!(refusal(&preflight).await.contains("add --client-cert FILE --client-key FILE"));
         let files = (folder.path().join("cert"), folder.path().join("key"));

@@ -126,7 +126,8 @@ impl<K: Kind> Handle<K> {
 
     /// A JSON merge patch (RFC 7396).
     pub async fn merge(&self, name: &str, change: &Value) -> Result<K> {
-        let (params, patch) = (PatchParams::default(), Patch::Merge(change));
+        let params = PatchParams::default();
+        let patch = Patch::Merge(change);
         KubeApi::request(&self.what("patch", Some(name)), self.api.patch(name, &params, &patch)).await
     }
 
@@ -317,7 +318,8 @@ impl KubeApi {
             }
             std::io::Result::Ok(())
         };
-        let (mut out, mut err) = (Vec::new(), Vec::new());
+        let mut out = Vec::new();
+        let mut err = Vec::new();
         let (wrote, read, read_too) =
             tokio::join!(write, stdout.read_to_end(&mut out), stderr.read_to_end(&mut err));
         let status = match status {

@@ -32,7 +32,8 @@ impl Image {
         } else if !digest.is_none_or(is_digest) {
             "its digest must be `sha256:` and 64 hexadecimal digits in lower case"
         } else {
-            let (tag, digest) = (tag.map(str::to_owned), digest.map(str::to_owned));
+            let tag = tag.map(str::to_owned);
+            let digest = digest.map(str::to_owned);
             return Ok(Self { repository: repository.to_owned(), tag, digest });
         };
         bail!("`{}` is not a valid image: {why}", text.escape_debug())

@@ -120,7 +120,8 @@ fn manifest(servers: &Installation, wanted: &Wanted) -> Pod {
 }
 
 async fn output_of(api: &KubeApi, image: &Image, within: Duration) -> Result<String, TrialFailure> {
-    let (pods, began) = (api.namespaced::<Pod>(), Instant::now());
+    let pods = api.namespaced::<Pod>();
+    let began = Instant::now();
     loop {
         let pod = pods.get(POD).await?;
         let statuses = pod.status.iter().flat_map(|status| items(&status.container_statuses));
@@ -218,7 +219,8 @@ mod tests {
             metadata: { labels: { app: vault, team: a, vault-active: 'true' } }\n    \
             spec:\n      imagePullSecrets: [{ name: registry }]\n      volumes: [{ name: data }]\n      \
             containers: [{ name: vault, args: ['cp a /vault/b; entrypoint.sh vault server -config=b'] }]";
-        let (resources, image) = (Resources::parse(set).unwrap(), Image::parse("openbao:2.7.2").unwrap());
+        let resources = Resources::parse(set).unwrap();
+        let image = Image::parse("openbao:2.7.2").unwrap();
         let wanted = Wanted { image: &image, product: Some(Product::OpenBao), version: "2.7.2" };
         let pod = manifest(&Installation::find(&resources, None).unwrap(), &wanted);
         assert_eq!(Vec::from_iter(labels(&pod).keys()), ["team", "vaultquake"]);

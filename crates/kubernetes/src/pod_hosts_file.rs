@@ -8,9 +8,11 @@ use std::path::Path;
 /// The lines for the pods that have an address now. The others are left out, so that nobody takes another pod for them.
 fn lines(pods: &[Pod], namespace: &str) -> String {
     let line = |pod: &Pod| {
-        let (spec, status) = (pod.spec.as_ref()?, pod.status.as_ref()?);
-        let (address, host, service) =
-            (status.pod_ip.as_ref()?, spec.hostname.as_ref()?, spec.subdomain.as_ref()?);
+        let spec = pod.spec.as_ref()?;
+        let status = pod.status.as_ref()?;
+        let address = status.pod_ip.as_ref()?;
+        let host = spec.hostname.as_ref()?;
+        let service = spec.subdomain.as_ref()?;
         let has_ended = matches!(status.phase.as_deref(), Some("Failed" | "Succeeded"));
         (!has_ended).then(|| format!("{address} {host}.{service}.{namespace}.svc\n"))
     };

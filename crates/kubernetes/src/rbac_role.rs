@@ -105,7 +105,8 @@ fn remove_application() -> PolicyRule {
 
 /// The rules of the pod within the namespace, and those for the whole cluster.
 fn rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
-    let (mut inside, mut outside) = (Vec::new(), Vec::new());
+    let mut inside = Vec::new();
+    let mut outside = Vec::new();
     let pods = scope.pods;
     for kind in actions {
         match kind {
@@ -175,7 +176,8 @@ fn operator_rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules
     let mut ours = vec![RUNNER.to_owned()];
     // The CA and the id of the cluster are read in the servers' pods. If the runner pod dies, they are healed from outside.
     let mut entered = [scope.pods, &ours].concat();
-    let (mut of_faults, mut outside) = (Vec::new(), Vec::new());
+    let mut of_faults = Vec::new();
+    let mut outside = Vec::new();
     for action in actions {
         match action {
             ApiAction::Share(runners) => {
@@ -264,7 +266,8 @@ fn for_the_cluster(name: &str, rules: Rules) -> Option<ClusterRole> {
 
 pub fn pod_rights(scope: &Scope, actions: &BTreeSet<ApiAction>) -> PodRights {
     let (inside, outside) = rules(scope, actions);
-    let (metadata, wide) = (named(ACCOUNT, Some(scope.namespace)), cluster_role(scope.namespace));
+    let metadata = named(ACCOUNT, Some(scope.namespace));
+    let wide = cluster_role(scope.namespace);
     let subjects = Some(vec![Subject {
         kind: ServiceAccount::KIND.to_owned(),
         name: ACCOUNT.to_owned(),

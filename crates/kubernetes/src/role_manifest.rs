@@ -14,8 +14,9 @@ pub const WITHOUT_DRAINS: &str =
 /// Cluster-wide rules come last, under a line that says so.
 pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String> {
     check_names(scope)?;
-    let (pod, operator, namespace) =
-        (pod_rights(scope, actions), operator_rights(scope, actions), scope.namespace);
+    let pod = pod_rights(scope, actions);
+    let operator = operator_rights(scope, actions);
+    let namespace = scope.namespace;
     let to_operator = format!(
         "# For whoever starts the run. With --load-from here, bind the role {ACCOUNT} too.\n\
          #   kubectl --namespace {namespace} create rolebinding {OPERATOR} --role {OPERATOR} --user NAME\n"
@@ -106,8 +107,8 @@ mod tests {
     use vaultquake_kubecheck::resources::{Resources, items, named};
 
     fn printed(namespace: &str, nodes: &[&str], actions: &[ApiAction]) -> Result<String> {
-        let (pods, nodes) =
-            (["vault-0".into(), "vault-1".into()], Vec::from_iter(nodes.iter().map(|it| it.to_string())));
+        let pods = ["vault-0".into(), "vault-1".into()];
+        let nodes = Vec::from_iter(nodes.iter().map(|it| it.to_string()));
         manifest(
             &Scope { namespace, set: "vault", pods: &pods, nodes: &nodes },
             &actions.iter().copied().collect(),

@@ -41,7 +41,8 @@ pub struct TrustFile {
 pub async fn trust_files(api: &KubeApi, servers: &Installation<'_>) -> Result<Vec<TrustFile>, KubeError> {
     let mut command = vec!["sh", "-c", PRINT_CERTIFICATES, "sh"];
     command.extend(volumes(servers));
-    let (mut found, mut failure) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut failure = None;
     for pod in servers.pod_names() {
         match api.run_in(&pod, servers.container_name(), &command, None, READ_WITHIN).await {
             Ok(ran) => match ran.failed {

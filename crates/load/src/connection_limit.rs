@@ -104,7 +104,8 @@ mod tests {
 
     #[test]
     fn a_silent_node_gets_few_of_the_requests_of_a_minute() {
-        let (limit, zero) = (ConnectionLimit::new(1_000.0), Instant::now());
+        let limit = ConnectionLimit::new(1_000.0);
+        let zero = Instant::now();
         let sent: Vec<u64> = (0..60_000)
             .filter(|ms| limit.enter_or_queue(zero + Duration::from_millis(*ms)).is_none())
             .collect();
@@ -115,7 +116,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_response_lets_the_newest_requests_go_and_a_timeout_none() {
-        let (limit, now) = (ConnectionLimit::new(1.0), Instant::now());
+        let limit = ConnectionLimit::new(1.0);
+        let now = Instant::now();
         let queued = (0..3 * UNANSWERED_MAX).filter_map(|_| limit.enter_or_queue(now));
         let mut turns: Vec<_> = queued.map(|(_, turn)| turn).collect();
         limit.leave(Some(ErrorKind::Timeout));
@@ -127,7 +129,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_slow_node_is_distinguished_from_a_silent_one() {
-        let (limit, now) = (ConnectionLimit::new(1.0), Instant::now());
+        let limit = ConnectionLimit::new(1.0);
+        let now = Instant::now();
         let first_queued = (0..).find_map(|_| limit.enter_or_queue(now));
         assert_eq!(first_queued.map(|(why, _)| why), Some(CutOff::NodeSilent));
         while limit.state.lock().unwrap().in_flight < IN_FLIGHT_MIN {

@@ -85,7 +85,9 @@ async fn probe(
             survivors[turn % survivors.len()]
         });
         let key = engine.next_probe_key();
-        let (engine, acknowledged, in_flight) = (engine.clone(), acknowledged.clone(), in_flight.clone());
+        let engine = engine.clone();
+        let acknowledged = acknowledged.clone();
+        let in_flight = in_flight.clone();
         let held_up = held_up.clone();
         let counts = took_hold.load(Ordering::Relaxed);
         in_flight.fetch_add(1, Ordering::Relaxed);

@@ -164,7 +164,8 @@ impl Keyspace {
 
     /// The path of another secret of the same tenant.
     pub fn path_beside(&self, part: &str, key: u32, name: &str) -> String {
-        let (mount, below) = (&self.mount.path, self.below_mount(key, name));
+        let mount = &self.mount.path;
+        let below = self.below_mount(key, name);
         if self.keeps_versions() { format!("{mount}/{part}/{below}") } else { format!("{mount}/{below}") }
     }
 
@@ -348,7 +349,8 @@ mod tests {
     #[test]
     fn values_are_unique_and_digests_tell_them_apart() {
         let keys = keyspace();
-        let (a, b) = (keys.fresh_value(), keys.fresh_value());
+        let a = keys.fresh_value();
+        let b = keys.fresh_value();
         assert!(a.starts_with("vqc-test-") && a != b);
         assert_eq!(keys.digest(&a), keys.digest(&a));
         assert_ne!(keys.digest(&a), keys.digest(&b));

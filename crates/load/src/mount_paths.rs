@@ -60,7 +60,8 @@ impl Mounts {
                 }
                 Engine::Transit { key } => mounts.transit = TransitMount { path, key: key.clone() },
                 Engine::Pki(pki) => {
-                    let (role, domain) = (pki.role.clone(), pki.domain.clone());
+                    let role = pki.role.clone();
+                    let domain = pki.domain.clone();
                     mounts.pki = PkiMount { path, role, domain, ttl: pki.ttl };
                 }
                 // The plan for the database comes with the database itself.

@@ -95,7 +95,8 @@ mod tests {
 
     #[test]
     fn a_long_run_has_few_in_memory_and_loses_none() {
-        let (folder, kept) = (tempfile::tempdir().unwrap(), Ciphertexts::default());
+        let folder = tempfile::tempdir().unwrap();
+        let kept = Ciphertexts::default();
         kept.keep_older_ones_in(folder.path().join("ciphertexts")).unwrap();
         let count = 2 * IN_MEMORY as u32 + 7;
         (0..count).for_each(|number| assert_eq!(kept.keep(&format!("vault:v1:{number}"), "d"), number));

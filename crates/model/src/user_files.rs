@@ -20,7 +20,8 @@ pub struct FileDifference {
 impl FileDifference {
     /// One that changes the result of no drill.
     pub fn minor(done: impl Into<String>, untested: impl Into<String>) -> Self {
-        let (done, untested) = (done.into(), untested.into());
+        let done = done.into();
+        let untested = untested.into();
         Self { file: None, lines: Vec::new(), done, untested, can_change_result: false }
     }
 

@@ -143,7 +143,8 @@ struct Element {
 impl Page {
     fn new(bytes: Vec<u8>, offset: u64) -> io::Result<Self> {
         let invalid = || malformed(format!("the page at byte {offset} is invalid"));
-        let (kind, count) = (number(&bytes, 8, 2)?, number(&bytes, 10, 2)? as usize);
+        let kind = number(&bytes, 8, 2)?;
+        let count = number(&bytes, 10, 2)? as usize;
         if kind != LEAF && (kind != BRANCH || count == 0) {
             return Err(invalid());
         }
@@ -217,7 +218,8 @@ impl<'d> Cursor<'d> {
                 self.path.pop();
                 continue;
             };
-            let (key, child) = (&page.bytes[key.clone()], *child);
+            let key = &page.bytes[key.clone()];
+            let child = *child;
             if key < &self.lower_bound[..] {
                 return Err(malformed(format!("the page at byte {} has a key out of order", page.offset)));
             }

@@ -32,7 +32,8 @@ pub fn assemble(
     failure: Option<String>,
     took: Duration,
 ) -> (CopyFacts, RehearsalFacts) {
-    let (mut facts, mut seen) = (copied.observed(), sides.facts);
+    let mut facts = copied.observed();
+    let mut seen = sides.facts;
     let failure = failure.map(|why| Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why });
     facts.broken_off = sides.aborted.or(facts.broken_off).or(failure);
     facts.before = facts.before.or(sides.before);
@@ -133,13 +134,15 @@ fn config_changes(deployment: &Deployment) -> Option<Vec<ConfigChange>> {
 }
 
 fn without_history(folder: &RunFolder) -> Option<SavedRun> {
-    let (source, mut journal) = (RunSource::open(folder).ok()?, Vec::new());
+    let source = RunSource::open(folder).ok()?;
+    let mut journal = Vec::new();
     let damage = source.journal(|entry| journal.push(entry));
     Some(SavedRun { info: source.info, journal, history: Vec::new(), damage, logs: Vec::new() })
 }
 
 fn kept(folder: &RunFolder) -> String {
-    let (private, run) = (folder.private(), folder.root());
+    let private = folder.private();
+    let run = folder.root();
     format!(
         "{}: the stores of all nodes and a snapshot, encrypted with the keys of your cluster; `vaultquake \
          clean {}` removes them",

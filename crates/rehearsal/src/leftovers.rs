@@ -33,7 +33,8 @@ pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
     if !is_plain(&mark) {
         return Ok(Vec::new());
     }
-    let (mut removed, mut first_error) = (Vec::new(), None);
+    let mut removed = Vec::new();
+    let mut first_error = None;
     // Every folder: besides stores, they hold what clients have read from the copy.
     let mut paths: Vec<_> = fs::read_dir(&private)?.flatten().map(|entry| entry.path()).collect();
     paths.retain(|path| {

@@ -51,7 +51,9 @@ pub struct SealSeen {
 pub fn look_into(snapshot: impl Read) -> Result<SnapshotSeen, String> {
     let broken = |what: String| format!("the snapshot is damaged: {what}");
     let mut file = Counted { inner: snapshot, bytes: 0, digest: Sha256::default() };
-    let (mut seen, mut found, mut sums) = (SnapshotSeen::default(), BTreeMap::new(), None);
+    let mut seen = SnapshotSeen::default();
+    let mut found = BTreeMap::new();
+    let mut sums = None;
     let mut read = || -> io::Result<()> {
         let unpacked = GzDecoder::new(BufReader::with_capacity(PIECE_BYTES, &mut file));
         let mut archive = tar::Archive::new(unpacked);
@@ -158,7 +160,8 @@ fn read_state(state: &mut impl BufRead, seen: &mut SnapshotSeen) -> io::Result<(
 /// A field of bytes with this number.
 pub(super) fn field(entry: &mut impl BufRead, expected: u64) -> io::Result<Vec<u8>> {
     const OF_BYTES: u64 = 2;
-    let (tag, length) = (number(entry)?, number(entry)?);
+    let tag = number(entry)?;
+    let length = number(entry)?;
     if tag != expected << 3 | OF_BYTES || length > KEPT_BYTES {
         return Err(io::ErrorKind::InvalidData.into());
     }
@@ -169,7 +172,8 @@ pub(super) fn field(entry: &mut impl BufRead, expected: u64) -> io::Result<Vec<u
 
 /// A number in seven bits of each byte, the lowest first.
 pub(super) fn number(state: &mut impl Read) -> io::Result<u64> {
-    let (mut number, mut byte) = (0, [0]);
+    let mut number = 0;
+    let mut byte = [0];
     for shift in (0..64).step_by(7) {
         state.read_exact(&mut byte)?;
         number |= u64::from(byte[0] & 0x7f) << shift;

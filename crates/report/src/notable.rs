@@ -16,7 +16,8 @@ pub fn highest<T>(items: &[T], most: usize, rank: impl Fn(&T) -> f64) -> Vec<&T>
 
 /// The first and the last reasons. A long run can have one for each fault, and the judge puts those in the middle.
 pub fn reasons(reasons: &[String], most: usize) -> impl Iterator<Item = &String> {
-    let (first, left_out) = (most / 4, reasons.len().saturating_sub(most));
+    let first = most / 4;
+    let left_out = reasons.len().saturating_sub(most);
     reasons.iter().take(first).chain(reasons.iter().skip(first + left_out))
 }
 

@@ -249,7 +249,9 @@ fn chart(number: usize, promise: &PromiseRow) -> Span {
         counts: night.verdict != Verdict::Inconclusive,
         server: String::new(),
     });
-    let (id, unit, points) = (promise.id.clone(), promise.unit.clone(), points.collect());
+    let id = promise.id.clone();
+    let unit = promise.unit.clone();
+    let points = points.collect();
     let trend = FigureTrend {
         id,
         unit,

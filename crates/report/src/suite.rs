@@ -98,8 +98,8 @@ fn counts(report: &SuiteReport, shards: &Shards) -> String {
 
 fn about(report: &SuiteReport, shards: &Shards) -> String {
     let SuiteReport { suite, night, server, within, .. } = report;
-    let (took, within) =
-        (number_format::duration(report.elapsed_ms), number_format::duration(within.as_ms()));
+    let took = number_format::duration(report.elapsed_ms);
+    let within = number_format::duration(within.as_ms());
     let started = report.started_at.strftime("%Y-%m-%d %H:%M UTC");
     let suite = if shards.label.is_empty() { suite.clone() } else { format!("{suite}, {}", shards.label) };
     format!("suite {suite}, rotation {night}, {server}, began {started}, took {took} of {within}")
@@ -260,7 +260,8 @@ pub fn page(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> B
         [("Verdict", Short), ("Scenario", Short), ("Backend", Short), ("Took", Number), ("Result", Prose)];
     let runs = group![Table::new(&columns, rows).layout(Layout::Compact), not_run(report, usize::MAX)];
     let (verdict, word) = gravest(report, slo);
-    let (counts, about) = (counts(report, shards), about(report, shards));
+    let counts = counts(report, shards);
+    let about = about(report, shards);
     let head = match slo {
         Some(slo) => group![slo::lead(slo, Format::Html), Small.text(format!("{counts}; {about}"))],
         None => group![Lead.text(counts), Normal.text(about), Small.text(&report.summary)],

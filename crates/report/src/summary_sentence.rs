@@ -189,7 +189,8 @@ fn service(result: &RunResult) -> String {
         any_failed |= failed > 0;
         phrases.push(match worst {
             Some(outage) => {
-                let (gap_ms, routes) = (length_ms(outage), by_route(result, outage, asked));
+                let gap_ms = length_ms(outage);
+                let routes = by_route(result, outage, asked);
                 let shown_ms = write_recovery_ms(result, outage)
                     .filter(|ms| {
                         noun == "writes" && (routes.is_empty() || (ms - gap_ms).abs() <= SAME_FIGURE_MS)
@@ -386,7 +387,8 @@ fn lost_writes(result: &RunResult) -> Option<String> {
         .iter()
         .find(|row| row.id == ObjectiveId::FailoverRpo.name())
         .and_then(|row| row.measured);
-    let (new, known) = (violations::count(row, false), violations::count(row, true));
+    let new = violations::count(row, false);
+    let known = violations::count(row, true);
     let (lost, remark) = match counted {
         Some(lost) if lost >= 1.0 => (lost as u64, ""),
         _ if new == 0 => (known, " (a known finding)"),

@@ -69,7 +69,8 @@ pub fn shards_index(
 ) -> String {
     let rows = runs.iter().rev().map(|PastRun { folder, result, .. }| {
         let text = result.started_at.strftime("%Y-%m-%d %H:%M:%S").to_string();
-        let (link, verdict) = (Span::Link { folder: folder.clone(), text }, badge(result.verdict, true));
+        let link = Span::Link { folder: folder.clone(), text };
+        let verdict = badge(result.verdict, true);
         row![link, &result.scenario, verdict, &result.backend, summary_sentence::sentence(result, None)]
     });
     let columns = [

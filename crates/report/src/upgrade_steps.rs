@@ -72,7 +72,8 @@ pub fn snapshot(rehearsal: &Rehearsal) -> Option<String> {
     let outcome = match trouble {
         Some(why) => format!("none: {why}"),
         None => {
-            let (digest, took) = (sha256.get(..12).unwrap_or(sha256), number_format::duration(*took_ms));
+            let digest = sha256.get(..12).unwrap_or(sha256);
+            let took = number_format::duration(*took_ms);
             format!("{} bytes in {took}, complete, SHA-256 {digest}…", number_format::count(*bytes))
         }
     };

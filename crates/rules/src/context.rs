@@ -51,7 +51,8 @@ impl Rule {
 
     pub(crate) fn run(&self, code: Code, input: &Input, findings: &mut Vec<Finding>) {
         for check in self.checks {
-            let (Input { details, record, .. }, guesses) = (*input, Guesses::default());
+            let Input { details, record, .. } = *input;
+            let guesses = Guesses::default();
             let context = Context { details, record, input, earlier: findings, code, rule: self, guesses };
             let found = match check {
                 Check::One(check) => Vec::from_iter(check(&context)),

@@ -113,7 +113,8 @@ impl Ledger {
 
     /// Whether it has a valid credential from each source, as far as its requests show.
     pub fn is_settled(&self) -> bool {
-        let (state, now_ms) = (self.state(), self.journal.now_ms());
+        let state = self.state();
+        let now_ms = self.journal.now_ms();
         let held = |number: u32| &state.credentials[number as usize];
         let is_fine = |it: &Held| it.is_revoked || !it.is_in_doubt && it.expires_ms > now_ms;
         let mut newest = state.newest.values().map(|number| held(*number));
@@ -122,14 +123,16 @@ impl Ledger {
 
     /// The time until the last credential of this kind expires. `None` if none is valid.
     pub fn time_left(&self, kind: HeldKind) -> Option<Duration> {
-        let (state, now_ms) = (self.state(), self.journal.now_ms());
+        let state = self.state();
+        let now_ms = self.journal.now_ms();
         let of_kind = state.credentials.iter().filter(|held| held.issued.kind == kind);
         of_kind.filter_map(|held| Duration::try_from_secs_f64((held.expires_ms - now_ms) / 1e3).ok()).max()
     }
 
     /// The valid tokens for which it has logged in.
     pub fn logins(&self) -> Vec<(u32, String)> {
-        let (state, now_ms) = (self.state(), self.journal.now_ms());
+        let state = self.state();
+        let now_ms = self.journal.now_ms();
         let is_login =
             |held: &Held| held.issued.is_of_login() && !held.is_revoked && held.expires_ms > now_ms;
         let logins =
@@ -221,14 +224,16 @@ impl Exchange<'_> {
             return;
         }
         let body: Value = serde_json::from_slice(body).unwrap_or_default();
-        let (ledger, mut state) = (self.ledger, self.ledger.state());
+        let ledger = self.ledger;
+        let mut state = self.ledger.state();
         state.is_served = true;
         if let Some(credential) = self.revokes {
             state.credentials[credential as usize].is_revoked = true;
             ledger.record(ApplicationEvent::Revoked { credential, by_fault: false });
         }
         let Some((secret, issued)) = self.credential_in(&body) else { return };
-        let (ttl_s, known) = (issued.ttl_s, state.numbers.get(secret).copied());
+        let ttl_s = issued.ttl_s;
+        let known = state.numbers.get(secret).copied();
         let credential = known.unwrap_or_else(|| ledger.issue(&mut state, secret, issued));
         // The cache of a Proxy repeats a response without extending its lease.
         if self.request.renews.is_some() || self.request.path == RENEW_SELF {
@@ -263,7 +268,8 @@ impl Exchange<'_> {
 impl Drop for Exchange<'_> {
     fn drop(&mut self) {
         const REJECTED_MAX: usize = 20;
-        let (request, mut state) = (std::mem::take(&mut self.request), self.ledger.state());
+        let request = std::mem::take(&mut self.request);
+        let mut state = self.ledger.state();
         if let Some(number) = request.renews {
             state.credentials[number as usize].is_in_doubt = !request.is_served();
         }

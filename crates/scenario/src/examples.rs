@@ -67,7 +67,8 @@ const OPTIONS: &str = r#"{ trailing_logs: 100, arrivals: poisson, connections: f
 
 /// The last key of `path` with a value, for the kind of file that has these `examples`.
 pub(crate) fn example(examples: &'static str, path: &[String]) -> Option<&'static str> {
-    let ((top, below), key) = (path.split_first()?, path.last()?);
+    let (top, below) = path.split_first()?;
+    let key = path.last()?;
     let is_for = |example: &str, key: &str| example.split(':').next() == Some(key);
     let descend = |example, keys: &[String]| keys.iter().try_fold(example, |outer, key| entry(outer, key));
     let of_file = examples.lines().find(|line| is_for(line, top)).and_then(|line| descend(line, below));

@@ -17,7 +17,8 @@ const FOLDER: &str = "scenarios";
 /// # Errors
 /// No file has the name, or several files have it.
 pub fn find_named(words: &[PathBuf]) -> Result<Vec<PathBuf>, FileErrors> {
-    let (mut found, mut diagnostics) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut diagnostics = Vec::new();
     for word in words {
         match look_for(Path::new(""), word) {
             Ok(path) => found.push(path),

@@ -59,7 +59,9 @@ struct Suspect {
 
 impl Suspect {
     fn all(text: &str) -> Vec<Self> {
-        let (mut found, mut line, mut column) = (Vec::<Self>::new(), 1, 1);
+        let mut found = Vec::<Self>::new();
+        let mut line = 1;
+        let mut column = 1;
         for (at, character) in text.char_indices() {
             let end = at + character.len_utf8();
             match found.last_mut() {
@@ -101,7 +103,8 @@ pub(super) fn name_in_errors<T>(
     read(source).map_err(|errors| {
         let suspects = Suspect::all(&source.text);
         let errors_without = |replaced: &[&Suspect]| {
-            let (mut text, mut from) = (String::new(), 0);
+            let mut text = String::new();
+            let mut from = 0;
             for Suspect { bytes, .. } in replaced {
                 text.extend([&source.text[from..bytes.start], &plain(&source.text[bytes.clone()])]);
                 from = bytes.end;

@@ -166,7 +166,8 @@ fn load_options(options: &LoadOptions) -> String {
     let statuses: Vec<String> = request.statuses.iter().map(u16::to_string).collect();
     let statuses = if statuses.is_empty() { "2xx".to_owned() } else { statuses.join(" or ") };
     let field = request.returns.as_ref().map(|field| format!(" with {field}")).unwrap_or_default();
-    let (method, bearer) = (request.method.name(), request.bearer.name());
+    let method = request.method.name();
+    let bearer = request.bearer.name();
     format!("{text}\n  {method} {}, as {bearer}; must answer {statuses}{field}", request.path)
 }
 

@@ -87,7 +87,8 @@ fn pick<'a, T>(weighted: impl Iterator<Item = &'a (T, u16)>, rng: &mut ChaCha12R
 }
 
 fn span(range: &SpanRange, rng: &mut ChaCha12Rng) -> Span {
-    let (from, to) = (range.from.0.as_millis() as u64, range.to.0.as_millis() as u64);
+    let from = range.from.0.as_millis() as u64;
+    let to = range.to.0.as_millis() as u64;
     let drawn = rng.random_range(from..=to);
     // Rounding must not leave the requested range.
     Span(Duration::from_millis((drawn / GRAIN_MS * GRAIN_MS).clamp(from, to)))

@@ -142,7 +142,8 @@ fn check(
     if let Some((cluster, blueprint)) = cluster.zip(blueprint.as_mut()) {
         fit_blueprint(checker, cluster, raw, blueprint);
     }
-    let (raw, mut extras) = (&*raw, extras.unwrap_or_default());
+    let raw = &*raw;
+    let mut extras = extras.unwrap_or_default();
     let alerts = alert::of_scenario(checker, raw.alerts.as_ref(), rules, blueprint.as_mut(), &mut extras);
     let sealed = seal::put_in_place(checker, raw.seal.as_ref(), blueprint.as_mut());
     let config = cluster.and_then(|cluster| cluster.config.as_ref());
@@ -196,9 +197,11 @@ fn check(
         recovery.as_ref().map(|it| it.within),
         matches!(config, Some(Some(_))),
     );
-    let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
+    let alerts = alerts?;
+    let mut server = sealed.and(audited).and(server)?;
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
-    let (client_path, membership) = (client_path?, Membership { autopilot, spare_nodes: 0 });
+    let client_path = client_path?;
+    let membership = Membership { autopilot, spare_nodes: 0 };
     let deployment = Deployment {
         client_path,
         membership,

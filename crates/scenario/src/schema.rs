@@ -31,7 +31,8 @@ pub fn schema() -> Value {
 /// Gives each optional word, number and switch the default `null`, so that its field needs no `#[serde(default)]`.
 fn with_null_defaults(definitions: &Map<String, Value>) -> Map<String, Value> {
     let is_optional_scalar = |property: &Value| {
-        let (types, any_of) = (&property["type"], &property["anyOf"]);
+        let types = &property["type"];
+        let any_of = &property["anyOf"];
         match any_of[0]["$ref"].as_str().and_then(|path| definitions.get(path.strip_prefix("#/$defs/")?)) {
             Some(named) => {
                 any_of[1]["type"] == "null" && (named["type"] == "string" || named["enum"].is_array())

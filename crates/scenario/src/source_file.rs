@@ -53,7 +53,8 @@ impl Source {
             Ok(text) => Ok(Self::new(path, text)),
             Err(wrong) => {
                 let text = String::from_utf8_lossy(&bytes).into_owned();
-                let (message, help) = (wrong.what.into(), wrong.help.into());
+                let message = wrong.what.into();
+                let help = wrong.help.into();
                 Err(Self::new(path, text).diagnostic(wrong.line, wrong.column, 1, message, help))
             }
         }

@@ -118,7 +118,8 @@ fn explain(source: &Source, error: &Error, examples: &'static str) -> Diagnostic
         return explain(source, error, examples);
     }
     if let Some(index) = source.text.lines().position(|line| line.starts_with("```")) {
-        let (message, help) = ("this line is Markdown, not YAML", "remove the lines that begin with ```");
+        let message = "this line is Markdown, not YAML";
+        let help = "remove the lines that begin with ```";
         return source.diagnostic(index + 1, 1, 3, message.into(), help.into());
     }
     let mut location = error.location().unwrap_or(Location::UNKNOWN);

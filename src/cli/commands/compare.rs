@@ -183,7 +183,8 @@ mod tests {
             }
             folder
         };
-        let (fast, slow) = (with(2.0, 1), with(20.0, 10));
+        let fast = with(2.0, 1);
+        let slow = with(20.0, 10);
         assert_eq!((compared(&fast, &slow, &[]), compared(&slow, &fast, &[])), (Exit::Failed, Exit::Pass));
         assert_eq!(compared(&fast, &folder_of(&[2.0; 5], 2), &[]), Exit::Usage);
 
@@ -213,7 +214,8 @@ mod tests {
             place.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
         }
         assert_eq!(compared(&before, &after, &[]), Exit::Pass);
-        let (a, b) = (runs(before.path()).unwrap(), runs(after.path()).unwrap());
+        let a = runs(before.path()).unwrap();
+        let b = runs(after.path()).unwrap();
         let text = report::comparison(&compare::compare(&a, &b));
         assert!(text.contains("inconclusive and not counted: 0 of A, 20 of B"), "{text}");
     }

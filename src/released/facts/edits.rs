@@ -74,7 +74,8 @@ impl Converted {
 
 impl<'a> Facts<'a> {
     fn operation_lists(&self) -> impl Iterator<Item = &Vec<&'a Operation>> {
-        let (loads, parts) = (self.loads.iter().map(|it| &it.ops), self.parts.iter().map(|it| &it.ops));
+        let loads = self.loads.iter().map(|it| &it.ops);
+        let parts = self.parts.iter().map(|it| &it.ops);
         loads.chain(parts).chain([&self.writes])
     }
 

@@ -244,7 +244,8 @@ mod tests {
             outcome,
             ..template.clone()
         };
-        let (write, read) = (Workload::Kv1Write, Workload::Kv1Read);
+        let write = Workload::Kv1Write;
+        let read = Workload::Kv1Read;
         let history = [
             op(write, "a", 10, 20, Outcome::Ok),
             op(write, "b", 30, 90, Outcome::Unknown),

@@ -148,7 +148,8 @@ pub fn run_upgrading(
         prometheus: None,
         postgres: None,
     };
-    let (now, zero) = (Timestamp::now(), Instant::now());
+    let now = Timestamp::now();
+    let zero = Instant::now();
     runtime().block_on(runner::run(request, folder, now, zero, Arc::new(Quiet), Stop::default()))
 }
 
@@ -158,7 +159,8 @@ impl Testbed {
         let stop = Stop::default();
         let (sender, receiver) = mpsc::channel();
         let owner = std::thread::spawn({
-            let (stop, request) = (stop.clone(), up_request(binary));
+            let stop = stop.clone();
+            let request = up_request(binary);
             let up = UpFolder::at(folder.path(), "testbed")?;
             move || {
                 let sender = Mutex::new(sender);

@@ -73,7 +73,8 @@ pub fn detached_starts_and_stops(binary: &Path) -> Result<(), Failed> {
     let _state_home = StateHome::set(home.path());
     let root = state_root();
     let folder = UpFolder::at(&root, "play")?;
-    let (exe, stop) = (std::env::current_exe()?, Stop::default());
+    let exe = std::env::current_exe()?;
+    let stop = Stop::default();
     let up = detach(&exe, &folder, &up_request(binary), &stop)?;
     let again = detach(&exe, &folder, &up_request(binary), &stop).unwrap_err().to_string();
     check(again.contains("is already up"), || again.clone())?;

@@ -18,7 +18,8 @@ pub fn stays_wrong_across_a_restart(binary: &ServerBinary) {
     let private = private("clock");
     block_on(async {
         let (cluster, _) = one_node_of(binary, &private).await;
-        let (node, fault) = (&cluster.nodes()[0], ResourceFault::Clock { by_s: -3600 });
+        let node = &cluster.nodes()[0];
+        let fault = ResourceFault::Clock { by_s: -3600 };
         let shows = async |by_s| shows_clock(node, by_s, Duration::from_secs(10)).await.unwrap();
         cluster.strain(&node.id, &fault).await.unwrap();
         shows(-3600).await;

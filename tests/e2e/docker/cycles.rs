@@ -56,8 +56,10 @@ pub fn leave_the_machine_as_it_was(_: &ServerBinary) {
         while now != before && began.elapsed() < GONE_WITHIN {
             now = machine();
         }
-        let (more, less) = (now.difference(&before), before.difference(&now));
-        let (more, less): (Vec<_>, Vec<_>) = (more.collect(), less.collect());
+        let more = now.difference(&before);
+        let less = before.difference(&now);
+        let more: Vec<_> = more.collect();
+        let less: Vec<_> = less.collect();
         assert!(now == before, "{summary}: more {more:#?}, less {less:#?}");
     }
 }

@@ -59,7 +59,8 @@ pub fn a_container_of_that_name(binary: &ServerBinary) {
 
 pub fn no_free_subnet(_: &ServerBinary) {
     let place = place("no-subnet");
-    let (theirs, ours) = (owner(place.clone()), owner(place));
+    let theirs = owner(place.clone());
+    let ours = owner(place);
     block_on(async {
         let engine = Engine::connect().await.unwrap();
         // Another user's network has this address range.

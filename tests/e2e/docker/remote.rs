@@ -21,7 +21,8 @@ struct RemoteEngine {
 
 impl RemoteEngine {
     fn start() -> Self {
-        let (folder, mut command) = (tempfile::tempdir().unwrap(), Command::new(format!("{FILES}/remote")));
+        let folder = tempfile::tempdir().unwrap();
+        let mut command = Command::new(format!("{FILES}/remote"));
         let mut script =
             command.arg(folder.path()).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let host = BufReader::new(script.stdout.take().unwrap()).lines().next().expect("an engine").unwrap();
@@ -144,7 +145,8 @@ fn signals_leave_nothing_that_clean_does_not_remove(engine: &RemoteEngine) {
     assert!(run.folder.root().join("report.html").is_file());
     assert_eq!(engine.objects(), "");
 
-    let (mut run, elsewhere) = (under_load("killed"), place("elsewhere"));
+    let mut run = under_load("killed");
+    let elsewhere = place("elsewhere");
     let clean = || output(engine.aim(vaultquake(), "clean").arg(&elsewhere));
     let has_load = || !engine.docker("ps --quiet --filter name=runner").is_empty();
     assert!(clean().contains("nothing was left") && has_load());

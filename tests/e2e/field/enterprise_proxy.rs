@@ -39,7 +39,8 @@ pub async fn start(node: String, shared: Arc<Shared>) -> String {
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            let (node, shared) = (node.clone(), shared.clone());
+            let node = node.clone();
+            let shared = shared.clone();
             let service = service_fn(move |request| respond(request, node.clone(), shared.clone()));
             tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service));
         }
@@ -55,7 +56,8 @@ async fn respond(
     node: String,
     shared: Arc<Shared>,
 ) -> Result<Response<Full<Bytes>>, Failure> {
-    let (uri, is_read) = (request.uri().clone(), request.method() == "GET");
+    let uri = request.uri().clone();
+    let is_read = request.method() == "GET";
     let stream = TcpStream::connect(node.trim_start_matches("http://")).await?;
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     tokio::spawn(connection);

@@ -31,7 +31,8 @@ impl Servers {
             ports[..3].iter().map(|port| format!("http://127.0.0.1:{}", port.port())).collect();
         for (index, url) in urls.iter().enumerate() {
             let id = format!("n{}", index + 1);
-            let (api, cluster) = (ports[index].port(), ports[index + 3].port());
+            let api = ports[index].port();
+            let cluster = ports[index + 3].port();
             let configuration = format!(
                 "disable_mlock = true\napi_addr = \"{url}\"\ncluster_addr = \"https://127.0.0.1:{cluster}\"\n{}\n\
                  listener \"tcp\" {{\naddress = \"127.0.0.1:{api}\"\ncluster_address = \"127.0.0.1:{cluster}\"\n\
@@ -47,7 +48,8 @@ impl Servers {
             place.display()
         );
         fs::write(place.join("start.sh"), start)?;
-        let (place, runtime) = (place.to_owned(), Runtime::new()?);
+        let place = place.to_owned();
+        let runtime = Runtime::new()?;
         let mut servers =
             Self { place, urls, runtime, token: String::new(), cluster_id: String::new(), _ports: ports };
         servers.initialise()?;

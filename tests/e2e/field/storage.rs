@@ -16,7 +16,9 @@ fn on_storage(
     (vault, storage): (PathBuf, Storage),
     test: impl Fn(&Servers) -> Result<(), Failed>,
 ) -> Result<(), Failed> {
-    let (place, runtime, mut tuning) = (place(name), Runtime::new()?, ServerTuning::default());
+    let place = place(name);
+    let runtime = Runtime::new()?;
+    let mut tuning = ServerTuning::default();
     let plan = StoragePlan {
         deployment: &Deployment { storage, ..Deployment::default() },
         nodes: 3,

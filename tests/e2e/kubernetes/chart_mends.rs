@@ -37,7 +37,8 @@ fn failures(folder: &Path) -> Vec<String> {
     let chart = Chart { folder, name, work: place(&title.replace(' ', "-")) };
     let file: Value = serde_saphyr::from_str(&CASES.replace("NAME", name)).unwrap();
     let values_of = |case: &Value| {
-        let (mut values, mut config) = (file["sound"].clone(), file["config"].as_str().unwrap().to_owned());
+        let mut values = file["sound"].clone();
+        let mut config = file["config"].as_str().unwrap().to_owned();
         if let [from, to] = texts(&case["config"])[..] {
             assert!(config.contains(from), "{from}");
             config = config.replacen(from, to, 1);
@@ -76,7 +77,8 @@ struct Rendered {
 
 impl Chart<'_> {
     fn render(&self, values: &Value, namespace_labels: &Value) -> Rendered {
-        let (values_file, objects_file) = (self.work.join("values.json"), self.work.join("objects.yaml"));
+        let values_file = self.work.join("values.json");
+        let objects_file = self.work.join("objects.yaml");
         fs::write(&values_file, values.to_string()).unwrap();
         let mut helm = Command::new("helm");
         let output =
@@ -123,7 +125,8 @@ impl Chart<'_> {
                 .map(|(_, it)| format!("{it} "))
                 .collect::<String>()
         };
-        let (old_config, new_config) = (text_of(&before, "-config.data."), text_of(&after, "-config.data."));
+        let old_config = text_of(&before, "-config.data.");
+        let new_config = text_of(&after, "-config.data.");
         let is_removed =
             |word: &str| changes.iter().any(|it| it["action"] == "remove-option") && word == "false";
         let words = old_config

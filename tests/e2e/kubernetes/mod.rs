@@ -95,7 +95,8 @@ fn leader_kill(testbed: &mut Testbed) {
     assert!(folder.root().join("report.html").exists(), "{}", ended.all());
     let history = read_run(&folder).unwrap().history;
     let reads = |runner| history.iter().filter(move |op| op.op.reads_a_secret() && op.runner == runner);
-    let (first, second) = (reads(None).count(), reads(Some(2)).count());
+    let first = reads(None).count();
+    let second = reads(Some(2)).count();
     assert!(first.abs_diff(second) < first / 4, "each sends half of the reads: {first} and {second}");
     assert!(reads(Some(2)).any(|op| !op.is_ok()), "the second pod saw the kill too");
     assert!(reads(Some(2)).rev().take(9).all(|op| op.is_ok()), "and all servers again after it");

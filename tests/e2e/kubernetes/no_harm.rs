@@ -18,7 +18,8 @@ fn expect_refusal(testbed: &Testbed, timeline: &str, options: &[&str], words: &[
     let state = "k get statefulsets,pods,nodes --output \
                  custom-columns=:.metadata.uid,:.metadata.generation,:.metadata.deletionTimestamp,:.spec.\
                  unschedulable";
-    let (place, before) = (place("refused"), testbed.shell(state));
+    let place = place("refused");
+    let before = testbed.shell(state);
     let mut command = testbed.run(&scenario(&place, timeline), &place.join("out"));
     let ended = Running::start(&place, command.args(options)).end(RUN_WITHIN);
     ended.expect_code(64);
@@ -30,7 +31,8 @@ fn expect_refusal(testbed: &Testbed, timeline: &str, options: &[&str], words: &[
 pub fn refused_drains(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
-    let (leader, follower) = (node_of(testbed, true), node_of(testbed, false));
+    let leader = node_of(testbed, true);
+    let follower = node_of(testbed, false);
     expect_refusal(testbed, DRAIN, &["--drain", &follower], &[&format!("add --drain {leader}")]);
     expect_refusal(testbed, DRAIN, &["--drain", "node-0"], &["no such node"]);
     let spec =
@@ -50,7 +52,8 @@ pub fn refused_drains(testbed: &mut Testbed) {
 
 pub fn refused_images(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
-    let (before, present) = (testbed.before(), testbed.shell(IMAGE));
+    let before = testbed.before();
+    let present = testbed.shell(IMAGE);
     for (image, why) in [
         (None, "ErrImagePull"),
         (Some("localhost/openbao:9.9.9+ent"), "cannot contain `+`"),
@@ -66,8 +69,11 @@ pub fn refused_images(testbed: &mut Testbed) {
 
 pub fn drain_by_an_operator(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
-    let (before, node, place) = (testbed.before(), node_of(testbed, true), place("operator"));
-    let (scenario, kubeconfig) = (scenario(&place, DRAIN), place.join("kubeconfig"));
+    let before = testbed.before();
+    let node = node_of(testbed, true);
+    let place = place("operator");
+    let scenario = scenario(&place, DRAIN);
+    let kubeconfig = place.join("kubeconfig");
     let roles = format!(
         "vaultquake kube role '{}' --context vaultquake-test --namespace openbao --runners 2 --node {node}",
         scenario.display()

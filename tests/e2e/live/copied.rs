@@ -93,7 +93,8 @@ pub async fn original(place: &Path, seal: Option<&SealStanza>) -> Original {
     cluster.shut_down().await;
     assert_eq!(session.roles().await.unwrap().len(), 1, "the lease has a user in the database");
 
-    let (snapshot, keys) = (place.join("prod.snap"), place.join("keys"));
+    let snapshot = place.join("prod.snap");
+    let keys = place.join("keys");
     fs::write(&snapshot, bytes).unwrap();
     fs::write(&keys, [access.unseal_keys, access.recovery_keys].concat().join("\n")).unwrap();
     fs::set_permissions(&keys, Permissions::from_mode(0o600)).unwrap();

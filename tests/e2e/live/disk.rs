@@ -69,7 +69,8 @@ fn mounts_below(folder: &Path) -> usize {
 
 pub fn full_in_the_steady_phase() {
     let place = place("disk");
-    let (out, kept) = (place.join("out"), place.join("kept"));
+    let out = place.join("out");
+    let kept = place.join("kept");
     fs::create_dir(&out).unwrap();
     let scenario = place.join("scenario.yaml");
     fs::write(&scenario, runs::FAST_STEADY.replace("steady: 3s", "steady: 60s")).unwrap();

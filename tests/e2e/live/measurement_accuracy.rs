@@ -12,7 +12,8 @@ fn mttr_s(run: &Finished) -> f64 {
     let result = result(&run.folder);
     let row = result.objectives.iter().find(|row| row.id == "failover.mttr").expect("failover.mttr");
     let failover = result.failovers.first().expect("a failover");
-    let (write_ms, log_ms) = (failover.phases_ms.first_write.unwrap(), failover.log_ready_ms.unwrap());
+    let write_ms = failover.phases_ms.first_write.unwrap();
+    let log_ms = failover.log_ready_ms.unwrap();
     let applied_ms = result.faults[0].applied_ms.unwrap();
     let saved = read_run(&run.folder).unwrap();
     // A later first write is not a measurement error: the server and its disk need time for the first commit.
@@ -31,7 +32,8 @@ fn mttr_s(run: &Finished) -> f64 {
 }
 
 pub fn tells_multiplier_1_from_5() {
-    let (fast, slow) = (mttr_s(runs::leader_kill_fast()), mttr_s(runs::leader_kill()));
+    let fast = mttr_s(runs::leader_kill_fast());
+    let slow = mttr_s(runs::leader_kill());
     // A follower waits one to two heartbeat timeouts (1 s × multiplier), chosen at random, before it stands for
     // election. A split vote costs another round.
     assert!((0.9..4.5).contains(&fast), "multiplier 1: {fast} s");
@@ -83,8 +85,8 @@ pub fn shows_a_stall_of_two_seconds() {
         seconds.map(|second| second.p99_us as f64 / 1e6).fold(0.0, f64::max)
     };
     // Leaves out the last second before the pause, because the pause itself can delay a write that was sent then.
-    let (before_s, during_s) =
-        (p99_of(applied_ms - 4e3, applied_ms - 2e3), p99_of(applied_ms, applied_ms + 2e3));
+    let before_s = p99_of(applied_ms - 4e3, applied_ms - 2e3);
+    let during_s = p99_of(applied_ms, applied_ms + 2e3);
     assert!((1.5..=3.0).contains(&during_s), "worst second of the stall: p99 {during_s} s");
     assert!(before_s < 1.0, "worst second before the stall: p99 {before_s} s");
 

@@ -64,7 +64,8 @@ pub fn a_filled_store_is_counted_used_again_and_removed() {
         });
         steps.collect::<String>()
     };
-    let (first, second) = (steps("own-data-first"), steps("own-data-second"));
+    let first = steps("own-data-first");
+    let second = steps("own-data-second");
     assert!(first.contains("fill the store") && !second.contains("fill the"), "{first}{second}");
     assert!(second.contains("count 1,100 secrets and 300 leases"), "{second}");
     let mut clean = vaultquake();

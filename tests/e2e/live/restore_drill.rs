@@ -54,9 +54,11 @@ async fn original(place: &Path) -> [Vec<u8>; 2] {
 fn damaged(snapshot: &[u8]) -> Vec<u8> {
     let mut archive = tar::Archive::new(GzDecoder::new(snapshot));
     let mut packed = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
-    let (mut old_sum, mut new_sum) = (String::new(), String::new());
+    let mut old_sum = String::new();
+    let mut new_sum = String::new();
     for file in archive.entries().unwrap() {
-        let (mut file, mut content) = (file.unwrap(), Vec::new());
+        let mut file = file.unwrap();
+        let mut content = Vec::new();
         file.read_to_end(&mut content).unwrap();
         if file.path().unwrap().ends_with("state.bin") {
             old_sum = Sha256::of(&content);

@@ -46,7 +46,8 @@ fn span_ms(folder: &RunFolder) -> [f64; 2] {
 }
 
 fn overlap(a: &RunFolder, b: &RunFolder) -> bool {
-    let ([a_start, a_end], [b_start, b_end]) = (span_ms(a), span_ms(b));
+    let [a_start, a_end] = span_ms(a);
+    let [b_start, b_end] = span_ms(b);
     a_start < b_end && b_start < a_end
 }
 

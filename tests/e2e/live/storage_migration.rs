@@ -27,7 +27,8 @@ const SECRET_NAME: &str = "payroll-of-ann";
 /// Leaves `store` and `keys`.
 async fn original(place: &Path, binary: &Path, namespace: Option<&str>) {
     let ports = ports::reserve(1).unwrap();
-    let (address, config) = (ports[0].addr(), place.join("file.hcl"));
+    let address = ports[0].addr();
+    let config = place.join("file.hcl");
     let listener = format!("listener \"tcp\" {{\naddress = \"{address}\"\ntls_disable = true\n}}");
     fs::write(&config, format!("storage \"file\" {{ path = \"store\" }}\n{listener}\n")).unwrap();
     let _server = spawn_server(binary, &config, &place.join("file.log")).unwrap();
@@ -51,7 +52,8 @@ async fn original(place: &Path, binary: &Path, namespace: Option<&str>) {
 }
 
 fn migrate(name: &str, namespace: Option<&str>, exit_code: i32) -> MigrationReport {
-    let (place, spec) = (place(name), FROM.parse::<ServerSpec>().unwrap());
+    let place = place(name);
+    let spec = FROM.parse::<ServerSpec>().unwrap();
     let server = provision(&spec, &ProvisionOptions::from_env().unwrap(), &mut |text| eprintln!("{text}"));
     Runtime::new().unwrap().block_on(original(&place, &server.unwrap().path, namespace));
     fs::write(place.join("server.hcl"), FAST).unwrap();

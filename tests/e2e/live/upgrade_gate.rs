@@ -41,7 +41,8 @@ async fn original(place: &Path, server: &str) -> Result<(), Failed> {
 
 /// Without `to`, both sides are the same Vault, so requests are compared and no node is replaced.
 fn rehearse(name: &str, vault: &Path, to: Option<&str>, exit_code: i32) -> Result<RehearsalReport, Failed> {
-    let (place, from) = (place(name), format!("vault={}", vault.display()));
+    let place = place(name);
+    let from = format!("vault={}", vault.display());
     Runtime::new()?.block_on(original(&place, &from))?;
     let mut command = vaultquake();
     command.current_dir(&place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys"]);

@@ -52,7 +52,8 @@ pub fn gone(ctx: Testbed) -> Result<(), Failed> {
         ctx.at("n1").run("nft add table inet filter")?;
         ctx.at("n1").run("nft add chain inet filter input { type filter hook input priority 0 ; }")?;
         ctx.at("n1").run("nft add rule inet filter input tcp dport 9 drop")?;
-        let (ours, theirs) = (rules("n1")?, host()?);
+        let ours = rules("n1")?;
+        let theirs = host()?;
 
         let controller = ctx.controller().await?;
         controller.set(&deaf()).await?;

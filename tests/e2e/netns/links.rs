@@ -163,7 +163,8 @@ pub fn loss(ctx: Testbed) -> Result<(), Failed> {
         for slow in [Span::default(), Span::from_ms(5)] {
             let lossy = Impairment { loss: 0.3, delay: slow, ..Impairment::default() };
             controller.set(&links([(node("n1"), node("n2"), lossy)])).await?;
-            let (mut sent, mut came) = (0, 0);
+            let mut sent = 0;
+            let mut came = 0;
             for _ in 0..4 {
                 let Seen { sent: packets, arrived, .. } = controller.probe(&id("n1"), &id("n2")).await?;
                 (sent, came) = (sent + packets, came + arrived);

@@ -24,7 +24,8 @@ pub fn marked_program() -> Result<TempDir, Unmet> {
 
 pub fn is_copied_once(folder: &Path) {
     let is_marked = |path: &Path| getxattr(path, ATTRIBUTE, &mut [0; 64]).is_ok();
-    let (own, cache) = (folder.join("vault"), folder.join("cache"));
+    let own = folder.join("vault");
+    let cache = folder.join("cache");
     let spec = format!("vault={}", own.display()).parse().unwrap();
     let options = ProvisionOptions { cache: cache.clone(), ..ProvisionOptions::from_env().unwrap() };
     let mut copies = 0;

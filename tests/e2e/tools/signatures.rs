@@ -47,7 +47,8 @@ impl Mirror {
         let address = format!("http://{}", listener.local_addr().unwrap());
         let files: Arc<Mutex<HashMap<String, Vec<u8>>>> = Arc::default();
         let requests: Arc<Mutex<Vec<String>>> = Arc::default();
-        let (offered, seen) = (files.clone(), requests.clone());
+        let offered = files.clone();
+        let seen = requests.clone();
         let router = axum::Router::new().fallback(move |uri: Uri| async move {
             seen.lock().unwrap().extend(uri.path().rsplit('/').next().map(str::to_owned));
             offered.lock().unwrap().get(&uri.path()[1..]).cloned().ok_or(StatusCode::NOT_FOUND)
@@ -83,7 +84,8 @@ impl Mirror {
             pins: Vec::new(),
             releases: VaultReleases { key: self.key.clone(), ..VaultReleases::at(&self.address) },
         };
-        let (spec, mut progress) = (format!("vault@{version}").parse().unwrap(), String::new());
+        let spec = format!("vault@{version}").parse().unwrap();
+        let mut progress = String::new();
         (provision(&spec, &options, &mut |line| progress += &format!("{line}\n")), progress)
     }
 

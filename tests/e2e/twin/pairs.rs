@@ -40,7 +40,8 @@ fn covering_set() -> Vec<Case> {
     };
     let all =
         Vec::from_iter((0..PARTS.iter().map(|values| values.len()).product()).map(nth).filter(can_work));
-    let (mut left, mut chosen) = (BTreeSet::from_iter(all.iter().copied().flat_map(pairs)), Vec::new());
+    let mut left = BTreeSet::from_iter(all.iter().copied().flat_map(pairs));
+    let mut chosen = Vec::new();
     while !left.is_empty() {
         let best = *all
             .iter()

@@ -80,7 +80,8 @@ impl Team {
 
     /// The database of the original lives as long as the result.
     pub fn add_snapshot(&self, has_static_seal: bool) -> (Original, Runtime) {
-        let (runtime, _machine) = (Runtime::new().unwrap(), take_machine());
+        let runtime = Runtime::new().unwrap();
+        let _machine = take_machine();
         let seal = has_static_seal.then_some(SealStanza::Static { key: STATIC_KEY });
         let original = runtime.block_on(original(&self.place, seal.as_ref()));
         self.state("nodes: 3\nsnapshot: ../prod.snap\nkeys: ../keys\n");

@@ -17,7 +17,8 @@ fn paths(code: &str) -> Vec<(String, String)> {
     let mut rest = code.as_str();
     while let Some(start) = rest.find(is_in_path) {
         let end = rest[start..].find(|c| !is_in_path(c)).map_or(rest.len(), |length| start + length);
-        let (path, after) = (&rest[start..end], &rest[end..]);
+        let path = &rest[start..end];
+        let after = &rest[end..];
         match after.strip_prefix('{').and_then(|list| list.split_once('}')) {
             Some((list, _)) if path.ends_with("::") => {
                 let leaves = list.split(',').map(str::trim).filter(|leaf| !leaf.is_empty());
@@ -102,7 +103,8 @@ fn imports(modules: &Modules) -> Imports {
     let mut found = Imports::new();
     for (from, paths) in &resolver.paths {
         for to in paths.iter().filter_map(|(path, _)| resolver.resolve(from, path)) {
-            let (from, to): (Vec<_>, Vec<_>) = (from.split("::").collect(), to.split("::").collect());
+            let from: Vec<_> = from.split("::").collect();
+            let to: Vec<_> = to.split("::").collect();
             if let Some(fork) = from.iter().zip(&to).position(|(from, to)| from != to) {
                 found.insert((from[..=fork].join("::"), to[..=fork].join("::")));
             }

@@ -145,10 +145,8 @@ fn the_verdict_of_a_rehearsal_uses_only_the_model_and_the_policy() {
     let verdict: Vec<_> = code().into_iter().filter(|source| source.is_in("rehearsal::verdict")).collect();
     assert!(!verdict.is_empty());
     for Source { path, code, .. } in verdict {
-        let (code, parent) = (
-            code.replace("vaultquake_model", "").replace("vaultquake_policy", ""),
-            if path.ends_with("mod.rs") { "super::" } else { "super::super" },
-        );
+        let code = code.replace("vaultquake_model", "").replace("vaultquake_policy", "");
+        let parent = if path.ends_with("mod.rs") { "super::" } else { "super::super" };
         for live in ["vaultquake_", "crate::", parent, "tokio", "reqwest", "rustix", "tempfile"] {
             assert!(!code.contains(live), "{}: uses {live}", path.display());
         }

@@ -504,7 +504,8 @@ pub fn leader_isolated() -> (RunResult, ChartData) {
         let open = Some(ProbeRow { sent: 20, arrived: 20, delay_ms });
         let during = if cut { Some(ProbeRow { sent: 20, arrived: 0, delay_ms: None }) } else { open.clone() };
         let asked = Impairment { cut: cut.then_some(Cut::BlackHole), ..Impairment::default() };
-        let (from, to) = (NodeId::new(from), NodeId::new(to));
+        let from = NodeId::new(from);
+        let to = NodeId::new(to);
         LinkRow { from, to, asked, before: open.clone(), during, after: open }
     };
     result.faults[0] = FaultRow {

@@ -249,13 +249,17 @@ fn a_long_run_stays_small() {
 #[test]
 fn of_thousands_of_faults_the_worst_are_shown() {
     let (mut result, mut picture) = fixtures::leader_kill();
-    let (fault, failover, outage) =
-        (result.faults.remove(0), result.failovers.remove(0), result.outages.remove(0));
+    let fault = result.faults.remove(0);
+    let failover = result.failovers.remove(0);
+    let outage = result.outages.remove(0);
     let roles = picture.lanes[0].segments.clone();
     result.phases[4].end_ms = 86_400e3;
     for number in 1..=5_000 {
-        let (id, at_ms) = (format!("f{number}"), f64::from(number) * 17e3);
-        let (mut fault, mut failover, mut outage) = (fault.clone(), failover.clone(), outage.clone());
+        let id = format!("f{number}");
+        let at_ms = f64::from(number) * 17e3;
+        let mut fault = fault.clone();
+        let mut failover = failover.clone();
+        let mut outage = outage.clone();
         (fault.requested_ms, fault.applied_ms) = (at_ms, Some(at_ms));
         fault.healed_ms = (number != 4_001).then_some(at_ms + 5e3);
         (outage.start_ms, outage.end_ms) = (at_ms, at_ms + if number == 4_002 { 16e3 } else { 1e3 });

@@ -311,7 +311,8 @@ fn the_headline_names_what_a_pass_leaves_out() {
         (row.id, row.gating, row.verdict) = (id.into(), false, verdict);
         result.invariants.push(row);
     }
-    let (steps, changes) = (Vec::new(), Vec::new());
+    let steps = Vec::new();
+    let changes = Vec::new();
     result.rehearsal = Some(Rehearsal { go: true, snapshot: None, steps, compared: None, changes });
     let text = report::terminal(&result, false).split_whitespace().collect::<Vec<_>>().join(" ");
     for words in [

@@ -25,7 +25,9 @@ pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
 
 /// The facts that may have got worse, each with a sentence.
 pub fn not_compared(old: &Deployment, new: &Deployment) -> Vec<(Place, String)> {
-    let (before, after, mut found) = (&old.facts, &new.facts, Vec::new());
+    let before = &old.facts;
+    let after = &new.facts;
+    let mut found = Vec::new();
     let backups = [old, new].map(|side| match side.backup_of_jobs() {
         Fact::Unknown => side.facts.backup.clone(),
         of_jobs => of_jobs,

@@ -35,9 +35,12 @@ pub type ChangedLine = [Option<Line>; 2];
 pub fn significant(path: &Path, text: &str) -> Vec<Line> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let is_of = |endings| name.split('.').skip(1).any(|ending| is_in(endings, ending));
-    let (is_yaml, is_hcl) = (is_of("yaml yml rules"), is_of("hcl json tf tfvars nomad"));
+    let is_yaml = is_of("yaml yml rules");
+    let is_hcl = is_of("hcl json tf tfvars nomad");
     let is_unit = is_of("service timer");
-    let (mut lines, mut open, mut is_in_comment) = (Vec::new(), Vec::<(usize, String)>::new(), false);
+    let mut lines = Vec::new();
+    let mut open = Vec::<(usize, String)>::new();
+    let mut is_in_comment = false;
     for (number, text) in (1..).zip(text.lines()) {
         let mut rest = text.trim_start();
         if is_in_comment || is_hcl && rest.starts_with("/*") {
@@ -68,7 +71,9 @@ pub fn significant(path: &Path, text: &str) -> Vec<Line> {
 
 /// White space separates them, except in quotes. Each character of `punctuation` is a word.
 fn words(line: &str, punctuation: &str) -> Vec<String> {
-    let (mut words, mut word, mut quote) = (Vec::new(), String::new(), None);
+    let mut words = Vec::new();
+    let mut word = String::new();
+    let mut quote = None;
     for character in line.chars() {
         if quote.is_none() && (character.is_whitespace() || punctuation.contains(character)) {
             words.extend([std::mem::take(&mut word), character.to_string()]);

@@ -95,7 +95,8 @@ pub fn judge_change(
     }
     undecided.extend(violations::doubts(&new.variant.violations, new.risks));
     undecided.extend(new.variant.plan.gaps.iter().cloned());
-    let (old_files, new_files) = (&old.variant.deployment, &new.variant.deployment);
+    let old_files = &old.variant.deployment;
+    let new_files = &new.variant.deployment;
     undecided.extend(new_questions.iter().map(Risk::in_words));
     let rows = old_files.facts.sheet().into_iter().zip(new_files.facts.sheet());
     undecided.extend(rows.filter(|(old, new)| old.question.is_none() || old.value != new.value).filter_map(
@@ -195,7 +196,8 @@ mod tests {
     }
 
     fn standing(old: &[f64], new: &[f64], new_risks: &[Risk]) -> Standing {
-        let (old, new) = (measured(old), measured(new));
+        let old = measured(old);
+        let new = measured(new);
         let comparisons = vec![compare(Event::LeaderLost, Metric::Outage, &old, &new)];
         judge_change(
             &Side { variant: &old, risks: &[] },

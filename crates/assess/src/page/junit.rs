@@ -25,8 +25,8 @@ pub fn junit(assessment: &Assessment) -> String {
     for cost in &assessment.forecast.events {
         let is_harmful =
             assessment.risks.iter().any(|risk| risk.is_grave() && risk.events.contains(&cost.event));
-        let (verdict, outage) =
-            (if is_harmful { Verdict::Fail } else { Verdict::Pass }, cost.measured_s.as_duration());
+        let verdict = if is_harmful { Verdict::Fail } else { Verdict::Pass };
+        let outage = cost.measured_s.as_duration();
         add(format!("drill {}", cost.event.name()), false, verdict, &format!("outage: {outage}"), &[]);
     }
     for drill in assessment.not_run.iter().filter(|drill| drill.is_needed) {

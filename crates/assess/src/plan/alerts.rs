@@ -17,7 +17,8 @@ pub fn files(rules: &Rules) -> impl Iterator<Item = (String, String)> {
 
 /// The key `alerts` of a drill.
 pub fn key(rules: &Rules) -> Node {
-    let (scale, scrape) = (scale(rules), rules.scrape.as_ref().map(|_| SCRAPE_FILE));
+    let scale = scale(rules);
+    let scrape = rules.scrape.as_ref().map(|_| SCRAPE_FILE);
     let key = map! { "rule_files" => [RULE_FILE], "scale" => scale, "scrape" => scrape };
     key.with("labels", Node::quoted(&json!(Some(&rules.labels).filter(|labels| !labels.is_empty()))))
 }

@@ -13,7 +13,8 @@ pub fn entry(client: &Client, route: &Route) -> (Node, Vec<GivenFile>) {
     let name = |ending: &str| format!("files/client-{}{ending}", client.id);
     let mut given =
         vec![GivenFile::new(Owner::ClientPath, name(".hcl"), &client.source, replace_agent_secrets)];
-    let (mut templates, mut policies) = (json!({}), Vec::new());
+    let mut templates = json!({});
+    let mut policies = Vec::new();
     let hcl = Hcl::parse(&client.source.text);
     for (number, stanza) in (1..).zip(hcl.iter().flat_map(template_stanzas)) {
         let path = stanza.get("source").and_then(Hcl::text).unwrap_or_default();

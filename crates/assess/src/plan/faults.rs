@@ -111,7 +111,8 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
     use Choice::{Impossible, NotNeeded};
     use FaultKind::{FillAudit, FillData, Isolate, Kill, Pause, PowerLoss, Restart, Seal};
     let Timing { election_s, balancer_s, client_patience_s, start_limit_s, tight_probe_s } = setting.timing;
-    let (is_raft, is_single) = (storage(deployment).is_raft(), deployment.facts.node_count() == 1);
+    let is_raft = storage(deployment).is_raft();
+    let is_single = deployment.facts.node_count() == 1;
     let seal = deployment.server.config.seal.as_deref();
     let keeps_data = deployment.facts.keeps_data_on_nodes();
     let has_rules = deployment.rules.is_some() && setting.equipment.has_prometheus;

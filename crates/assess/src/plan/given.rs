@@ -43,7 +43,8 @@ pub fn server_key(
 
 /// A short value stays JSON, in which the user's text has quotes. Each part of a long one follows a `line_start`.
 fn yaml(value: &Value, line_start: &str) -> String {
-    let (inline, deeper) = (format!(" {value}"), format!("{line_start}  "));
+    let inline = format!(" {value}");
+    let deeper = format!("{line_start}  ");
     let item = |item| format!("{line_start}- {}", yaml(item, &deeper).trim_start());
     let entry = |(key, value)| format!("{line_start}{}:{}", Node::from(json!(key)), yaml(value, &deeper));
     match value {

@@ -94,7 +94,9 @@ impl Plan {
         }
         let hosts = given::hosts(deployment, Owner::Server);
         let writer = text::Writer { deployment, setting, hosts: &hosts, route: &route, rules };
-        let (mut drills, mut not_run, mut files) = (Vec::new(), Vec::new(), writer.shared_files());
+        let mut drills = Vec::new();
+        let mut not_run = Vec::new();
+        let mut files = writer.shared_files();
         let mut turns = (0..deployment.facts.node_count()).cycle();
         for event in Event::ALL {
             match faults::choose(event, deployment, setting) {
@@ -174,7 +176,8 @@ impl Plan {
 
     /// Adds the drill in which a cluster of these files gets those of `new`, unless the servers' files are the same.
     pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &Setting) {
-        let (event, next) = (Event::Rollout, given::hosts(new, Owner::NextServer));
+        let event = Event::Rollout;
+        let next = given::hosts(new, Owner::NextServer);
         let present = given::hosts(deployment, Owner::Server);
         let Choice::Run(fault) = faults::choose(event, deployment, setting) else { return };
         if next.iter().map(GivenHost::meaning).ne(present.iter().map(GivenHost::meaning)) {

@@ -29,7 +29,8 @@ type Planned = (Event, Fault, Node);
 pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> {
     let Some(record) = &writer.deployment.running else { return Vec::new() };
     let mut planned = Vec::from_iter(writer.setting.takeover.map(|trial| takeover(writer, trial)));
-    let (voters, living) = (record.voters().count(), record.living_voters());
+    let voters = record.voters().count();
+    let living = record.living_voters();
     if record.is_raft() && living < voters && voters <= NODES_MAX && 2 * living > voters {
         files.push((BLUEPRINT_OF_VOTERS.to_owned(), writer.blueprint(voters as u8)));
         planned.push(dead_voters(writer, record, Event::DeadVoters));

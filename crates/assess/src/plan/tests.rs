@@ -25,7 +25,9 @@ fn has(variant: &Variant, event: Event) -> bool {
 
 #[test]
 fn the_seal_and_the_storage_choose_the_drills() {
-    let (shamir, sound, postgres) = (variant(&[RAFT]), variant(&SOUND), variant(&[POSTGRES]));
+    let shamir = variant(&[RAFT]);
+    let sound = variant(&SOUND);
+    let postgres = variant(&[POSTGRES]);
     assert!(has(&shamir, Event::NodeSealed) && !has(&shamir, Event::KmsAway));
     assert!(has(&sound, Event::KmsAway) && !has(&sound, Event::StorageAway));
     assert!(has(&postgres, Event::StorageAway) && !has(&postgres, Event::DiskFull));
@@ -72,7 +74,8 @@ fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
     ];
     let mut problems = Vec::new();
     for files in deployments {
-        let (plan, folder) = (variant(files).plan, tempfile::tempdir().unwrap());
+        let plan = variant(files).plan;
+        let folder = tempfile::tempdir().unwrap();
         plan.write(folder.path()).unwrap();
         assert!(plan.texts().all(|(_, text)| !text.contains("CANARY")));
         match load_scenarios(&[folder.path().to_owned()], None) {
@@ -92,7 +95,8 @@ fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
 #[test]
 fn the_leader_is_lost_only_when_its_followers_have_their_usual_timeouts() {
     let steady_s = |files: &[(&str, &str)], event| {
-        let (plan, folder) = (variant(files).plan, tempfile::tempdir().unwrap());
+        let plan = variant(files).plan;
+        let folder = tempfile::tempdir().unwrap();
         plan.write(folder.path()).unwrap();
         let drill = load_scenarios(&[folder.path().join(super::file_name(event))], None).unwrap();
         drill[0].scenario.steady.0.as_secs()

@@ -97,19 +97,22 @@ impl Writer<'_> {
             let options = json!({ "synchronous_commit": "off" });
             file.merge(map! { "storage" => Storage::Postgresql.name(), "postgresql" => options });
         }
-        let (mut objectives, mut expected) = (Vec::new(), vec![InvariantId::NoLostWrites.name()]);
+        let mut objectives = Vec::new();
+        let mut expected = vec![InvariantId::NoLostWrites.name()];
         if fault.disturbs_nodes() {
             expected.push(ObjectiveId::RecoveryRedundancy.name());
         } else if event == Event::LogRotated {
             expected.push(InvariantId::AuditComplete.name());
         }
         if let Some(limit) = self.deployment.promises.failover.filter(|_| describe(event).is_failover) {
-            let (id, target) = (ObjectiveId::FailoverRto.name(), format!("<= {} s", limit.0.as_secs_f64()));
+            let id = ObjectiveId::FailoverRto.name();
+            let target = format!("<= {} s", limit.0.as_secs_f64());
             objectives.push(map! { "id" => id, "target" => target, "source" => "your files" });
             expected.push(id);
         }
         if !self.route.clients.is_empty() {
-            let (id, source) = (ObjectiveId::ClientStaleness.name(), "the Agent's default interval");
+            let id = ObjectiveId::ClientStaleness.name();
+            let source = "the Agent's default interval";
             objectives.push(map! { "id" => id, "target" => "< 5 min", "source" => source });
         }
         file.set("objectives", Node::List(objectives));
@@ -164,7 +167,8 @@ pub fn head(event: Event, summary: &str, blueprint: &str) -> Node {
 }
 
 pub fn load(workload: Workload, route: &Route, rate: f64, is_fresh: bool) -> Node {
-    let (rate, connections) = (Rate((rate * 10.0).round() / 10.0), is_fresh.then_some("fresh"));
+    let rate = Rate((rate * 10.0).round() / 10.0);
+    let connections = is_fresh.then_some("fresh");
     map! { "workload" => workload, "route" => route, "rate" => rate, "connections" => connections }
 }
 

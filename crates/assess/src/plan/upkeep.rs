@@ -25,7 +25,8 @@ fn has_spare_voter(deployment: &Deployment) -> bool {
 
 /// After all nodes but two are replaced, the next one costs the quorum unless dead voters were removed.
 pub fn nodes_replaced(deployment: &Deployment, failover_s: u64) -> Choice {
-    let (operations, nodes) = (&deployment.operations, u64::from(deployment.facts.node_count()));
+    let operations = &deployment.operations;
+    let nodes = u64::from(deployment.facts.node_count());
     if deployment.is_on_kubernetes {
         return NotNeeded("a new pod keeps its name and its volumes, so a rolling restart shows it");
     } else if operations.replacing_group().is_none() || !has_spare_voter(deployment) {
@@ -118,7 +119,8 @@ pub fn supervisor(event: Event, deployment: &Deployment, mut supervisor: Supervi
 }
 
 pub fn differences(&Drill { event, .. }: &Drill, deployment: &Deployment) -> Vec<FileDifference> {
-    let (operations, subject) = (&deployment.operations, describe(event).subject);
+    let operations = &deployment.operations;
+    let subject = describe(event).subject;
     let mut all = Vec::new();
     if describe(event).is_without_files {
         let done =

@@ -33,7 +33,8 @@ fn expectation(variant: &Variant, event: Event) -> &'static str {
 
 #[test]
 fn a_rotation_means_what_its_options_its_script_and_the_unit_say() {
-    let (stops, unopened) = ("rotation-stops-server", "audit-not-reopened");
+    let stops = "rotation-stops-server";
+    let unopened = "audit-not-reopened";
     for (option, script, directives, expected) in [
         ("create 0600 vault vault", "systemctl reload vault 2>/dev/null || true", RELOAD, "sound"),
         ("", "systemctl kill -s HUP vault.service", "", "sound"),

@@ -25,7 +25,8 @@ pub fn add_evidence(risks: &mut [Risk], variant: &Variant, forecast: &Forecast) 
 /// A quorum is no matter of chance, so one run on each side decides.
 pub fn removal_of_voters(variant: &Variant) -> Option<TriedFix> {
     let finding = variant.deployment.findings_of(Code::DeadVoters).next()?;
-    let (event, metric) = (Event::DeadVoters, Metric::NeedsPerson);
+    let event = Event::DeadVoters;
+    let metric = Metric::NeedsPerson;
     let (runs_before, before) = variant.values(event, &metric);
     let (runs_after, after) = variant.values(Event::DeadVotersRemoved, &metric);
     let outcome = if after.first()? < before.first()? { Outcome::Better } else { Outcome::Same };

@@ -180,8 +180,10 @@ fn explain(
     share: f64,
     variant: &Variant,
 ) -> (String, Vec<Place>, Option<&'static str>) {
-    let (deployment, events) = (&variant.deployment, subjects(costs));
-    let (server, first) = (&deployment.server, costs[0]);
+    let deployment = &variant.deployment;
+    let events = subjects(costs);
+    let server = &deployment.server;
+    let first = costs[0];
     let watched = format!("Nothing took over in the {} of the drill.", duration(first.fault_s));
     let part =
         if share < 1.0 { format!("{:.0} % of the requests", share * 100.0) } else { "requests".to_owned() };
@@ -265,7 +267,8 @@ fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
     let risk = Risk::new(Code::ClientRepeats, Harm::NeedsPerson, format!("{} {what}.", client.name()));
     let advice = "Fetch the certificate with `pkiCert`, which keeps one that is valid. Or add the files \
                   that write the role and its policies.";
-    let (id, evidence) = (format!("{}:{}", risk.id, client.id), vec![run.join("report.html")]);
+    let id = format!("{}:{}", risk.id, client.id);
+    let evidence = vec![run.join("report.html")];
     Some(Risk { id, evidence, advice: Some(advice.to_owned()), ..risk.at([client.source.place(1)]) })
 }
 
@@ -315,7 +318,8 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
             about(forecast.budget_s / shown.measured_s.typical)
         ),
     };
-    let (subject, outage) = (capitalised(describe(shown.event).subject), duration(shown.measured_s.typical));
+    let subject = capitalised(describe(shown.event).subject);
+    let outage = duration(shown.measured_s.typical);
     let bound = if shown.is_upper_bound { " at most, measured on an overloaded machine" } else { "" };
     let what = format!("{subject} stops requests {} for {outage}{bound}. {consequence}", forecast.route);
     let harm = if too_slow.is_some() { Harm::BreaksPromise } else { Harm::Outage };

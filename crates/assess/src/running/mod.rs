@@ -68,7 +68,8 @@ pub fn summary(record: &Record) -> String {
 fn state_size(variant: &Variant, record: &Record, growth: &Growth, statements: &mut Statements) {
     let before = statements.counts();
     let Some(takeover) = variant.takeover.get() else { return };
-    let (loaded, evidence) = (duration(takeover.loaded_s), takeover.runs[0].run.join("report.html"));
+    let loaded = duration(takeover.loaded_s);
+    let evidence = takeover.runs[0].run.join("report.html");
     let method =
         if takeover.is_extrapolated { " That is extrapolated from three smaller stores." } else { "" };
     if takeover.loaded_s >= SLOW_LOADING_S {

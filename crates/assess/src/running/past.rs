@@ -34,9 +34,12 @@ pub fn unscraped(record: &Record) -> Option<Risk> {
 }
 
 pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements) -> Past {
-    let (before, observed_s) = (statements.counts(), history.observed.0.as_secs_f64().max(1.0));
-    let (time, changes) = (duration(observed_s), counted(history.leader_changes.into(), "change"));
-    let (months, doubtful_s) = ((observed_s / MONTH_S).max(1.0), history.doubtful.0.as_secs_f64());
+    let before = statements.counts();
+    let observed_s = history.observed.0.as_secs_f64().max(1.0);
+    let time = duration(observed_s);
+    let changes = counted(history.leader_changes.into(), "change");
+    let months = (observed_s / MONTH_S).max(1.0);
+    let doubtful_s = history.doubtful.0.as_secs_f64();
     if doubtful_s > 0.0 && history.outage_s() + doubtful_s > forecast.budget_s * months {
         let time = duration(doubtful_s);
         statements.undecided.push(format!(
@@ -58,8 +61,8 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
     let sum =
         |part: fn(&PastIncident) -> f64| incidents.iter().fold(0.0, |sum, incident| sum + part(incident));
     let percent = |outage_s: f64| (100.0 - outage_s / observed_s * 100.0).max(0.0);
-    let (reached, expected) =
-        (percent(history.outage_s()), percent(sum(|incident| incident.forecast_s.unwrap_or(0.0))));
+    let reached = percent(history.outage_s());
+    let expected = percent(sum(|incident| incident.forecast_s.unwrap_or(0.0)));
     let unexplained_s = sum(|incident| incident.unexplained_s);
     let mut text = format!(
         "In {time} of scrapes there was a leader {} of the time, with {changes} of leader, {} and {}.",
@@ -79,7 +82,8 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
     }
     let blur_s = history.resolution.0.as_secs_f64() * f64::from(history.leader_changes).sqrt();
     if history.outage_s() - blur_s > forecast.budget_s * months {
-        let (outage, allowed) = (duration(history.outage_s()), duration(forecast.budget_s * months));
+        let outage = duration(history.outage_s());
+        let allowed = duration(forecast.budget_s * months);
         let what = format!(
             "In {time} of scrapes Prometheus saw no leader for {outage}, and your SLO allows {allowed}."
         );

@@ -7,7 +7,8 @@ use crate::testing::{outage, record, running};
 /// Every drill has an outage of 5 s. Returns the standing, and the sentences of risks and statements.
 fn assessed(variant: &Variant, earlier: &[&Record]) -> (Standing, String) {
     variant.events().for_each(|event| variant.record(event, Ok(outage(5.0))));
-    let (forecast, mut statements) = (crate::forecast::forecast(variant, None), Statements::default());
+    let forecast = crate::forecast::forecast(variant, None);
+    let mut statements = Statements::default();
     judge(variant, &forecast, earlier, &mut statements);
     let risks = crate::risks::risks(variant, &forecast, statements.risks);
     let mut doubts = [crate::doubts::undecided(variant, &variant.not_run()), statements.undecided].concat();

@@ -61,7 +61,8 @@ impl TimedStream {
         let on: libc::c_int = 1;
         // SAFETY: the value is an `int` that outlives the call. Without the option, no read has a time.
         unsafe {
-            let (value, length) = ((&raw const on).cast(), size_of_val(&on) as libc::socklen_t);
+            let value = (&raw const on).cast();
+            let length = size_of_val(&on) as libc::socklen_t;
             libc::setsockopt(stream.as_raw_fd(), libc::SOL_SOCKET, libc::SO_TIMESTAMPNS, value, length);
         }
         Self(stream)
@@ -93,7 +94,8 @@ impl AsyncRead for TimedStream {
     fn poll_read(self: Pin<&mut Self>, context: &mut Context, buffer: &mut ReadBuf) -> Poll<io::Result<()>> {
         loop {
             ready!(self.0.poll_read_ready(context))?;
-            let (room, mut received) = (buffer.initialize_unfilled(), None);
+            let room = buffer.initialize_unfilled();
+            let mut received = None;
             let outcome = self.0.try_io(Interest::READABLE, || {
                 let (bytes, _) = *received.insert(self.receive(room)?);
                 // A short read has emptied the socket. Telling the runtime saves the call that would find that out.
@@ -169,7 +171,8 @@ mod tests {
 
     #[test]
     fn a_clock_that_is_set_moves_no_arrival_beyond_the_limit() {
-        let (before, hour) = (Instant::now(), Duration::from_secs(3_600));
+        let before = Instant::now();
+        let hour = Duration::from_secs(3_600);
         for recorded in [SystemTime::now() - hour, SystemTime::now() + hour] {
             let arrived = as_instant(recorded);
             assert!((before - AGE_MAX..=Instant::now()).contains(&arrived));

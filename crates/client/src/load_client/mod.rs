@@ -107,7 +107,8 @@ impl LoadClient {
     fn over(endpoint: &Endpoint, tls: Option<TlsConnector>, keeps: bool) -> Self {
         let host = endpoint.authority().unwrap_or(HeaderValue::from_static(""));
         let opening = Arc::new(Semaphore::new(OPENING_MAX));
-        let (idle, freed) = (Mutex::default(), Notify::new());
+        let idle = Mutex::default();
+        let freed = Notify::new();
         Self { endpoint: endpoint.clone(), host, tls, keeps, waits_for_quotas: false, idle, freed, opening }
     }
 
@@ -176,7 +177,8 @@ impl LoadClient {
         let Ok(body) = body.collect().await.map(|body| body.to_bytes());
         let target = head.uri.path_and_query().map_or("/", |target| target.as_str());
         let (root, path) = target.strip_prefix(API).map_or(("", target), |path| (API, path));
-        let (method, headers) = (head.method.as_str(), Some(&head.headers));
+        let method = head.method.as_str();
+        let headers = Some(&head.headers);
         self.boxed(RequestParts { method, root, path, token: None, body: &body, headers }, within).await
     }
 

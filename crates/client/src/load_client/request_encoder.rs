@@ -81,7 +81,8 @@ mod tests {
 
     #[test]
     fn a_header_of_the_attach_file_replaces_ours() {
-        let (first, last) = ("POST /v1/a HTTP/1.1\r\n", "content-length: 2\r\n\r\n{}");
+        let first = "POST /v1/a HTTP/1.1\r\n";
+        let last = "content-length: 2\r\n\r\n{}";
         let others = "x-vault-token: t\r\ncontent-type: application/json\r\n";
         assert_eq!(post("t", &HeaderMap::new()), format!("{first}host: n1\r\n{others}{last}"));
         let carried = HeaderMap::from_iter([(HOST, HeaderValue::from_static("proxy"))]);

@@ -42,13 +42,12 @@ pub struct ResponseParser {
 impl ResponseParser {
     /// The response to `HEAD` has no body, whatever its headers say.
     pub fn new(may_have_body: bool) -> Self {
-        let (headers, body) = Default::default();
         Self {
             next: Part::Head,
             may_have_body,
             status: 0,
-            headers,
-            body,
+            headers: Default::default(),
+            body: Default::default(),
             keeps_all_headers: true,
             keeps_connection: false,
         }
@@ -65,7 +64,8 @@ impl ResponseParser {
         }
         match self.next {
             Part::Nothing => {
-                let (headers, body) = (take(&mut self.headers), take(&mut self.body).freeze());
+                let headers = take(&mut self.headers);
+                let body = take(&mut self.body).freeze();
                 Ok(Some(RawResponse { status: self.status, headers, body }))
             }
             Part::Head | Part::ChunkSize | Part::Trailers if received.len() > LINES_BYTES_MAX => {
@@ -119,7 +119,8 @@ impl ResponseParser {
         self.status = head.code.ok_or(ParseError)?;
         self.keeps_connection = head.version == Some(1);
         self.headers.clear();
-        let (mut length, mut is_chunked) = (None, None);
+        let mut length = None;
+        let mut is_chunked = None;
         for line in head.headers.iter() {
             let name = line.name;
             if name.eq_ignore_ascii_case("content-length") {
@@ -181,7 +182,8 @@ mod tests {
 
     /// Reads the text as it arrives in pieces of this size, and then ends.
     fn read(text: &[u8], size: usize) -> Result<(u16, Vec<u8>, bool), ParseError> {
-        let (mut reading, mut received) = (ResponseParser::new(true), BytesMut::new());
+        let mut reading = ResponseParser::new(true);
+        let mut received = BytesMut::new();
         for piece in text.chunks(size).chain([&[][..]]) {
             received.extend_from_slice(piece);
             if let Some(response) = reading.take(&mut received, piece.is_empty())? {

@@ -31,7 +31,8 @@ impl PipedLog {
         let (reader, writer) = io::pipe()?;
         let log = log.to_owned();
         let thread = std::thread::Builder::new().name("log".into()).spawn(move || {
-            let (mut reader, mut line) = (BufReader::new(reader), Vec::new());
+            let mut reader = BufReader::new(reader);
+            let mut line = Vec::new();
             while reader.by_ref().take(LINE_MAX).read_until(b'\n', &mut line).is_ok_and(|read| read > 0) {
                 // The server must never wait for its log. The journal is on the same disk, and reports a full one.
                 let _ = append(&log, &line);

@@ -50,7 +50,9 @@ pub fn audit_option(device: &AuditDevice, collector: Option<SocketAddr>) -> Opti
 }
 
 pub fn audit_stanza(device: &AuditDevice, collector: Option<SocketAddr>) -> Option<String> {
-    let ((option, value), kind, name) = (audit_option(device, collector)?, device.kind.name(), &device.name);
+    let (option, value) = audit_option(device, collector)?;
+    let kind = device.kind.name();
+    let name = &device.name;
     Some(format!("audit \"{kind}\" \"{name}\" {{\n  options {{\n    {option} = \"{value}\"\n  }}\n}}\n"))
 }
 

@@ -32,7 +32,8 @@ impl DiskNeeds {
     fn mount(&self, root: &Path) -> io::Result<Vec<(Disk, Arc<MountedDisk>)>> {
         let mut disks = Vec::new();
         for disk in Disk::ALL {
-            let (at, is_filled) = (root.join(disk.folder()), self.filled.contains(&disk));
+            let at = root.join(disk.folder());
+            let is_filled = self.filled.contains(&disk);
             if self.failing.contains(&disk) {
                 disks.push((disk, MountedDisk::on_device(&at, is_filled)?.into()));
             } else if is_filled {
@@ -159,7 +160,8 @@ pub fn prepare(
     let ca_file = ca.as_ref().map(RunCa::ca_file);
     let tls = ca_file.as_ref().map(|file| TlsMaterial::from_files(file, None));
     let tls = tls.transpose().map_err(io::Error::other)?;
-    let (mut nodes, mut folders) = (Vec::new(), Vec::new());
+    let mut nodes = Vec::new();
+    let mut folders = Vec::new();
     for (number, addresses) in (1..).zip(addresses) {
         let id = format!("n{number}");
         let root = folder.join(&id);
@@ -179,11 +181,13 @@ pub fn prepare(
         let endpoint = Endpoint::new(&url, tls.as_ref()).map_err(io::Error::other)?;
         let seal = beside.seal.map(|seal| seal.place(&root, beside.host)).transpose()?;
         let collector = beside.collector.map(|port| SocketAddr::from((beside.host, port)));
-        let (certificate_of, seal) = (certificate.as_ref(), seal.as_deref());
+        let certificate_of = certificate.as_ref();
+        let seal = seal.as_deref();
         let plan =
             NodePlan { id: &id, folder: &root, addresses, certificate: certificate_of, seal, collector };
         let config = render(settings, &plan);
-        let (log, raft_addr) = (logs.join(format!("{id}.log")), addresses.known_cluster.clone());
+        let log = logs.join(format!("{id}.log"));
+        let raft_addr = addresses.known_cluster.clone();
         let audit_files = blueprint.audit_files().map(|device| root.join(audit_file(device))).collect();
         let node_folder = NodeFolder { root, certificate, log, raft_addr, audit_files, disks };
         // The configuration may contain the token of a seal.

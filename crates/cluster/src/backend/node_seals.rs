@@ -113,7 +113,8 @@ mod tests {
     #[test]
     fn the_old_seal_is_disabled_until_the_cluster_has_migrated() {
         let folder = tempfile::tempdir().unwrap();
-        let (node, path) = (NodeId::new("n1"), folder.path().join("server.hcl"));
+        let node = NodeId::new("n1");
+        let path = folder.path().join("server.hcl");
         fs::write(&path, "ui = false\nseal \"transit\" {\n  key_name = \"a\"\n}\nlog_level = \"info\"\n")
             .unwrap();
         let seals = NodeSeals::new([(node.clone(), path.clone())].into_iter(), Vec::new()).unwrap();

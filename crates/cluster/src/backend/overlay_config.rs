@@ -31,7 +31,8 @@ pub(super) fn overlay(config: &ServerConfig, ours: &str) -> String {
 fn options_of(block: &Hcl) -> Vec<ConfigOption> {
     let is_needed = |attribute: &&Attribute| !USERS_CHOICE.contains(&attribute.key.as_str());
     let option = |mut attribute: &Attribute| {
-        let (name, mut labels) = (&attribute.key, Vec::new());
+        let name = &attribute.key;
+        let mut labels = Vec::new();
         while let (Form::Labelled, [label]) = (attribute.form, &attribute.value.entries()[..]) {
             labels.push(label.key.clone());
             attribute = *label;

@@ -71,7 +71,9 @@ mod tests {
 
     #[test]
     fn the_stanza_contains_the_address_at_which_nodes_reach_this_machine() {
-        let (token, mount, key) = ("s.x".to_owned(), "transit".to_owned(), "autounseal".to_owned());
+        let token = "s.x".to_owned();
+        let mount = "transit".to_owned();
+        let key = "autounseal".to_owned();
         let stanza = SealStanza::Transit { port: 7, token, mount, key };
         let text = stanza.place(Path::new("/nowhere"), Ipv4Addr::new(172, 30, 0, 1)).unwrap();
         assert!(

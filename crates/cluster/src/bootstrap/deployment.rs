@@ -120,7 +120,8 @@ async fn write_policies(
 }
 
 async fn put_policy(operator: &Client, name: &str, rules: &str) -> Result<(), ClientError> {
-    let (path, body) = (format!("sys/policies/acl/{name}"), json!({ "policy": rules }));
+    let path = format!("sys/policies/acl/{name}");
+    let body = json!({ "policy": rules });
     operator.call(reqwest::Method::PUT, &path, Some(&body)).await?.expect_success("policy").map(drop)
 }
 
@@ -156,7 +157,8 @@ pub async fn choose_token_ids(
     for token in tokens(access) {
         let id = ids.next().map_or_else(|| format!("{:032x}", rand::random::<u128>()), std::mem::take);
         let found = root.post("auth/token/lookup", json!({ "token": token })).await?.body;
-        let (policies, ttl) = (&found["data"]["policies"], format!("{}s", found["data"]["creation_ttl"]));
+        let policies = &found["data"]["policies"];
+        let ttl = format!("{}s", found["data"]["creation_ttl"]);
         root.post("auth/token/create-orphan", json!({ "id": id, "policies": policies, "ttl": ttl })).await?;
         *token = id;
     }

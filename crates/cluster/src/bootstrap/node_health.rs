@@ -53,7 +53,9 @@ impl NodeHealth {
     /// `None` if a quota left the health of a node unknown.
     pub async fn count(&self) -> Option<HealthCount> {
         let seen = join_all(self.nodes.iter().map(|(_, client)| self.query(client))).await;
-        let (mut serving, mut active, mut problems) = (Vec::new(), Vec::new(), Vec::new());
+        let mut serving = Vec::new();
+        let mut active = Vec::new();
+        let mut problems = Vec::new();
         for ((id, _), seen) in self.nodes.iter().zip(&seen) {
             match seen {
                 Seen::RateLimited => return None,

@@ -27,7 +27,8 @@ impl QuickStart {
 }
 
 fn with_shortest_timeout(config: &str) -> Option<String> {
-    let (hcl, mut text) = (Hcl::parse(config).ok()?, config.to_owned());
+    let hcl = Hcl::parse(config).ok()?;
+    let mut text = config.to_owned();
     let storage = hcl.entries().into_iter().rfind(|entry| entry.name() == "storage")?.blocks().pop()?;
     let options = (storage.kind("storage")? == "raft").then(|| storage.body.entries())?;
     match options.iter().rfind(|option| option.key == "performance_multiplier") {

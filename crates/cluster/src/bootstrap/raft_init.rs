@@ -90,7 +90,8 @@ async fn form_on_shared_storage(
     let (first, others) = cluster.nodes().split_first().ok_or_else(no_node)?;
     cluster.start(&first.id).await?;
     let access = initialise(first, seal, progress).await?;
-    let (began, leader) = (Instant::now(), Client::new(&first.endpoint)?);
+    let began = Instant::now();
+    let leader = Client::new(&first.endpoint)?;
     unseal(&leader, &access, INIT_WITHIN).await?;
     wait_until_active(&leader, INIT_WITHIN).await?;
     progress.step(&format!("unseal {}", first.id), began.elapsed());

@@ -87,7 +87,8 @@ pub async fn find_ours(operator: &Client) -> Result<Vec<CreatedResource>, Bootst
 /// Removes the objects in `made` that still exist, in reverse order of their creation. Continues after a failure, unless
 /// the node did not respond. Returns what was removed, and messages that name what could not be removed.
 pub async fn remove(operator: &Client, made: &[CreatedResource]) -> (Vec<CreatedResource>, Vec<String>) {
-    let (mut removed, mut errors) = (Vec::new(), Vec::new());
+    let mut removed = Vec::new();
+    let mut errors = Vec::new();
     for (index, one) in made.iter().enumerate().rev() {
         // Even if the list is damaged, nothing else is ever removed.
         if !is_ours(one.name()) {

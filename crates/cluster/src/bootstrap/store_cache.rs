@@ -76,7 +76,8 @@ impl SavedState {
 
     /// Fills the empty data folder of a node that does not run yet, and returns the keys to that storage.
     pub async fn restore(&self, place: &DataDir) -> Result<Credentials, BootstrapError> {
-        let (folder, place) = (self.folder.clone(), place.clone());
+        let folder = self.folder.clone();
+        let place = place.clone();
         let restored = blocking(move || {
             let access = serde_json::from_slice(&fs::read(folder.join(ACCESS))?)?;
             copy_below(&folder.join(STORE), &place.data)?;
@@ -99,7 +100,9 @@ impl SavedState {
         access: &Credentials,
         expires: Option<Timestamp>,
     ) -> Result<(), BootstrapError> {
-        let (folder, place, access) = (self.folder.clone(), place.clone(), access.clone());
+        let folder = self.folder.clone();
+        let place = place.clone();
+        let access = access.clone();
         let kept = blocking(move || {
             let root = folder.parent().unwrap_or(Path::new("."));
             DirBuilder::new().recursive(true).mode(0o700).create(root)?;
@@ -141,7 +144,8 @@ mod tests {
     #[tokio::test]
     async fn a_filled_store_is_kept_apart_by_what_it_holds_and_knows_its_end() {
         let folder = tempfile::tempdir().unwrap();
-        let (root, data) = (folder.path().join("states"), folder.path().join("data"));
+        let root = folder.path().join("states");
+        let data = folder.path().join("data");
         fs::create_dir(&data).unwrap();
         let blueprint = vaultquake_model::testing::steady_run().build().info.scenario.blueprint;
         let fill = Fill { secrets: 1, leases: 2, ..Fill::EMPTY };

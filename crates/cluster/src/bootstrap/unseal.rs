@@ -96,7 +96,8 @@ mod tests {
 
     /// A node that needs `threshold` keys, accepts all of them, and responds to the first post as `first` says.
     async fn node(threshold: usize, takes_first: bool, first: ScriptedResponse) -> Scripted {
-        let (mut taken, mut posts) = (0, 0);
+        let mut taken = 0;
+        let mut posts = 0;
         Scripted::start(move |what, _: &Value| {
             if what == "GET sys/seal-status" {
                 return Some((200, json!({ "sealed": taken < threshold, "progress": taken % threshold })));

@@ -64,7 +64,8 @@ impl Address {
         let below = |part: &str| config.join("contexts").join(part).join(Sha256::of(name));
         let context = read_json(&below("meta").join("meta.json"))
             .ok_or("it cannot be read; see `docker context ls`")?;
-        let (engine, folder) = (&context["Endpoints"]["docker"], below("tls").join("docker"));
+        let engine = &context["Endpoints"]["docker"];
+        let folder = below("tls").join("docker");
         let verifies = engine["SkipTLSVerify"] != true;
         let tls = (folder.is_dir() || !verifies).then_some(TlsFiles { folder, verifies });
         Self::parse(engine["Host"].as_str().ok_or("it has no host")?, tls)

@@ -79,7 +79,8 @@ impl Engine {
     }
 
     pub(super) async fn load_image(&self, recipe: Recipe) -> Result<Image, DockerError> {
-        let (name, archive) = (recipe.name.clone(), archive_stream(recipe));
+        let name = recipe.name.clone();
+        let archive = archive_stream(recipe);
         let api = self.api.clone().with_timeout(LOADED_WITHIN);
         let options = ImportImageOptions { quiet: true, ..ImportImageOptions::default() };
         let responses = api.import_image(options, bollard::body_try_stream(archive), None);

@@ -32,7 +32,8 @@ pub(super) fn write(recipe: &Recipe, to: impl Write) -> io::Result<()> {
     let layer_digest = hasher.hex();
     let config = config(recipe, &layer_digest).to_string();
     let config_digest = Sha256::of(&config);
-    let (config_name, layer_name) = (format!("{config_digest}.json"), format!("{layer_digest}/layer.tar"));
+    let config_name = format!("{config_digest}.json");
+    let layer_name = format!("{layer_digest}/layer.tar");
     let manifest =
         json!([{ "Config": config_name, "RepoTags": [recipe.name], "Layers": [layer_name] }]).to_string();
 
@@ -151,7 +152,8 @@ mod tests {
     #[test]
     fn the_same_program_gives_the_same_bytes_whenever_it_was_written() {
         let folder = tempfile::tempdir().unwrap();
-        let (one, two) = (folder.path().join("one"), folder.path().join("two"));
+        let one = folder.path().join("one");
+        let two = folder.path().join("two");
         for (path, when_s) in [(&one, 1), (&two, 2_000_000_000)] {
             std::fs::write(path, b"program").unwrap();
             let when = std::time::UNIX_EPOCH + std::time::Duration::from_secs(when_s);

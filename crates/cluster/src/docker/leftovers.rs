@@ -66,7 +66,8 @@ impl Engine {
         let networks = self.api.list_networks(Some(options)).await;
         let networks = networks.map_err(DockerError::failed("list its networks"))?;
         let networks = networks.into_iter().map(|found| {
-            let (name, id) = (found.name.unwrap_or_default(), found.id.unwrap_or_default());
+            let name = found.name.unwrap_or_default();
+            let id = found.id.unwrap_or_default();
             ours("network", &name, &id, found.labels.unwrap_or_default())
         });
         let is_wanted = |ours: &LabelledObject| {
@@ -79,7 +80,8 @@ impl Engine {
     /// Removes these objects, even if they are running. Continues after a failure. Returns the names of the removed
     /// objects, and a sentence for each object that could not be removed.
     pub async fn remove_ours(&self, all: &[LabelledObject]) -> (Vec<String>, Vec<String>) {
-        let (mut removed, mut errors) = (Vec::new(), Vec::new());
+        let mut removed = Vec::new();
+        let mut errors = Vec::new();
         // One kind after the other, because a network with a container cannot be removed.
         for kind in ["container", "volume", "network"] {
             let of_kind: Vec<_> = all.iter().filter(|ours| ours.kind == kind).collect();

@@ -53,7 +53,9 @@ fn linker_segment(head: &[u8]) -> Option<(usize, usize)> {
     if !head.starts_with(b"\x7fELF\x02\x01") {
         return None;
     }
-    let (table, size, count) = (number(32, 8)?, number(54, 2)?, number(56, 2)?);
+    let table = number(32, 8)?;
+    let size = number(54, 2)?;
+    let count = number(56, 2)?;
     let mut headers = (0..count).map(|index| table.saturating_add(index * size));
     let at = headers.find(|at| number(*at, 4) == Some(PT_INTERP))?;
     Some((number(at + 8, 8)?, number(at + 32, 8)?))

@@ -71,7 +71,8 @@ impl Engine {
             ..ContainerCreateBody::default()
         };
         let (streams, errors) = self.start_attached(owner, &name, body).await?;
-        let (mut tunnel, address) = (Tunnel::over(streams.output, streams.input), self.address.clone());
+        let mut tunnel = Tunnel::over(streams.output, streams.input);
+        let address = self.address.clone();
         let (control, relayed) = blocking_pair()?;
         tokio::spawn(async move {
             let Some(first) = tunnel.accept().await else { return };

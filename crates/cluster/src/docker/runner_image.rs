@@ -66,7 +66,8 @@ impl Engine {
         files.add_libraries_of(&binary)?;
         files.add("/etc/ld.so.cache");
         // Reading all files would delay every run.
-        let (mut stamps, mut bytes) = (String::new(), 0);
+        let mut stamps = String::new();
+        let mut bytes = 0;
         for path in files.0.values().chain([&binary]) {
             let about = path.metadata().explain(|error| format!("{}: {error}", path.display()))?;
             stamps += &format!("{path:?} {} {:?}\n", about.len(), about.modified()?);

@@ -65,7 +65,8 @@ pub(super) fn routed(table: &str) -> Vec<Ipv4Net> {
     };
     let route = |line: &str| {
         let columns: Vec<_> = line.split_whitespace().collect();
-        let (to, mask) = (address(columns.get(1)?)?, address(columns.get(7)?)?);
+        let to = address(columns.get(1)?)?;
+        let mask = address(columns.get(7)?)?;
         Ipv4Net::with_netmask(to, mask).ok()
     };
     table.lines().skip(1).filter_map(route).filter(|net| net.prefix_len() > 0).collect()

@@ -68,7 +68,8 @@ impl HostFiles {
 
     /// Where we find a file of the host. It is never a file of this machine that the host only borrows.
     pub fn outside(&self, path: impl AsRef<Path>) -> PathBuf {
-        let (path, binds) = (inside(path), self.binds.lock().unwrap());
+        let path = inside(path);
+        let binds = self.binds.lock().unwrap();
         let mut folders = binds.iter().rev().filter(|(_, bind)| bind.is_writable && bind.outside.is_dir());
         let bound = folders.find_map(|(at, bind)| Some(bind.outside.join(path.strip_prefix(at).ok()?)));
         bound.unwrap_or_else(|| self.below_root(&path))
@@ -192,7 +193,8 @@ impl HostFiles {
 
     /// With one for each folder that has an access of its own.
     fn restricted_binds(&self) -> BTreeMap<PathBuf, Bind> {
-        let (mut binds, access) = (self.binds.lock().unwrap().clone(), self.access.lock().unwrap());
+        let mut binds = self.binds.lock().unwrap().clone();
+        let access = self.access.lock().unwrap();
         for path in access.keys().filter(|path| self.outside(path).is_dir()) {
             binds.entry(path.clone()).or_insert(Bind { outside: self.outside(path), is_writable: true });
         }
@@ -205,7 +207,8 @@ impl HostFiles {
     /// Creates the mount points. Returns the root, and the mounts with the outer ones first.
     pub(super) fn mounts(&self) -> io::Result<(CString, Vec<Mount>)> {
         let text = |path: &Path| CString::new(path.as_os_str().as_bytes());
-        let (mut binds, mut mounts) = (self.restricted_binds(), Vec::new());
+        let mut binds = self.restricted_binds();
+        let mut mounts = Vec::new();
         if let Some(Bind { is_writable, .. }) = binds.remove(Path::new("/")) {
             mounts.push(Mount { from: text(&self.root)?, to: text(&self.root)?, is_writable });
         }

@@ -100,7 +100,8 @@ impl Host {
 impl AgentLauncher for Host {
     async fn open(&self) -> Result<Pipe, String> {
         let exe = crate::machine::own_program().map_err(|error| error.to_string())?;
-        let (keeper, network) = (self.keeper.clone(), self.network.clone());
+        let keeper = self.keeper.clone();
+        let network = self.network.clone();
         Ok(start_agent(&exe, move || {
             let enter = |namespace: &OwnedFd| move_into_link_name_space(namespace.as_fd(), None);
             enter(&network).or_else(|_| enter(&keeper.users).and_then(|()| enter(&network)))

@@ -89,7 +89,8 @@ impl Keeper {
 
 impl Child {
     fn request(&self, request: &[u8], with: Option<BorrowedFd>) -> io::Result<OwnedFd> {
-        let (channel, mut code) = (self.channel.lock().unwrap(), [0; 4]);
+        let channel = self.channel.lock().unwrap();
+        let mut code = [0; 4];
         send(channel.as_fd(), request, with)?;
         match receive(channel.as_fd(), &mut code)? {
             (_, Some(opened)) => Ok(opened),
@@ -155,7 +156,8 @@ fn carry_out(request: &[u8], with: Option<OwnedFd>, maps: &[(&CStr, String)]) ->
         ([NEW_MOUNTS], _) => new_namespace(UnshareFlags::NEWNS, c"/proc/self/ns/mnt"),
         (&[SOCKET, family, kind], Some(network)) => {
             move_into_link_name_space(network.as_fd(), None)?;
-            let (family, kind) = (AddressFamily::from_raw(family.into()), SocketType::from_raw(kind.into()));
+            let family = AddressFamily::from_raw(family.into());
+            let kind = SocketType::from_raw(kind.into());
             Ok(socket_with(family, kind, SocketFlags::empty(), None)?)
         }
         ([SMALL_DISK, path @ ..], _) => {

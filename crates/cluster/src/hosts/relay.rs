@@ -86,7 +86,8 @@ impl Relay {
             async move {
                 let mut stream = host.connect(to).await?;
                 if sends_proxy {
-                    let (from, family) = (stream.local_addr()?, if to.is_ipv4() { "TCP4" } else { "TCP6" });
+                    let from = stream.local_addr()?;
+                    let family = if to.is_ipv4() { "TCP4" } else { "TCP6" };
                     let header =
                         format!("PROXY {family} {} {} {} {}\r\n", from.ip(), to.ip(), from.port(), to.port());
                     stream.write_all(header.as_bytes()).await?;

@@ -26,8 +26,13 @@ impl Supervised {
             let read_only = supervisor.read_only.iter().map(|path| (inside(path), false));
             host.files.set_access(writable.map(|path| (inside(path), true)).chain(read_only).collect());
         }
-        let (restarting, failed_probe, stays_down) = Default::default();
-        Self { host, supervisor, restarting, failed_probe, stays_down }
+        Self {
+            host,
+            supervisor,
+            restarting: Default::default(),
+            failed_probe: Default::default(),
+            stays_down: Default::default(),
+        }
     }
 
     /// Adds the flags and the limits to a command of its host.

@@ -98,7 +98,8 @@ mod tests {
 
     #[test]
     fn work_is_seen() {
-        let (machine_before, own_before) = (machine().unwrap(), own().unwrap());
+        let machine_before = machine().unwrap();
+        let own_before = own().unwrap();
         let work = || {
             let until = Instant::now() + Duration::from_millis(150);
             while Instant::now() < until {

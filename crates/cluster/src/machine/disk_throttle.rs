@@ -103,7 +103,8 @@ fn group_of(groups: &str) -> Option<(PathBuf, bool)> {
 fn device_of(folder: &Path) -> Result<String> {
     let about = fs::metadata(folder).explain(|error| format!("{}: {error}", folder.display()))?;
     let number = about.dev();
-    let (major, minor) = (rustix::fs::major(number), rustix::fs::minor(number));
+    let major = rustix::fs::major(number);
+    let minor = rustix::fs::minor(number);
     let of_kernel = fs::canonicalize(format!("/sys/dev/block/{major}:{minor}"));
     let of_kernel = of_kernel
         .map_err(|_| format!("{} is not on a disk whose writes can be limited", folder.display()))?;

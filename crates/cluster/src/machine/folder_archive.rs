@@ -30,7 +30,8 @@ mod tests {
 
     #[test]
     fn folders_arrive_as_they_were() {
-        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let from = tempfile::tempdir().unwrap();
+        let to = tempfile::tempdir().unwrap();
         let private = from.path().join("run/private");
         std::fs::create_dir_all(&private).unwrap();
         std::fs::set_permissions(&private, std::fs::Permissions::from_mode(0o700)).unwrap();

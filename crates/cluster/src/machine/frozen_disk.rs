@@ -42,8 +42,8 @@ impl FrozenDisk {
             .current_dir(at)
             .process_group(0);
         let mut guard = guard.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
-        let (output, (sender, lines)) =
-            (BufReader::new(guard.stdout.take().expect("it is piped")), channel());
+        let output = BufReader::new(guard.stdout.take().expect("it is piped"));
+        let (sender, lines) = channel();
         std::thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|_| sender.send(())));
         let reported = lines.recv();
         let frozen = Self { since: Instant::now(), guard, lines };

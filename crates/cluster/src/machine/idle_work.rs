@@ -17,7 +17,8 @@ pub struct IdleWork {
 impl IdleWork {
     /// How much of the CPU time that others have used since the last call was such work. The first call returns 0.
     pub fn part_of(&mut self, others_s: f64) -> f64 {
-        let (before, now) = (self.total_s, total_s());
+        let before = self.total_s;
+        let now = total_s();
         self.total_s = now;
         before.zip(now).map_or(0.0, |(before, now)| (now - before).min(others_s).max(0.0))
     }
@@ -29,7 +30,8 @@ fn total_s() -> Option<f64> {
     if idle_seconds(&read("self", "stat")).is_some() {
         return None;
     }
-    let (cgroup, session) = (read("self", "cgroup"), read("self", "autogroup"));
+    let cgroup = read("self", "cgroup");
+    let session = read("self", "autogroup");
     let has_session_shares = read("sys", "kernel/sched_autogroup_enabled").trim() == "1";
     let gives_way = |pid: &str| {
         let own = read(pid, "autogroup");

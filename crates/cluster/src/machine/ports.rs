@@ -102,7 +102,8 @@ fn make_shared_folder(folder: &Path) -> io::Result<()> {
 
 fn parse_port_range(text: &str) -> Option<RangeInclusive<u16>> {
     let mut ends = text.split_whitespace().map(str::parse);
-    let (low, high) = (ends.next()?.ok()?, ends.next()?.ok()?);
+    let low = ends.next()?.ok()?;
+    let high = ends.next()?.ok()?;
     (low <= high).then_some(low..=high)
 }
 
@@ -138,7 +139,8 @@ mod tests {
                 }
                 found
             };
-            let (one, two) = (scope.spawn(search), scope.spawn(search));
+            let one = scope.spawn(search);
+            let two = scope.spawn(search);
             [one.join().unwrap(), two.join().unwrap()]
         });
         let ports: HashSet<u16> = both.iter().flatten().map(ReservedPort::port).collect();

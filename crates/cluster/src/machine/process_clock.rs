@@ -158,7 +158,8 @@ impl Layout {
             bail!("it has ended");
         }
         let start = vdso_addresses(&pid.to_string())?.start;
-        let (memory, entry) = (File::open(format!("/proc/{pid}/mem"))?, start + self.entry);
+        let memory = File::open(format!("/proc/{pid}/mem"))?;
+        let entry = start + self.entry;
         let mut found = [0; 8];
         memory.read_exact_at(&mut found, entry)?;
         if found != self.original && found != self.redirected() {
@@ -243,12 +244,14 @@ mod tests {
         if std::env::var_os(AS_CHILD).is_some() {
             return report_the_time();
         }
-        let ((stdin, mut requests), (responses, stderr)) = (io::pipe().unwrap(), io::pipe().unwrap());
+        let (stdin, mut requests) = io::pipe().unwrap();
+        let (responses, stderr) = io::pipe().unwrap();
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args(["survives_shifts_inside_the_vdso", "--nocapture"]).env(AS_CHILD, "1");
         command.stdout(std::process::Stdio::null()).stderr(stderr);
         let mut child = ChildProcess::spawn_fed(command, stdin.into(), Signal::KILL).unwrap();
-        let (pid, mut responses) = (child.pid(), BufReader::new(responses).lines());
+        let pid = child.pid();
+        let mut responses = BufReader::new(responses).lines();
         let mut assert_offset = |by_s: i64| {
             let before = now_s();
             requests.write_all(b"\n").unwrap();

@@ -61,7 +61,8 @@ pub struct StoppedThread {
 
 /// Stops all threads of a process, including those that start meanwhile.
 pub fn stop_threads(pid: u32) -> io::Result<Vec<StoppedThread>> {
-    let (mut seen, mut stopped) = (Vec::new(), Vec::new());
+    let mut seen = Vec::new();
+    let mut stopped = Vec::new();
     loop {
         let listed = fs::read_dir(format!("/proc/{pid}/task"))?.flatten();
         let listed = listed.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
@@ -101,7 +102,8 @@ pub enum Register {
 
 impl StoppedThread {
     pub fn register(&self, register: Register) -> io::Result<u64> {
-        let (peek, mut value) = (libc::PTRACE_PEEKUSER as c_long, 0u64);
+        let peek = libc::PTRACE_PEEKUSER as c_long;
+        let mut value = 0u64;
         // SAFETY: the kernel writes one word to `value`.
         match unsafe {
             libc::syscall(libc::SYS_ptrace, peek, self.id as c_long, register as u64 * 8, &raw mut value)

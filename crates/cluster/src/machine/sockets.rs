@@ -45,7 +45,8 @@ pub fn limit_segments(socket: impl AsFd, bytes: u16) -> io::Result<()> {
 }
 
 fn inode_of(table: &str, local: SocketAddrV4, remote: SocketAddrV4) -> Option<u64> {
-    let (local, remote) = (in_table(local), in_table(remote));
+    let local = in_table(local);
+    let remote = in_table(remote);
     table.lines().skip(1).find_map(|line| {
         let mut fields = line.split_ascii_whitespace().skip(1);
         let is_it = fields.next()? == local && fields.next()? == remote;
@@ -77,7 +78,8 @@ mod tests {
     fn finds_our_own_end_among_others() {
         let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
         let dialled = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
-        let (local, remote) = (v4(dialled.local_addr().unwrap()), v4(dialled.peer_addr().unwrap()));
+        let local = v4(dialled.local_addr().unwrap());
+        let remote = v4(dialled.peer_addr().unwrap());
         let own = std::process::id();
         assert_eq!(holder(local, remote, &[1, own]).unwrap(), Some(own));
         assert_eq!(holder(local, remote, &[]).unwrap(), None);

@@ -61,7 +61,8 @@ struct Connections {
 impl Connections {
     fn add(&self, connection: u32) -> DuplexStream {
         let (near, far) = tokio::io::duplex(PAYLOAD_MAX);
-        let ((mut reader, mut writer), outgoing) = (tokio::io::split(far), self.outgoing.clone());
+        let (mut reader, mut writer) = tokio::io::split(far);
+        let outgoing = self.outgoing.clone();
         let (sender, mut received) = mpsc::unbounded_channel();
         self.incoming.lock().unwrap().insert(connection, sender);
         tokio::spawn(async move {
@@ -122,7 +123,8 @@ impl Tunnel {
         input: impl AsyncRead + Send + Unpin + 'static,
         output: impl AsyncWrite + Send + Unpin + 'static,
     ) -> Self {
-        let ((outgoing, frames), (acceptor, accepted)) = (mpsc::channel(16), mpsc::unbounded_channel());
+        let (outgoing, frames) = mpsc::channel(16);
+        let (acceptor, accepted) = mpsc::unbounded_channel();
         let connections = Connections { outgoing, incoming: Arc::default() };
         let served = connections.clone();
         tokio::spawn(async move {
@@ -166,11 +168,12 @@ mod tests {
     #[tokio::test]
     async fn a_connection_that_is_not_read_blocks_no_other() {
         let (one, other) = duplex(1001);
-        let (mut opening, mut accepting) = (tunnel(one), tunnel(other));
+        let mut opening = tunnel(one);
+        let mut accepting = tunnel(other);
         let mut all = Vec::new();
         for len in [5 * PAYLOAD_MAX + 1, 0, 7] {
-            let ((mut near, far), sent) =
-                (duplex(4096), Vec::from_iter((0..len).map(|index| (index % 251) as u8)));
+            let (mut near, far) = duplex(4096);
+            let sent = Vec::from_iter((0..len).map(|index| (index % 251) as u8));
             opening.open(far).await;
             near.write_all(&sent).await.unwrap();
             all.push((sent, accepting.accept().await.unwrap()));

@@ -22,7 +22,9 @@ mod tests {
 
     #[test]
     fn both_clocks_tell_the_same() {
-        let (before, moment_ns, after) = (Instant::now(), now_ns(), Instant::now());
+        let before = Instant::now();
+        let moment_ns = now_ns();
+        let after = Instant::now();
         let converted = instant_of(moment_ns);
         let slack = Duration::from_millis(1);
         assert!(converted + slack >= before && converted <= after + slack);

@@ -49,8 +49,10 @@ mod tests {
     #[test]
     fn the_bandwidth_is_right_although_every_timer_is_late() {
         let pacer = Pacer::new();
-        let (rate, began) = (1_000_000, Instant::now());
-        let (mut now, mut passed) = (began, 0);
+        let rate = 1_000_000;
+        let began = Instant::now();
+        let mut now = began;
+        let mut passed = 0;
         while now < began + Duration::from_secs(1) {
             match pacer.turn(now, rate) {
                 Ok(bytes) => {

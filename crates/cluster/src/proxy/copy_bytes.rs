@@ -120,7 +120,8 @@ impl Pump {
 
     /// Queues the bytes that were read. Bytes of a stream never overtake each other, however much the delay varies.
     fn hold(&mut self, length: usize) {
-        let (now, there) = (Instant::now(), &self.way.there);
+        let now = Instant::now();
+        let there = &self.way.there;
         let mut due = now + there.delay.0;
         if !there.spread.0.is_zero() {
             let share = rand::random_range(-1.0..=1.0f64);

@@ -216,7 +216,8 @@ async fn memory_is_bounded_while_nothing_flows() {
     let bench = Bench::clients().await;
     let (mut near, _far) = bench.connect().await;
     bench.set(cut(Cut::BlackHole), open()).await;
-    let (piece, mut taken) = ([1; 64 << 10], 0);
+    let piece = [1; 64 << 10];
+    let mut taken = 0;
     // The kernel has buffers of its own on both sides of the proxy, in addition to the queue.
     while timeout(Duration::from_millis(500), near.write_all(&piece)).await.is_ok() {
         taken += piece.len();

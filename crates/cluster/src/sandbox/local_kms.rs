@@ -28,7 +28,8 @@ pub struct LocalKms {
 /// AES-256-GCM, with which the servers' wrapping library encrypts under a data key. `None` if the key is another one.
 pub fn open_envelope(key: &[u8], nonce: &[u8], ciphertext: &[u8]) -> Option<Vec<u8>> {
     let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, key).ok()?);
-    let (nonce, mut text) = (Nonce::try_assume_unique_for_key(nonce).ok()?, ciphertext.to_vec());
+    let nonce = Nonce::try_assume_unique_for_key(nonce).ok()?;
+    let mut text = ciphertext.to_vec();
     Some(key.open_in_place(nonce, Aad::empty(), &mut text).ok()?.to_vec())
 }
 
@@ -39,7 +40,8 @@ impl LocalKms {
 
     pub fn encrypt(&self, plaintext: &[u8]) -> String {
         let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &self.key).expect("the key has 32 bytes"));
-        let (nonce, mut text): ([u8; NONCE_LEN], _) = (rand::random(), plaintext.to_vec());
+        let nonce: [u8; NONCE_LEN] = rand::random();
+        let mut text = plaintext.to_vec();
         key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::empty(), &mut text)
             .expect("the text is short");
         PREFIX.to_owned() + &BASE64_STANDARD.encode([&nonce[..], &text].concat())

@@ -46,7 +46,8 @@ pub fn set_up_rootfs_with(spec: &SandboxSpec, moved: &[(PathBuf, PathBuf)]) -> R
     mount("tmpfs", root, "tmpfs", MountFlags::NOSUID, c"mode=755")
         .map_err(|error| SandboxError::refused("a file system in memory cannot be mounted", error))?;
     for name in OF_THE_MACHINE {
-        let (from, to) = (Path::new("/").join(name), root.join(name));
+        let from = Path::new("/").join(name);
+        let to = root.join(name);
         let Ok(about) = fs::symlink_metadata(&from) else { continue };
         match about.file_type().is_symlink() {
             true => fs::read_link(&from)

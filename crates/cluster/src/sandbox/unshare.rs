@@ -25,7 +25,8 @@ pub(super) unsafe fn leave(apart: UnshareFlags) -> rustix::io::Result<bool> {
 /// Moves this process into new namespaces, starts `inside` as their first process, and waits for its end. To be called
 /// by a process with a single thread, whose only purpose this is.
 pub fn enter(mut inside: Command) -> Result<ExitStatus, SandboxError> {
-    let (user, group) = (geteuid(), getegid());
+    let user = geteuid();
+    let group = getegid();
     let apart = UnshareFlags::NEWNS
         | UnshareFlags::NEWNET
         | UnshareFlags::NEWPID

@@ -70,7 +70,8 @@ mod tests {
     #[test]
     fn looks_only_where_a_program_can_be() {
         let folder = tempfile::tempdir().unwrap();
-        let (first, second) = (folder.path().join("1"), folder.path().join("2"));
+        let first = folder.path().join("1");
+        let second = folder.path().join("2");
         for (folder, mode) in [(&first, 0o644), (&second, 0o755)] {
             std::fs::create_dir(folder).unwrap();
             std::fs::write(folder.join("bao"), "").unwrap();

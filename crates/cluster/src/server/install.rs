@@ -40,7 +40,8 @@ impl Expected {
             (Product::Vault, None) => Ok(Self::AsFetched { signed: options.releases.key.is_some() }),
             (Product::OpenBao, None) if options.allow_unpinned => Ok(Self::AsFetched { signed: false }),
             (Product::OpenBao, None) => {
-                let (platform, version) = (platform(), version.to_owned());
+                let platform = platform();
+                let version = version.to_owned();
                 let of_here =
                     options.pins.iter().filter(|pin| pin.product == product && pin.platform == platform);
                 let known: Vec<_> = of_here.map(|pin| pin.version.to_owned()).collect();
@@ -66,7 +67,8 @@ pub(super) fn from_cache(
     if let Expected::Pinned(pin) = expected
         && let Some(path) = bundled::verified(product, version, pin, progress)
     {
-        let (version, sha256) = (version.to_owned(), pin.to_owned());
+        let version = version.to_owned();
+        let sha256 = pin.to_owned();
         return Ok(ServerBinary { product, version, path, sha256, origin: Origin::Cache });
     }
     let slot = Slot::new(&options.cache, product, version);
@@ -110,7 +112,8 @@ fn locked(
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<(String, Origin), ServerError> {
-    let (product, binary) = (slot.product, slot.binary());
+    let product = slot.product;
+    let binary = slot.binary();
     match kept(slot, expected)? {
         Kept::Sound(sha256) => return Ok((sha256, Origin::Cache)),
         Kept::Changed { expected, got } => {

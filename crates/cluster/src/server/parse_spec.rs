@@ -57,7 +57,8 @@ impl FromStr for ServerSpec {
         // A path may contain an `@`, but a version never contains a `=`. So the first of the two decides.
         match text.find(['@', '=']) {
             Some(at) if at + 1 < text.len() => {
-                let (name, rest) = (&text[..at], &text[at + 1..]);
+                let name = &text[..at];
+                let rest = &text[at + 1..];
                 let separator = &text[at..=at];
                 let product = product(name, &format!("{separator}{rest}"))?;
                 if separator == "=" {

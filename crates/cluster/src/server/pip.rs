@@ -133,7 +133,8 @@ pub(super) fn download(
         DownloadTrouble::DiskFull => ServerError::disk_full(product, folder),
         DownloadTrouble::Network { detail, command } => ServerError::Network { product, detail, command },
         DownloadTrouble::NoSuchDownload { detail, command } => {
-            let (version, platform) = (version.to_owned(), platform.to_owned());
+            let version = version.to_owned();
+            let platform = platform.to_owned();
             ServerError::NoSuchDownload { product, version, platform, detail, command }
         }
         DownloadTrouble::Other { detail, command } => ServerError::Pip { detail, command },

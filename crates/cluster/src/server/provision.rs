@@ -99,6 +99,7 @@ fn use_own(
         // Distributions build their own binaries, and the user chose to install this one.
         progress(&format!("{} says it is {version}, but is not the official build", path.display()));
     }
-    let (version, path) = (version.to_owned(), path.to_owned());
+    let version = version.to_owned();
+    let path = path.to_owned();
     Ok(ServerBinary { product, version, path, sha256, origin: Origin::Path })
 }

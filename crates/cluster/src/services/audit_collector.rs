@@ -132,7 +132,8 @@ impl Collector {
         let began = Instant::now();
         let before = self.note();
         self.shared.mode.send_replace(Mode::Hangs);
-        let (mut fullest, mut since) = (0, began);
+        let mut fullest = 0;
+        let mut since = began;
         while fullest < FULL_MIN || since.elapsed() < STILL_FOR {
             if began.elapsed() >= within {
                 let ms = within.as_millis();

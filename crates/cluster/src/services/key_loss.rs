@@ -83,7 +83,9 @@ impl Node<'_> {
     /// Ends the running server first. Returns the last words of one that exits.
     async fn start(&mut self, seal: &str) -> Result<Option<String>> {
         self.process = None;
-        let (api, cluster, store) = (self.ports[0].addr(), self.ports[1].addr(), self.store);
+        let api = self.ports[0].addr();
+        let cluster = self.ports[1].addr();
+        let store = self.store;
         let [config, log] = ["node.hcl", "node.log"].map(|name| self.folder.join(name));
         let text = format!(
             r#"api_addr = "http://{api}"

@@ -83,7 +83,8 @@ impl KmsFront {
     }
 
     async fn as_transit(&self, head: &Parts, body: &Value) -> Reply {
-        let (token, path) = (header(head, "x-vault-token"), head.uri.path());
+        let token = header(head, "x-vault-token");
+        let path = head.uri.path();
         let refused = Ok((403, json!({ "errors": ["permission denied"] })));
         let Some(path) = path.strip_prefix("/v1/").filter(|_| !token.is_empty()) else { return refused };
         // A namespace may as well be the beginning of the path.
@@ -129,7 +130,8 @@ impl KmsFront {
             }
             _ => return error(400, "AccessDeniedException", "a seal needs no such action"),
         };
-        let (id, data) = (text("KeyId"), &used["data"]);
+        let id = text("KeyId");
+        let data = &used["data"];
         match (status, action) {
             (200, "DescribeKey") => {
                 Ok((200, json!({ "KeyMetadata": { "KeyId": id, "Arn": id, "Enabled": true } })))

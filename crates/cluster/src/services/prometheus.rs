@@ -201,7 +201,8 @@ impl Prometheus {
     ) -> Result<Self, PrometheusError> {
         let scraping = Scraping::of_nodes(watched, &extras.target_labels, false);
         let mut prometheus = Self::spawn(program, private, scraping, watched.rules, extras)?;
-        let (targets, nodes) = (prometheus.first_scrapes(true).await?, watched.nodes.len());
+        let targets = prometheus.first_scrapes(true).await?;
+        let nodes = watched.nodes.len();
         let why = match targets.iter().find(|target| !target.is_up) {
             Some(Target { instance, error, .. }) => format!("{instance}: {error}"),
             None if targets.len() == nodes => return Ok(prometheus),
@@ -242,8 +243,10 @@ impl Prometheus {
     /// Waits until every target has been up, or until the others are seen to stay down.
     #[doc(hidden)]
     pub async fn first_scrapes(&mut self, is_patient: bool) -> Result<Vec<Target>, PrometheusError> {
-        let (began, mut were_up) = (Instant::now(), std::collections::BTreeSet::new());
-        let (mut responded, mut discovered) = (None, None);
+        let began = Instant::now();
+        let mut were_up = std::collections::BTreeSet::new();
+        let mut responded = None;
+        let mut discovered = None;
         loop {
             let asked = self.targets().await;
             if let Some(status) = self.process.ended() {

@@ -235,7 +235,8 @@ impl SealKms {
             let ms = slow.as_millis();
             return Err(failed(format!("an answer that should take twice {delay} took {ms} ms")));
         }
-        let (before_ms, slow_ms) = (before.as_secs_f64() * 1e3, slow.as_secs_f64() * 1e3);
+        let before_ms = before.as_secs_f64() * 1e3;
+        let slow_ms = slow.as_secs_f64() * 1e3;
         Ok((applied.at, format!("using the key took {before_ms:.1} ms before and takes {slow_ms:.0} ms now")))
     }
 

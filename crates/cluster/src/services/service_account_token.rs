@@ -116,7 +116,8 @@ mod tests {
 
     #[test]
     fn a_token_needs_the_right_signature_and_the_right_time() {
-        let (signer, other) = (Signer::generate().unwrap(), Signer::generate().unwrap());
+        let signer = Signer::generate().unwrap();
+        let other = Signer::generate().unwrap();
         let claims = Claims::new("production", "app", 1000, 60);
         let token = signer.sign(&claims).unwrap();
         let verified = signer.verify(&token, 1000).unwrap();

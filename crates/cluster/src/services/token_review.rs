@@ -147,7 +147,8 @@ async fn serve(listener: TcpListener, tls: TlsAcceptor, cluster: Arc<Cluster>) {
             tokio::task::yield_now().await;
             continue;
         };
-        let (tls, cluster) = (tls.clone(), cluster.clone());
+        let tls = tls.clone();
+        let cluster = cluster.clone();
         tokio::spawn(tokio::time::timeout(CONNECTION_WITHIN, async move {
             // A client that does not trust the certificate ends the connection here.
             let Ok(stream) = tls.accept(stream).await else { return };

@@ -44,7 +44,8 @@ impl TransitServer {
     pub async fn start(binary: &Path, storage: &str, folder: &Path, log: &Path) -> Done<Self> {
         tracing::info!("starting the server of the Transit seal");
         let ports = ports::reserve(2).map_err(failed)?;
-        let (api, cluster) = (ports[0].addr(), ports[1].addr());
+        let api = ports[0].addr();
+        let cluster = ports[1].addr();
         let data = folder.join("data");
         DirBuilder::new().recursive(true).mode(0o700).create(&data).map_err(failed)?;
         let config = folder.join("server.hcl");

@@ -91,8 +91,8 @@ impl Prometheus {
             .send()
             .await
             .map_err(|error| format!("it does not respond: {}", external_http::reason(&error)))?;
-        let (status, mut body) =
-            (response.status().as_u16(), response.json::<Value>().await.unwrap_or_default());
+        let status = response.status().as_u16();
+        let mut body = response.json::<Value>().await.unwrap_or_default();
         let mut warnings = items(&body["warnings"]).iter().filter_map(Value::as_str);
         let warns = warnings.any(|warning| !HARMLESS.iter().any(|start| warning.starts_with(start)));
         self.was_partial.fetch_or(warns || body["isPartial"] == true, Ordering::Relaxed);

@@ -82,7 +82,9 @@ fn length<'p>(periods: impl IntoIterator<Item = &'p Period>) -> i64 {
 }
 
 fn periods(changes: &[Change], until: i64) -> Vec<Period> {
-    let (mut targets, mut starts, mut periods) = (BTreeSet::new(), BTreeMap::new(), Vec::<Period>::new());
+    let mut targets = BTreeSet::new();
+    let mut starts = BTreeMap::new();
+    let mut periods = Vec::<Period>::new();
     let mut responding = BTreeMap::<Process, Role>::new();
     for moment in changes.chunk_by(|one, other| one.at == other.at) {
         for &Change { node, scrape, .. } in moment {
@@ -199,12 +201,14 @@ fn changes_of_leader(
     may_hide_leader: impl Fn(&Period) -> bool,
 ) -> Option<Failovers> {
     let mut found = Failovers::default();
-    let (mut leader, mut last_led) = (periods[0].with_role(Role::Leader).next()?, 0);
+    let mut leader = periods[0].with_role(Role::Leader).next()?;
+    let mut last_led = 0;
     for (index, period) in periods.iter().enumerate().skip(1) {
         let Some(next) = period.with_role(Role::Leader).max_by_key(|process| *process == leader) else {
             continue;
         };
-        let (before, gap) = (&periods[last_led], &periods[last_led + 1..index]);
+        let before = &periods[last_led];
+        let gap = &periods[last_led + 1..index];
         let responds = |period: &Period| period.responding.contains_key(&leader);
         let mut outage_s = 0;
         if next != leader || gap.iter().any(responds) {
@@ -242,7 +246,9 @@ fn changes_of_leader(
 
 /// When each one began.
 fn seals(periods: &[Period]) -> Vec<i64> {
-    let (mut found, mut counted, mut has_served) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+    let mut found = Vec::new();
+    let mut counted = BTreeSet::new();
+    let mut has_served = BTreeSet::new();
     for period in periods {
         for (process, role) in &period.responding {
             if *role != Role::Sealed {

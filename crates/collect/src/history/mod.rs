@@ -59,7 +59,9 @@ pub async fn add_history(record: &mut Record, prometheus: &Prometheus, selector:
     let last = now.min(newest + interval);
     let step = interval.max((last - first) / (STEPS_PER_QUERY * QUERIES_MAX) + 1);
 
-    let (began, until, mut changes) = (Instant::now(), last / step * step, Vec::new());
+    let began = Instant::now();
+    let until = last / step * step;
+    let mut changes = Vec::new();
     let mut from = until;
     while from > first && began.elapsed() < ALL_WITHIN {
         let earlier = (from - step * STEPS_PER_QUERY).max(first / step * step);

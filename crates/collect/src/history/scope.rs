@@ -182,8 +182,10 @@ impl Scope {
 
     pub fn changed(&self, step: i64) -> String {
         let offset = format!(" offset {step}s");
-        let (state, before, up, was_up) =
-            (self.state(""), self.state(&offset), self.up(""), self.up(&offset));
+        let state = self.state("");
+        let before = self.state(&offset);
+        let up = self.up("");
+        let was_up = self.up(&offset);
         format!("({state} or 0 * {was_up} - 1) != ({before} or 0 * {up} - 1)")
     }
 

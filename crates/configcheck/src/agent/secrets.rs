@@ -95,7 +95,9 @@ fn by_line(text: &str, mut start: usize, stanza: &Hcl) -> Vec<(Range<usize>, Str
 
 /// It keeps the lines, and the syntax errors.
 fn without_text(template: &str, stanza: &Hcl) -> String {
-    let (mut new, mut previous, mut takes_names) = (String::new(), "", false);
+    let mut new = String::new();
+    let mut previous = "";
+    let mut takes_names = false;
     for token @ Token { kind, text } in tokens(template, stanza) {
         let is_public = token.string().is_some_and(|string| {
             let is_name = (takes_names || READERS.contains(&previous)) && !string.contains('}');

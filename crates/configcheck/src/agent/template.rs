@@ -42,7 +42,8 @@ pub fn template_stanzas(file: &Hcl) -> Vec<&Hcl> {
 
 impl Template {
     pub fn parse(text: &str, stanza: &Hcl) -> Self {
-        let (mut template, mut tokens) = (Self::default(), tokens(text, stanza));
+        let mut template = Self::default();
+        let mut tokens = tokens(text, stanza);
         tokens.retain(|token| token.kind != Kind::Space);
         template.strings.extend(tokens.iter().filter_map(Token::string).map(String::from));
         for (index, word) in tokens.iter().enumerate().filter(|(_, token)| token.kind == Kind::Word) {

@@ -33,7 +33,8 @@ pub(super) fn tokens<'t>(mut rest: &'t str, stanza: &Hcl) -> Vec<Token<'t>> {
         .map(|(key, default)| stanza.get(key).and_then(Hcl::text).unwrap_or_else(|| default.to_owned()));
     let is_of_word = |letter: char| letter.is_alphanumeric() || "_.$".contains(letter);
     let is_closed = |rest: &str| rest.split(&left).next().is_some_and(|action| action.contains(&right));
-    let (mut found, mut is_in_action) = (Vec::new(), false);
+    let mut found = Vec::new();
+    let mut is_in_action = false;
     while let Some(first) = rest.chars().next() {
         let (kind, length) = match first {
             _ if rest.starts_with(&left) => (Kind::Punctuation, Some(left.len())),

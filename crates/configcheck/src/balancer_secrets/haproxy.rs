@@ -32,7 +32,8 @@ pub fn words(text: &str) -> Option<Vec<Word>> {
     // The parser skips lines such as `.if`, so it gets them without their dot, and inside a section.
     let undotted = |line: &str| line.replacen('.', " ", line.trim_start().starts_with('.').into());
     let text = HEAD.to_owned() + &String::from_iter(text.split_inclusive('\n').map(undotted));
-    let (sections, mut found) = (Sections::parse(&text).ok()?, Vec::new());
+    let sections = Sections::parse(&text).ok()?;
+    let mut found = Vec::new();
     for section in &sections.0 {
         let may_check_nodes = may_check_nodes(section);
         for line in [&section.head].into_iter().chain(&section.lines).filter(|line| line.number > 1) {
@@ -119,7 +120,8 @@ fn classify_in_test(test: &[&str], word: &str) -> (Position, Effect) {
     };
     let method = test.windows(2).find(|pair| pair[0] == "-m").map_or("", |pair| pair[1]);
     let mut parts = sample.split(['(', ',', ')']);
-    let (fetch, argument) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let fetch = parts.next().unwrap_or_default();
+    let argument = parts.next().unwrap_or_default();
     let is_number = is_in("int len", method)
         || test.iter().any(|word| is_in("eq ge gt le lt", word))
         || fetch.ends_with("_len")

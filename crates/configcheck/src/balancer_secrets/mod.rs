@@ -41,7 +41,10 @@ fn replace(file: &mut EditedFile, program: Program, words: fn(&str) -> Option<Ve
     let public = Public::new(program, &file.text, &words);
     let mut pieces = Vec::from_iter(words.iter().flat_map(|word| fitted(word, public.private_pieces(word))));
     mark_partial_matches(&file.text, &mut pieces);
-    let (mut minor, mut decisive, mut added, mut removed) = (Vec::new(), Vec::new(), 0, 0);
+    let mut minor = Vec::new();
+    let mut decisive = Vec::new();
+    let mut added = 0;
+    let mut removed = 0;
     for (new, Piece { span, effect, .. }) in stand_ins(&file.text, &pieces).into_iter().zip(pieces) {
         if effect == Effect::Result {
             // The minor edits come first, and move the text.

@@ -32,12 +32,14 @@ pub fn words(text: &str) -> Option<Vec<Word>> {
 fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
     if block.name().ends_with("_lua_block") {
         let spans = block.descendants().into_iter().flat_map(|inner| inner.word_spans.clone());
-        let (position, effect) = (Position::Text, Effect::Request);
+        let position = Position::Text;
+        let effect = Effect::Request;
         return found.extend(spans.map(|span| Word { span, position, effect, value_of: None }));
     }
     let is_table = is_in("map geo split_clients types charset_map", block.name());
     for directive in block.inside() {
-        let (words, mut first) = (Vec::from_iter(directive.words.iter().map(String::as_str)), 0);
+        let words = Vec::from_iter(directive.words.iter().map(String::as_str));
+        let mut first = 0;
         for (index, span) in directive.word_spans.iter().cloned().enumerate() {
             // After a forgotten `;`, the words of the next directive must not pass for names.
             if text[..span.start].trim_end_matches([' ', '\t']).ends_with('\n')
@@ -45,7 +47,8 @@ fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
             {
                 first = index;
             }
-            let (before, word) = (&words[first..index], words[index]);
+            let before = &words[first..index];
+            let word = words[index];
             let (position, effect) =
                 if is_table { classify_in_table(text, block, before, word) } else { classify(before, word) };
             let effect = if continues_outer_location(block, directive) { Effect::Result } else { effect };

@@ -65,7 +65,8 @@ impl<'t> Public<'t> {
 
     pub fn private_pieces(&self, word: &Word) -> Vec<Piece> {
         let written = &self.text[word.span.clone()];
-        let (bare, whole) = (unquoted(written), 0..written.len());
+        let bare = unquoted(written);
+        let whole = 0..written.len();
         let is_hex = bare.len().is_multiple_of(2) && bare.chars().all(|digit| digit.is_ascii_hexdigit());
         let is_variable = self.variable_length(written, 1).is_some_and(|length| length + 1 >= bare.len());
         let mut found = match word.position {
@@ -94,7 +95,10 @@ impl<'t> Public<'t> {
     }
 
     fn scan(&self, word: &Word, written: &str) -> Vec<(Range<usize>, Alphabet)> {
-        let (mut found, mut at, mut host_start, mut keys) = (Vec::new(), 0, None, 0..0);
+        let mut found = Vec::new();
+        let mut at = 0;
+        let mut host_start = None;
+        let mut keys = 0..0;
         while let Some(first) = written[at..].chars().next() {
             let (before, rest) = written.split_at(at);
             let length_of = |pattern: &Regex| matched(pattern, rest);

@@ -48,9 +48,11 @@ pub fn stand_ins(text: &str, pieces: &[Piece]) -> Vec<String> {
     let taken = STAND_IN.find_iter(text).filter_map(|own| {
         own.as_str().trim_end_matches(['x', 'X']).rsplit(['-', 'e']).next()?.parse::<u16>().ok()
     });
-    let (first, mut known) = (taken.max().map_or(0, usize::from) + 1, HashMap::new());
+    let first = taken.max().map_or(0, usize::from) + 1;
+    let mut known = HashMap::new();
     for Piece { span, effect, .. } in pieces {
-        let (written, number) = (&text[span.clone()], first + known.len());
+        let written = &text[span.clone()];
+        let number = first + known.len();
         let new = Spellings { number, all: Vec::new(), effect: *effect };
         let spellings = known.entry(written.to_lowercase()).or_insert(new);
         spellings.effect = spellings.effect.max(*effect);

@@ -97,7 +97,8 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
     // A variable overrides the file.
     let in_force =
         |key, variable| config.get(key).filter(|_| config.surroundings.has(variable) != Some(true));
-    let (api, cluster) = (in_force("api_addr", "API_ADDR"), in_force("cluster_addr", "CLUSTER_ADDR"));
+    let api = in_force("api_addr", "API_ADDR");
+    let cluster = in_force("cluster_addr", "CLUSTER_ADDR");
     for (setting, key, is_cluster) in [(api, "api_addr", false), (cluster, "cluster_addr", true)] {
         let Some((setting, address)) = setting.and_then(|it| Some((it, Address::from_setting(it)?))) else {
             continue;
@@ -141,7 +142,8 @@ pub fn joins(config: &Config, checked: &mut Checked) {
     let cluster_port =
         config.get("cluster_addr").and_then(Address::from_setting).map_or(Some(8201), |it| it.port);
     for join in config.all("retry_join") {
-        let (leader, auto_join) = (join.get("leader_api_addr"), join.get("auto_join"));
+        let leader = join.get("leader_api_addr");
+        let auto_join = join.get("auto_join");
         if leader.is_none() && auto_join.is_none() {
             let what = "this `retry_join` names no node, so it never succeeds";
             checked.warn(Code::Missing, join.at, what, "add `leader_api_addr` or `auto_join`");

@@ -43,7 +43,8 @@ pub fn options(config: &Config, checked: &mut Checked) {
         if let (Section::Unlisted, Some(kind), true) =
             (stanza.section, stanza.kind(), stanza.name != "plugin")
         {
-            let (name, kind) = (stanza.name, quoted(&kind));
+            let name = stanza.name;
+            let kind = quoted(&kind);
             checked
                 .unknown
                 .push(format!("whether the options of the {name} {kind} are right ({})", stanza.at));
@@ -52,7 +53,9 @@ pub fn options(config: &Config, checked: &mut Checked) {
 }
 
 fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Checked) {
-    let (release, section, name) = (config.release, stanza.section, quoted(setting.key));
+    let release = config.release;
+    let section = stanza.section;
+    let name = quoted(setting.key);
     let named: Vec<Known> = options::all().filter(|known| known.name == setting.key).collect();
     let is_used = |section| {
         !matches!(section, Section::Postgres | Section::Consul)

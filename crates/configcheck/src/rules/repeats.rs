@@ -21,7 +21,8 @@ fn within(hcl: &Hcl, path: &Path, config: &Config, checked: &mut Checked) {
         Hcl::List(values) => return values.iter().for_each(|value| within(value, path, config, checked)),
         Hcl::Block(entries) => entries,
     };
-    let (mut spellings, mut scalars) = (HashMap::new(), HashMap::new());
+    let mut spellings = HashMap::new();
+    let mut scalars = HashMap::new();
     for entry in entries {
         within(&entry.value, path, config, checked);
         let is_scalar = matches!(entry.value, Hcl::Scalar(_));

@@ -48,7 +48,8 @@ pub fn storage(config: &Config, checked: &mut Checked) {
         from_environment.push((storage.get("connection_url"), "connection_url", "PG_CONNECTION_URL"));
     }
     for (_, option, variable) in from_environment.into_iter().filter(|(setting, ..)| setting.is_none()) {
-        let (is_set, variable) = (config.surroundings.has(variable), config.release.variable(variable));
+        let is_set = config.surroundings.has(variable);
+        let variable = config.release.variable(variable);
         match is_set {
             Some(true) => {}
             // The server tries to find its `api_addr` itself.
@@ -115,7 +116,8 @@ pub fn seals(config: &Config, checked: &mut Checked) {
 }
 
 pub fn mlock(config: &Config, checked: &mut Checked) {
-    let (release, raft) = (config.release, config.last("storage").filter(|it| it.section == Section::Raft));
+    let release = config.release;
+    let raft = config.last("storage").filter(|it| it.section == Section::Raft);
     match (config.get("disable_mlock"), raft) {
         (Some(setting), _) if !release.is_vault() && setting.flag() == Some(false) => {
             let what = "OpenBao has no mlock, and does not start with `disable_mlock = false`";

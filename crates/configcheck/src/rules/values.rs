@@ -127,15 +127,16 @@ pub fn pem(config: &Config, checked: &mut Checked) {
                 true => (Severity::Error, "the server does not start"),
                 false => (Severity::Warning, "it has no effect on the join"),
             };
-            let (at, fix) =
-                (join.get(key).map_or(join.at, |it| it.at), format!("for a path, write `{key}_file`"));
+            let at = join.get(key).map_or(join.at, |it| it.at);
+            let fix = format!("for a path, write `{key}_file`");
             checked.add(severity, Code::BadValue, at, format!("`{key}` is not PEM text, so {effect}"), fix);
         }
     }
 }
 
 pub fn lease_ttls(config: &Config, checked: &mut Checked) {
-    let (default, max) = (config.get("default_lease_ttl"), config.get("max_lease_ttl"));
+    let default = config.get("default_lease_ttl");
+    let max = config.get("max_lease_ttl");
     let seconds = |setting: Option<Setting>| match setting.map_or(Some(0.0), |it| it.value.seconds()) {
         Some(0.0) => Some(LEASE_TTL_S),
         other => other,

@@ -77,7 +77,8 @@ struct Spans {
 impl Spans {
     fn find(text: &str) -> Self {
         let is_json = text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
-        let (mut spans, mut end) = (Self::default(), 0);
+        let mut spans = Self::default();
+        let mut end = 0;
         while let Some(start) = text[end..].find(['"', '<', '#', '/']).map(|skipped| end + skipped) {
             let rest = &text[start..];
             let (list, length) = match rest.as_bytes() {
@@ -95,7 +96,8 @@ impl Spans {
 
 /// Inside `${…}`, a quote ends nothing.
 fn string_length(text: &str, is_json: bool) -> Option<usize> {
-    let (mut braces, mut characters) = (0, text.char_indices().skip(1));
+    let mut braces = 0;
+    let mut characters = text.char_indices().skip(1);
     loop {
         match (characters.next()?, braces) {
             ((at, '"'), 0) => return Some(at + 1),

@@ -85,7 +85,8 @@ proptest! {
         line_end in "\r?\n",
         mark in "\u{feff}?",
     ) {
-        let (mut hcl, mut json) = (String::new(), Vec::new());
+        let mut hcl = String::new();
+        let mut json = Vec::new();
         for ((name, value), form) in options {
             let value = value.replace('§', &secret);
             hcl += &match form {

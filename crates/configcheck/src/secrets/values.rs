@@ -99,7 +99,8 @@ fn is_path(text: &str) -> bool {
 fn without_secret_parameters(text: &str) -> String {
     let is_url = text.split('=').next().is_some_and(|start| start.contains("://"));
     let query = if is_url { query_start(text) } else { 0 };
-    let (mut kept, mut rest) = (text[..query].to_owned(), &text[query..]);
+    let mut kept = text[..query].to_owned();
+    let mut rest = &text[query..];
     while let Some((before, after)) = rest.split_once('=') {
         let name = before.trim_end().rsplit(|letter: char| !letter.is_alphanumeric() && letter != '_').next();
         let start = rest.len() - after.trim_start().len();

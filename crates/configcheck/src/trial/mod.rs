@@ -81,7 +81,8 @@ fn cause<'p, 'c>(
 ) -> Result<Option<&'p Item<'c>>, &'static str> {
     // Columns and addresses change with the stand-ins.
     let essence = |message: &str| message.replace(|c: char| c.is_ascii_digit(), "");
-    let (mut low, mut high) = (0, plan.items.len() + 1);
+    let mut low = 0;
+    let mut high = plan.items.len() + 1;
     while low < high {
         let kept = low.midpoint(high);
         match host.start(&plan.start(kept, has_started)) {

@@ -51,7 +51,9 @@ pub struct Plan<'c> {
 
 impl<'c> Plan<'c> {
     pub fn new(config: &'c Config<'c>, texts: &'c [ConfigText], host: &dyn Host) -> Self {
-        let (mut items, mut replaced, mut splices) = (Vec::new(), Vec::new(), Vec::new());
+        let mut items = Vec::new();
+        let mut replaced = Vec::new();
+        let mut splices = Vec::new();
         let mut stand_ins = StandIns::new(host);
         for stanza in &config.stanzas {
             let is_remote_storage =
@@ -86,7 +88,8 @@ impl<'c> Plan<'c> {
     /// A start with the first `kept` items as they are tried, and with neutral values for the others.
     pub fn start(&self, kept: usize, unseals: bool) -> Start {
         let of_item = |(index, item): (usize, &Item<'c>)| {
-            let (path, written) = (item.setting.at.path, item.setting.written);
+            let path = item.setting.at.path;
+            let written = item.setting.written;
             match if index < kept { &item.tried } else { &item.neutral } {
                 Edit::Keep => None,
                 Edit::LeaveOut => {

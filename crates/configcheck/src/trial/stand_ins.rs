@@ -78,7 +78,8 @@ impl<'h> StandIns<'h> {
         setting: Setting,
         number: usize,
     ) -> (Edit, Option<Doubt>) {
-        let (key, neutral) = (setting.key.to_lowercase(), neutral(stanza, setting, number));
+        let key = setting.key.to_lowercase();
+        let neutral = neutral(stanza, setting, number);
         let is_store = key == "path" && stanza.name.ends_with("storage");
         if is_among(&key, OF_SERVICES) {
             return (Edit::LeaveOut, Some(Doubt::Service));

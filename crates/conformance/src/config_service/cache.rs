@@ -43,7 +43,8 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "when a configuration becomes encrypted, Redis holds neither its old nor its new value";
     add(cases, "config-service/cache/flip-to-encrypted-leaves-redis", meaning, |service| async move {
-        let (before, after) = (value("before"), value("after"));
+        let before = value("before");
+        let after = value("after");
         service.quietly().create("api_key", &before, false).await?.succeeds()?;
         cached(&service.quietly(), "api_key", &before).await?;
         let watch = service.listen().await?;
@@ -56,7 +57,8 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "when a configuration is no longer encrypted, its value is in Redis after it was read";
     add(cases, "config-service/cache/flip-to-plain-may-be-cached", meaning, |service| async move {
-        let (before, after) = (value("before"), value("after"));
+        let before = value("before");
+        let after = value("after");
         service.quietly().create("api_key", &before, true).await?.succeeds()?;
         service.quietly().update("api_key", &after, false).await?.succeeds()?;
         cached(&service, "api_key", &after).await?;
@@ -65,7 +67,8 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "after an update, Redis does not hold the old value and the service does not return it";
     add(cases, "config-service/cache/update-takes-the-old-value-out", meaning, |service| async move {
-        let (before, after) = (value("before"), value("after"));
+        let before = value("before");
+        let after = value("after");
         service.quietly().create("retries", &before, false).await?.succeeds()?;
         cached(&service.quietly(), "retries", &before).await?;
         service.quietly().update("retries", &after, false).await?.succeeds()?;

@@ -105,7 +105,9 @@ pub async fn race(
     let is_over = Arc::new(AtomicBool::new(false));
     let reading: Vec<_> = (0..readers)
         .map(|_| {
-            let (service, path, canary) = (service.clone(), path.clone(), canary.to_owned());
+            let service = service.clone();
+            let path = path.clone();
+            let canary = canary.to_owned();
             let is_over = is_over.clone();
             tokio::spawn(async move {
                 let mut reads = Vec::new();

@@ -59,7 +59,8 @@ pub fn register(cases: &mut Cases) {
     let meaning = "the same key in another service is a separate configuration";
     add(cases, "config-service/create/services-are-apart", meaning, |service| async move {
         let other = service.of_another();
-        let (ours, theirs) = (value("ours"), value("theirs"));
+        let ours = value("ours");
+        let theirs = value("theirs");
         service.quietly().create("api_key", &ours, false).await?.succeeds()?;
         other.get("api_key").await?.is(404)?;
         other.quietly().create("api_key", &theirs, false).await?.succeeds()?;
@@ -93,7 +94,8 @@ pub fn register(cases: &mut Cases) {
     }
     let meaning = "a key cannot write into the path of another service";
     add(cases, "config-service/create/stays-in-its-path", meaning, |service| async move {
-        let (ours, theirs) = (value("ours"), value("theirs"));
+        let ours = value("ours");
+        let theirs = value("theirs");
         let other = service.of_another();
         other.quietly().create("api_key", &theirs, false).await?.succeeds()?;
         let leads_out = format!("../{}/api_key", other.service_name);

@@ -256,7 +256,8 @@ async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> R
         ("get kept afterwards", "kept", Some(&values.plain)),
     ] {
         let received = asking.ask(name, Method::GET, key, None).await;
-        let (status, mut body) = (received.status, received.body.clone());
+        let status = received.status;
+        let mut body = received.body.clone();
         if let (Some(was), Some(body)) = (was, body.as_object_mut()) {
             let as_it_was = body.get("value").is_some_and(|value| value == was.as_str());
             body.insert("as_it_was".to_owned(), as_it_was.into());

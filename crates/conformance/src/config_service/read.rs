@@ -68,7 +68,8 @@ fn one(cases: &mut Cases) {
     }
     let meaning = "every read of an encrypted configuration returns the cluster's current value";
     add(cases, "config-service/get/encrypted-is-always-fresh", meaning, |service| async move {
-        let (before, after) = (value("before"), value("after"));
+        let before = value("before");
+        let after = value("after");
         service.quietly().create("api_key", &before, true).await?.succeeds()?;
         service.get("api_key").await?.is(200)?.has("/value", before.as_str())?;
         change_in_cluster(&service, "api_key", &before, &after).await?;
@@ -101,7 +102,8 @@ fn lists(cases: &mut Cases) {
     let meaning =
         "a list returns each configuration in full, the total, and the defaults limit 50 and offset 0";
     add(cases, "config-service/list/answers-as-documented", meaning, |service| async move {
-        let (plain, secret) = (value("plain"), value("secret"));
+        let plain = value("plain");
+        let secret = value("secret");
         service.quietly().create("a", &plain, false).await?.succeeds()?;
         service.quietly().create("b", &secret, true).await?.succeeds()?;
         let listed = service.list("").await?;

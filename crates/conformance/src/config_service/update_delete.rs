@@ -19,7 +19,8 @@ pub fn register(cases: &mut Cases) {
 fn updates(cases: &mut Cases) {
     let meaning = "an update returns the new value as version 2, and so does a later read";
     add(cases, "config-service/update/new-value-and-version", meaning, |service| async move {
-        let (before, after) = (value("before"), value("after"));
+        let before = value("before");
+        let after = value("after");
         let quiet = service.quietly();
         let created_at = quiet.create("api_key", &before, true).await?.succeeds()?.text("/created_at")?;
         let updated = service.update("api_key", &after, true).await?;
@@ -45,7 +46,8 @@ fn updates(cases: &mut Cases) {
     });
     let meaning = "the cluster's versioning keeps the value from before an update";
     add(cases, "config-service/update/versions-are-kept-in-the-cluster", meaning, |service| async move {
-        let (before, after) = (value("before"), value("after"));
+        let before = value("before");
+        let after = value("after");
         service.quietly().create("api_key", &before, true).await?.succeeds()?;
         service.quietly().update("api_key", &after, true).await?.succeeds()?;
         let old = service.stored_version("api_key", 1).await?;
@@ -122,7 +124,8 @@ fn removals(cases: &mut Cases) {
                            if they are published in its Redis";
             return Err(CaseError::NotJudged(missing.into()));
         }
-        let (value, key) = (value("value"), service.ctx.name("event-key"));
+        let value = value("value");
+        let key = service.ctx.name("event-key");
         service.quietly().create(&key, &value, false).await?.succeeds()?;
         let watch = service.listen().await?;
         service.delete(&key).await?.succeeds()?;

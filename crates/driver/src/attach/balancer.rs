@@ -38,7 +38,8 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
     let writes = first(Workload::stores_a_version, Workload::RequestWrite);
     let mut names = Vec::new();
     for original in reads.into_iter().chain(writes) {
-        let (load, added) = (scenario.load.len(), through(&scenario.load[original]));
+        let load = scenario.load.len();
+        let added = through(&scenario.load[original]);
         let rate = Rate(added.rate.highest());
         scenario.add_load_like(original, added);
         names.push(format!("{} at {rate}", scenario.load_name(load)));

@@ -286,8 +286,10 @@ mod tests {
     #[tokio::test]
     async fn a_server_is_trusted_by_the_variables_of_vault() {
         let folder = tempfile::tempdir().unwrap();
-        let (ours, foreign) = (folder.path().join("ours"), folder.path().join("foreign"));
-        let (ca, foreign) = (RunCa::create(&ours).unwrap(), RunCa::create(&foreign).unwrap().ca_file());
+        let ours = folder.path().join("ours");
+        let foreign = folder.path().join("foreign");
+        let ca = RunCa::create(&ours).unwrap();
+        let foreign = RunCa::create(&foreign).unwrap().ca_file();
         let files = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
         let url = TlsTestServer::start(&ca.ca_file(), &files.cert_file, &files.key_file).await.endpoint.url;
         let [ours, ca, foreign] = [ours, ca.ca_file(), foreign].map(|path| path.display().to_string());

@@ -99,7 +99,8 @@ fn tls(settings: &TlsSettings) -> Vec<String> {
 
 fn node(node: &DiscoveredNode) -> String {
     let remarks: Vec<String> = node.remarks.iter().map(|remark| plain(remark)).collect();
-    let (id, api_addr) = (quoted(&node.id), quoted(&node.api_addr));
+    let id = quoted(&node.id);
+    let api_addr = quoted(&node.api_addr);
     format!("  - {{ id: {id}, api_addr: {api_addr} }} # {}", remarks.join(", "))
 }
 

@@ -64,7 +64,8 @@ impl Report<'_> {
     }
 
     fn headline(&self) -> String {
-        let (release, values) = (self.release, self.checked.values);
+        let release = self.release;
+        let values = self.checked.values;
         let unverified = (values.undecided > 0).then(|| {
             let verb = if values.undecided == 1 { "is" } else { "are" };
             format!("{} of {} {verb} not verified", values.undecided, counted(values.total(), "value"))

@@ -72,7 +72,8 @@ pub fn sandbox(inside: bool) -> Exit {
 }
 
 fn run_job(Job { program, at, start }: Job) -> Result<Outcome> {
-    let (mut command, mut readable) = (Command::new(&program), vec![program]);
+    let mut command = Command::new(&program);
+    let mut readable = vec![program];
     command
         .arg("server")
         .env_clear()

@@ -39,7 +39,8 @@ impl Report<'_> {
 
     pub fn in_words(&self) -> String {
         let it = &self.installation;
-        let (product, pods) = (it.product.title(), it.replicas());
+        let product = it.product.title();
+        let pods = it.replicas();
         let plural = if pods == 1 { "" } else { "s" };
         let mut text = format!(
             "{product} {} in namespace {}: {pods} pod{plural}, image {}\n",

@@ -37,7 +37,8 @@ impl ValuesFile {
 /// A mapping in braces counts as one line.
 fn locate(text: &str, key: &str) -> (bool, usize, usize) {
     let wanted: Vec<&str> = key.split('.').collect();
-    let (mut open, mut best): (Vec<(usize, &str)>, _) = (Vec::new(), (false, 0, 1));
+    let mut open: Vec<(usize, &str)> = Vec::new();
+    let mut best = (false, 0, 1);
     for (number, line) in (1..).zip(text.lines()) {
         let Some((name, _)) = line.trim_start().split_once(':').filter(|(name, _)| !name.starts_with('#'))
         else {

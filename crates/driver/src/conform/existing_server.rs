@@ -20,7 +20,8 @@ pub async fn connect(
     // The cases run in the root namespace.
     let variable = |name: &str| variable_of_this_process(name).filter(|_| !name.ends_with("_NAMESPACE"));
     let connection = Connection::resolve(&given, &variable, progress)?;
-    let (endpoint, token) = (connection.endpoint.clone(), connection.token.clone().unwrap_or_default());
+    let endpoint = connection.endpoint.clone();
+    let token = connection.token.clone().unwrap_or_default();
     if let Some(why) = explain_unreachable(&endpoint, "the server", &connection.tls.ca_name).await {
         return Err(CommandError::setup(why));
     }

@@ -92,7 +92,8 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
     let began = Instant::now();
     let request =
         Request { args, cases, blueprint: &blueprint, postgres: &postgres, divergences: &divergences };
-    let (mut servers, mut proofs) = (Vec::new(), Vec::new());
+    let mut servers = Vec::new();
+    let mut proofs = Vec::new();
     let several = columns.len() > 1;
     for (number, column) in columns.into_iter().enumerate() {
         let at =
@@ -161,7 +162,8 @@ impl Request<'_> {
                 service.ok_or_else(|| CommandError::setup("there is no server or service to test"))?;
             return ServerUnderTest::of_service(service, place).await.map(Some).map_err(CommandError::setup);
         };
-        let (server, postgres) = (column.server, self.postgres.clone());
+        let server = column.server;
+        let postgres = self.postgres.clone();
         let prepared =
             ServerUnderTest::prepare(choice, server, self.blueprint, postgres, place, part, stop.asked());
         let subject = match prepared.await {
@@ -186,7 +188,8 @@ impl Request<'_> {
     ) -> (ServerConformance, Vec<Proof>) {
         let limits =
             Limits { at_once: self.args.jobs.into(), case_within: service::case_within(&self.args.service) };
-        let (server, backend) = (subject.server.clone(), subject.backend.clone());
+        let server = subject.server.clone();
+        let backend = subject.backend.clone();
         if self.args.prove {
             let proven = |proof: &Proof| part.line(&proof_line(proof));
             let proofs = conformance::prove(subject, self.cases, limits, &proven).await;
@@ -249,8 +252,10 @@ fn columns(
 
 /// Writes the result in every format, and prints it in this one.
 fn write_reports(result: &ConformanceResult, format: ConformFormat, folder: &RunFolder) -> Result<()> {
-    let (json, markdown) = (serde_json::to_string_pretty(result)?, report::conformance::markdown(result));
-    let (junit, html) = (report::conformance::junit(result), report::conformance::html(result));
+    let json = serde_json::to_string_pretty(result)?;
+    let markdown = report::conformance::markdown(result);
+    let junit = report::conformance::junit(result);
+    let html = report::conformance::html(result);
     folder.write_whole("conformance.json", json.as_bytes())?;
     folder.write_whole("summary.md", markdown.as_bytes())?;
     folder.write_whole("junit.xml", junit.as_bytes())?;

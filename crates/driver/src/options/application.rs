@@ -37,14 +37,21 @@ impl ApplicationOptions {
         while path.services().chain(path.clients.iter().map(|client| &*client.id)).any(|taken| taken == id) {
             id += "-2";
         }
-        let (folder, timeout, failed) = Default::default();
         let command = match line.starts_with("image:") {
             true => line.split_whitespace().map(str::to_owned).collect(),
             false => ["sh", "-c", line].map(str::to_owned).into(),
         };
-        let program = Program { command, folder, timeout, failed, requires: None, found: None, server: None };
-        let (probe, secrets) =
-            (self.probe.clone(), self.app_secrets.as_deref().map(read).transpose().context("--app-secrets")?);
+        let program = Program {
+            command,
+            folder: Default::default(),
+            timeout: Default::default(),
+            failed: Default::default(),
+            requires: None,
+            found: None,
+            server: None,
+        };
+        let probe = self.probe.clone();
+        let secrets = self.app_secrets.as_deref().map(read).transpose().context("--app-secrets")?;
         // Many faults keep the leader away for longer than an election.
         let node = if scenario.blueprint.nodes > 1 { Route::Standby } else { Route::Leader };
         let application = match path.applications.pop() {

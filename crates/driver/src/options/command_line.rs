@@ -10,7 +10,8 @@ use serde_json::Value;
 
 /// The words after the program's name, without defaults. Fails if a path is not UTF-8.
 pub fn words<O: Args + Serialize>(command: &'static str, options: &O) -> serde_json::Result<Vec<String>> {
-    let (options, mut words) = (serde_json::to_value(options)?, vec![command.to_owned()]);
+    let options = serde_json::to_value(options)?;
+    let mut words = vec![command.to_owned()];
     for arg in O::augment_args(Command::new(command)).get_arguments() {
         push_option(arg, &options, &mut words);
     }

@@ -21,7 +21,8 @@ pub(super) fn write_calendar(sandbox: &Sandbox, plan: &LookAhead, stop: &Stop) -
     let folder = &sandbox.folder;
     // `clean` removes the copy of a run whose lock is free.
     let _lock = FileLock::try_acquire(&folder.lock())?;
-    let (runtime, lines) = (runtime()?, Console::new().part(None));
+    let runtime = runtime()?;
+    let lines = Console::new().part(None);
     let facts = runtime.block_on(until_stopped(stop, look_ahead(sandbox, plan, &lines)));
     // After a Ctrl-C, a thread may still be reading a long log.
     runtime.shutdown_background();

@@ -161,7 +161,9 @@ fn built_in(kind: ResourceKind) -> &'static [&'static str] {
 }
 
 fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<Obstacle> {
-    let (record, nodes, mut found) = (&today.record, &plan.cluster.nodes, Vec::new());
+    let record = &today.record;
+    let nodes = &plan.cluster.nodes;
+    let mut found = Vec::new();
     let differs = |name: &str, what: String| obstacle(name, Fail, what, AGAIN);
     let unread = |what: &str| {
         obstacle(

@@ -31,7 +31,8 @@ pub(super) fn plan_drill(
     [rto, rpo]: [Option<Span>; 2],
     audit_logs: &[PathBuf],
 ) -> Result<RestoreDrill, CommandError> {
-    let (began_at, terminal) = (Timestamp::now(), Console::new());
+    let began_at = Timestamp::now();
+    let terminal = Console::new();
     let progress = |text: &str| terminal.line(text);
     preflight::keys(&files.keys).map_err(usage)?;
     let backups = Backups::read(&files.snapshot, &progress).map_err(usage)?;
@@ -72,7 +73,8 @@ pub(super) fn report_broken(
 pub(super) fn drill(sandbox: &Sandbox, plan: &RestoreDrill, stop: &Stop) -> Result<Exit> {
     // `clean` removes the copy of a run whose lock is free.
     let _lock = FileLock::try_acquire(&sandbox.folder.lock())?;
-    let (runtime, lines) = (runtime()?, Console::new().part(None));
+    let runtime = runtime()?;
+    let lines = Console::new().part(None);
     let facts = runtime.block_on(until_stopped(stop, restore_drill(sandbox, plan, &lines)));
     // After a Ctrl-C, a thread may still be reading the snapshot.
     runtime.shutdown_background();

@@ -51,7 +51,8 @@ fn run_job() -> Result<Exit> {
     // The parser's message may quote the keys.
     let job: Job = serde_json::from_slice(line.as_bytes()).map_err(|_| NO_JOB)?;
     drop(line);
-    let (sandbox, stop) = (Sandbox::set_up(job)?, Stop::default());
+    let sandbox = Sandbox::set_up(job)?;
+    let stop = Stop::default();
     listen(stop.clone());
     match &sandbox.job.task {
         Task::Rehearse(rehearsal) => upgrade(&sandbox, rehearsal, &stop),

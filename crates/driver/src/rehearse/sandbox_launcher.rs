@@ -90,7 +90,8 @@ impl CheckedSnapshot {
         preflight::memory(seen.bytes).map_err(CommandError::setup)?;
         let snapshot = absolute(&options.snapshot)?;
         let seal = seal.map(|seal| AutoSeal::check(seal, &|text| terminal.line(text))).transpose()?;
-        let (seal, unused_seal) = ((sealed_by.kind, options.seal.clone()), Mutex::new(seal));
+        let unused_seal = Mutex::new(seal);
+        let seal = (sealed_by.kind, options.seal.clone());
         Ok(Self {
             seen,
             terminal,
@@ -142,7 +143,8 @@ impl CheckedSnapshot {
     ) -> Result<(Exit, RunFolder), CommandError> {
         let _lock = self.terminal.lock_machine()?;
         let folder = RunFolder::create(out, jiff::Timestamp::now(), &run.scenario.name, run.seed);
-        let (folder, stop) = (folder.map_err(CommandError::setup)?, Stop::default());
+        let folder = folder.map_err(CommandError::setup)?;
+        let stop = Stop::default();
         let Some(_registered) = self.interrupts.register(&stop) else {
             return Ok((Exit::Interrupted, folder));
         };

@@ -20,7 +20,8 @@ const END: &str = "end.json";
 impl CheckedSnapshot {
     /// Adds what reports must say about the copy.
     fn describe(&self, request: &mut RunRequest) {
-        let (scenario, seen) = (&request.scenario, &self.seen);
+        let scenario = &request.scenario;
+        let seen = &self.seen;
         let taken = seen.taken_at.map(|at| format!(" from {}", at.strftime("%F %R UTC"))).unwrap_or_default();
         let opening = if self.has_relay() { " but the key of --seal" } else { "" };
         request.overrides.push(format!(

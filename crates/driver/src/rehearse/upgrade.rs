@@ -93,7 +93,8 @@ fn compare_sides(
 ) -> Result<Comparison> {
     // `clean` removes the copy of a run whose lock is free.
     let _lock = FileLock::try_acquire(&sandbox.folder.lock())?;
-    let (runtime, note) = (runtime()?, |line: &str| progress.note(line));
+    let runtime = runtime()?;
+    let note = |line: &str| progress.note(line);
     let seen = runtime.block_on(until_stopped(stop, sides::compare(sandbox, rehearsal, progress, &note)));
     // After a Ctrl-C, a thread may still be reading a long log.
     runtime.shutdown_background();

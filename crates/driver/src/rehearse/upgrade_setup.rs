@@ -50,8 +50,8 @@ impl Upgrade<'_> {
         loop {
             let mut placed = run.clone();
             self.twin.place(&mut placed.scenario, true, &run.from.server);
-            let (of_config, has_hosts) =
-                (describe_config(&placed.scenario), placed.scenario.deployment.hosts.are_used());
+            let of_config = describe_config(&placed.scenario);
+            let has_hosts = placed.scenario.deployment.hosts.are_used();
             of_config.iter().for_each(|line| self.terminal.line(line));
             placed.overrides.extend(of_config);
             rehearsal.cluster = Some(self.cluster(&placed.scenario));
@@ -72,7 +72,8 @@ impl Upgrade<'_> {
 
     fn add_steps(&self, run: &mut RunPlan) -> Result<()> {
         let is_a_move = run.from.server.product != run.last_server().server.product;
-        let (method, scenario) = (self.sources.upgrade_method(), &mut run.scenario);
+        let method = self.sources.upgrade_method();
+        let scenario = &mut run.scenario;
         let has_nginx = scenario.deployment.client_path.balancers.iter().any(|own| own.kind.is_nginx());
         if method == UpgradeMethod::Replacement
             && (scenario.blueprint.nodes < 3 || has_nginx || !self.options.to_files.is_empty())
@@ -136,7 +137,8 @@ impl Upgrade<'_> {
     }
 
     fn cluster(&self, placed: &Scenario) -> PlannedCluster {
-        let (nodes, balancer) = (self.sources.planned_nodes(placed), self.twin.spec.balancer.as_ref());
+        let nodes = self.sources.planned_nodes(placed);
+        let balancer = self.twin.spec.balancer.as_ref();
         let leader = self.sources.record().and_then(|record| record.nodes.first());
         PlannedCluster {
             name: self.twin.name().map(str::to_owned),

@@ -29,7 +29,8 @@ pub(super) fn rehearse(
     rehearsal: Rehearsal,
     (seed, command): (u64, String),
 ) -> Result<Exit, CommandError> {
-    let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
+    let terminal = Console::new();
+    let interrupts = Interrupts::listen()?;
     let twin = Arc::new(sources.describe(None, None)?.with_all_voters_alive());
     let from = twin.spec.server.clone().or(options.from.clone()).unwrap_or_default();
     let (from, from_notes) = install(&from, options.allow_unpinned, &terminal)?;
@@ -58,7 +59,8 @@ fn upgrade(
     terminal: &Arc<Console>,
     interrupts: &Interrupts,
 ) -> Result<(Exit, RunFolder)> {
-    let (began_at, stop) = (jiff::Timestamp::now(), Stop::default());
+    let began_at = jiff::Timestamp::now();
+    let stop = Stop::default();
     let folder = RunFolder::create(&rehearsal.out, began_at, &run.scenario.name, run.seed)?;
     let Some(_registered) = interrupts.register(&stop) else { return Ok((Exit::Interrupted, folder)) };
     let upgrade_to = Some(run.last_server().binary.clone());

@@ -31,7 +31,8 @@ fn run_job() -> Result<std::convert::Infallible> {
     let control = runtime.block_on(connect_to_command())?;
     let mut input = BufReader::new(control.try_clone()?);
     let job: Job = receive(&mut input).ok_or("it got no job")?;
-    let (stop, updates) = (Stop::default(), Arc::new(Updates(Mutex::new(control))));
+    let stop = Stop::default();
+    let updates = Arc::new(Updates(Mutex::new(control)));
     let asked = stop.clone();
     let listener = std::thread::spawn(move || {
         while let Some(reason) = receive(&mut input) {

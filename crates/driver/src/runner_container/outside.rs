@@ -90,10 +90,11 @@ impl Run<'_> {
         if let Some(file) = request.scenario.blueprint_file.take() {
             folder.keep_blueprint(&file)?;
         }
-        let (files, say) = (container_needs::files(&mut request).await?, |text: &str| progress.note(text));
+        let files = container_needs::files(&mut request).await?;
+        let say = |text: &str| progress.note(text);
         let image = unless_stopped(stop, engine.runner_image(files, &say)).await?;
-        let (job, env) =
-            (Job::of(request).ok_or("the nodes are no containers")?, Vec::from_iter(licence_variable()?));
+        let job = Job::of(request).ok_or("the nodes are no containers")?;
+        let env = Vec::from_iter(licence_variable()?);
         let owner = Owner { run_id: random_run_id(), lock: std::path::absolute(folder.lock())? };
         let made = MadeList::open(&made_file(&folder.private()))?;
         let run = async {
@@ -116,7 +117,8 @@ impl Run<'_> {
     async fn follow(&self, RunnerContainer { control, errors }: RunnerContainer, job: &Job) -> Result<End> {
         // If the runner is gone, its last words say why.
         let _ = send(&control, job);
-        let (stop, output) = (self.stop.clone(), control.try_clone()?);
+        let stop = self.stop.clone();
+        let output = control.try_clone()?;
         tokio::spawn(async move {
             stop.asked().await;
             send(output, &stop.reason())

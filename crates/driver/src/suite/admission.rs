@@ -145,7 +145,8 @@ mod tests {
 
     #[test]
     fn a_quiet_moment_gives_no_room_that_is_reserved_and_one_run_always_has_room() {
-        let (plan, mut admission) = (shipped(0), Admission { cores: 2.0, ..Admission::new(Some(4)) });
+        let plan = shipped(0);
+        let mut admission = Admission { cores: 2.0, ..Admission::new(Some(4)) };
         let [heavy, light] = [0, 3].map(|place| &plan.tonight[place].planned.scenario);
         let reserved = [admission.reserve(heavy)];
         assert!(admission.has_room(light, &reserved) && !admission.has_room(heavy, &reserved));
@@ -156,8 +157,8 @@ mod tests {
     #[test]
     fn work_at_idle_priority_takes_no_room() {
         let run = kill_run().build();
-        let (scenario, (mut result, charts)) =
-            (&run.info.scenario, vaultquake_judge::verdict::judge_and_picture(&run));
+        let scenario = &run.info.scenario;
+        let (mut result, charts) = vaultquake_judge::verdict::judge_and_picture(&run);
         (result.control.cpu_s.other, result.control.cpu_s.steal) = (60.0, 0.0);
         let foreign_cores = |seconds| {
             let saved = kill_run().event(0.0, Event::IdleCpu { seconds }).build();
@@ -174,8 +175,8 @@ mod tests {
     #[test]
     fn a_run_reserves_its_share_of_what_vaultquake_takes() {
         let run = kill_run().build();
-        let (scenario, (mut result, charts)) =
-            (&run.info.scenario, vaultquake_judge::verdict::judge_and_picture(&run));
+        let scenario = &run.info.scenario;
+        let (mut result, charts) = vaultquake_judge::verdict::judge_and_picture(&run);
         result.verdict = Verdict::Pass;
         let mut cores = |servers, harness, siblings| {
             result.control.cpu_s = CpuSeconds { servers, harness, siblings, other: 0.0, steal: 0.0 };
@@ -192,7 +193,8 @@ mod tests {
 
     #[test]
     fn runs_share_their_headroom() {
-        let (plan, admission) = (shipped(0), Admission { cores: 2.0, ..Admission::new(Some(4)) });
+        let plan = shipped(0);
+        let admission = Admission { cores: 2.0, ..Admission::new(Some(4)) };
         let has_room = |cores, needs_headroom| {
             admission.has_room(&plan.tonight[3].planned.scenario, &[Reservation { cores, needs_headroom }; 3])
         };

@@ -70,7 +70,8 @@ impl Launcher {
 
     /// The entry must be on this twin already.
     pub fn run(&self, mut entry: SuiteEntry, siblings: &ParallelRuns, stop: &Stop) -> Launched {
-        let (began, options) = (Instant::now(), self.options_for(&entry));
+        let began = Instant::now();
+        let options = self.options_for(&entry);
         let prepared = prepare(
             &mut self.servers.lock().unwrap(),
             &mut entry,
@@ -109,7 +110,8 @@ impl Launcher {
             | RunOutcome::WrongKeys(why) => (Err(why), None),
             RunOutcome::Judged { harness_failed: Some(why), folder, .. } => (Err(why), Some(folder)),
             RunOutcome::Judged { result, details, folder, .. } => {
-                let (scenario, judge) = (&entry.planned.scenario, &details.judge);
+                let scenario = &entry.planned.scenario;
+                let judge = &details.judge;
                 let measured =
                     Measured::new(scenario, judge.run(), *result, &details.charts, &judge.validity());
                 (Ok(measured), Some(folder))
@@ -170,7 +172,8 @@ fn prepare<'s>(
     let mut progress = |text: &str| terminal.line(text);
     let missing = |error: Error| SkipReason { missing: true, words: error.into() };
     let SuiteEntry { item, planned, has_guessed_upgrade, .. } = entry;
-    let (scenario, server) = (&mut planned.scenario, &options.server.server);
+    let scenario = &mut planned.scenario;
+    let server = &options.server.server;
     let replaces = scenario.replaces_versions();
     // A server given by its path has no known version before it, and only the suite can name one.
     if replaces && options.from.is_none() && version_before(server).is_err() {

@@ -83,8 +83,10 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     }
     check_out(&typed.out).map_err(CommandError::setup)?;
     let accepted = AcceptFile::on_date(typed.accept.as_deref(), typed.date.unwrap_or_else(today))?;
-    let (terminal, interrupts) = (Console::new(), Interrupts::listen()?);
-    let (within, typed) = (typed.length, &RunOptions { length: None, ..typed.clone() });
+    let terminal = Console::new();
+    let interrupts = Interrupts::listen()?;
+    let within = typed.length;
+    let typed = &RunOptions { length: None, ..typed.clone() };
     let cluster = TwinOfRun::read(typed, &terminal, &interrupts)?;
     let against = (!typed.against.is_empty())
         .then(|| Baseline::read(typed.against.clone(), typed, &terminal, &interrupts));
@@ -222,7 +224,8 @@ fn describe(plan: &Plan, detail: Detail) -> String {
     };
     text += &format!("\nnight {}, seeds from {}; {turns}\n", night.number, night.first_seed);
     let runs = run.iter().map(|(start, entry)| {
-        let (start, about) = (rounded(*start).to_string(), rounded(entry.estimate).to_string());
+        let start = rounded(*start).to_string();
+        let about = rounded(entry.estimate).to_string();
         format!("after {start:>7}  about {about:>6}  {:<16} {}", entry.item.group, entry.item)
     });
     text +=

@@ -148,7 +148,10 @@ impl LoadedSuite {
     }
 
     fn in_night(&self, night: Night) -> Plan {
-        let (mut tonight, mut left_out, mut spare, mut nights) = (Vec::new(), Vec::new(), Vec::new(), 1);
+        let mut tonight = Vec::new();
+        let mut left_out = Vec::new();
+        let mut spare = Vec::new();
+        let mut nights = 1;
         for (group, items) in self.suite.groups.iter().zip(&self.groups) {
             let count = items.len();
             nights = nights.max(group.nights(count));
@@ -331,7 +334,8 @@ pub(super) mod tests {
     fn nights_that_are_too_short_leave_out_other_runs_in_the_next_rotation() {
         let names =
             |entries: &[SuiteEntry]| Vec::from_iter(entries.iter().map(|entry| entry.item.to_string()));
-        let (mut history, mut planned) = (NightHistory::default(), BTreeSet::new());
+        let mut history = NightHistory::default();
+        let mut planned = BTreeSet::new();
         for night in 0..2 * shipped(0).nights {
             let mut plan = shipped(night);
             let in_order = names(&plan.tonight);
@@ -354,7 +358,8 @@ pub(super) mod tests {
             let night = Night { number: number.into(), first_seed: 1 };
             LoadedSuite::read(&path, &[]).unwrap().plan(night, Some(Shard { number, count })).unwrap()
         };
-        let (whole, halves) = (of(1, 1), [of(1, 2), of(2, 2)]);
+        let whole = of(1, 1);
+        let halves = [of(1, 2), of(2, 2)];
         assert!(whole.left_out.is_empty() && whole.tonight.len() > shipped(0).tonight.len());
         let runs = |plans: &[Plan]| {
             let entries = plans.iter().flat_map(|plan| &plan.tonight);

@@ -141,8 +141,11 @@ const ESTIMATED_PARALLEL_RUNS: usize = 3;
 impl Plan {
     /// The expected course of the night: the runs with their start times, those that do not fit, and the total duration.
     pub fn estimated_schedule(&self) -> (Vec<(Duration, SuiteEntry)>, Vec<SuiteEntry>, Duration) {
-        let (mut queue, mut ends) = (Queue::new(self), BinaryHeap::new());
-        let (mut elapsed, mut run, mut left) = (Duration::ZERO, Vec::new(), Vec::new());
+        let mut queue = Queue::new(self);
+        let mut ends = BinaryHeap::new();
+        let mut elapsed = Duration::ZERO;
+        let mut run = Vec::new();
+        let mut left = Vec::new();
         loop {
             let has_room = ends.len() < ESTIMATED_PARALLEL_RUNS;
             match queue.next(elapsed, ends.len(), &|_| has_room) {

@@ -54,13 +54,15 @@ impl SuiteRunner {
     ) -> Self {
         evidence.history = history.own();
         plan.prefer_overdue(&evidence.history);
-        let (mut queue, options) = (Queue::new(&plan), &launcher.cluster.options);
+        let mut queue = Queue::new(&plan);
+        let options = &launcher.cluster.options;
         let Plan { suite, night, left_out, spare, split, .. } = plan;
         evidence.against = baseline.as_ref().map(|_| Vec::new());
         evidence.edits.extend(baseline.iter().flat_map(|baseline| baseline.edits.clone()));
         evidence.edits.extend(history.other_names());
         (queue.spare, queue.has_baseline) = (spare, baseline.is_some());
-        let (past_runs, admission) = (find_past_runs(&options.out).0, Admission::new(options.jobs));
+        let past_runs = find_past_runs(&options.out).0;
+        let admission = Admission::new(options.jobs);
         let report = SuiteReport {
             version: 1,
             suite: suite.name,
@@ -152,12 +154,13 @@ impl SuiteRunner {
 
     /// Announces a run that is to start.
     fn next(&mut self, reserved: &[Reservation]) -> Next {
-        let (within, elapsed) = (self.report.within, self.began.elapsed());
+        let within = self.report.within;
+        let elapsed = self.began.elapsed();
         let has_room = |entry: &SuiteEntry| self.admission.has_room(&entry.planned.scenario, reserved);
         let next = self.queue.next(elapsed, reserved.len(), &has_room);
         if let Next::Alone(entry) | Next::Parallel(entry) = &next {
-            let (left, about) =
-                (rounded(within.0.saturating_sub(elapsed)), rounded(self.queue.time_for(entry)));
+            let left = rounded(within.0.saturating_sub(elapsed));
+            let about = rounded(self.queue.time_for(entry));
             let number = self.report.runs.len() + reserved.len() + 1;
             let count = number + self.queue.pending().count();
             self.terminal.line(&format!(
@@ -243,9 +246,11 @@ impl SuiteRunner {
 
     /// Writes the results so far: for programs, for pull requests, as the index page, and for the next night.
     fn write(&mut self) -> Result<(), RecordError> {
-        let (report, out) = (self.report_so_far(), &self.launcher.cluster.options.out);
+        let report = self.report_so_far();
+        let out = &self.launcher.cluster.options.out;
         std::fs::create_dir_all(out).map_err(|source| RecordError { path: out.clone(), source })?;
-        let (folder, slo) = (RunFolder::at(out), self.evidence.judge(&report));
+        let folder = RunFolder::at(out);
+        let slo = self.evidence.judge(&report);
         if let Some(split) = &self.split {
             let file = ShardFile { split: split.clone(), report: report.clone(), slo: Some(slo.clone()) };
             folder.write_whole(
@@ -263,7 +268,8 @@ impl SuiteRunner {
     }
 
     pub fn end(self) -> Exit {
-        let (report, options) = (self.report_so_far(), &self.launcher.cluster.options);
+        let report = self.report_so_far();
+        let options = &self.launcher.cluster.options;
         let slo = self.evidence.judge(&report);
         outln!("\n{}", report::shards_terminal(&report, &self.shards(), Some(&slo), wants_colour()));
         outln!("index: {}", options.out.join("index.html").display());

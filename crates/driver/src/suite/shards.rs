@@ -58,7 +58,8 @@ pub struct Merged {
 impl Merged {
     /// `None` if the folder has no shards, or a suite without shards has run in it since.
     pub fn find(root: &Path) -> Option<Self> {
-        let (mut files, mut gaps) = (Vec::new(), Vec::new());
+        let mut files = Vec::new();
+        let mut gaps = Vec::new();
         for path in shard_files(root, Path::new(""), DEPTH_MAX) {
             let bytes = std::fs::read(root.join(&path)).ok();
             match bytes.and_then(|bytes| serde_json::from_slice::<ShardFile>(&bytes).ok()) {
@@ -114,7 +115,8 @@ fn below(folder: &Path, name: &str) -> String {
 fn shard_files(root: &Path, folder: &Path, depth: usize) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(root.join(folder)).into_iter().flatten().flatten() {
-        let (name, path) = (entry.file_name().to_string_lossy().into_owned(), folder.join(entry.file_name()));
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let path = folder.join(entry.file_name());
         if name.starts_with(FILE_PREFIX) && name.ends_with(".json") {
             found.push(path);
         } else if depth > 0
@@ -185,7 +187,8 @@ fn merge_slo(by_number: &BTreeMap<u16, (&Path, &ShardFile)>, is_complete: bool) 
 fn runs_in(root: &Path, mut folders: Vec<&Path>) -> (Vec<PastRun>, Vec<String>) {
     folders.sort();
     folders.dedup();
-    let (mut runs, mut unread) = (Vec::new(), Vec::new());
+    let mut runs = Vec::new();
+    let mut unread = Vec::new();
     for folder in folders {
         let (found, errors) = find_past_runs(&root.join(folder));
         runs.extend(found.into_iter().map(|run| PastRun { folder: below(folder, &run.folder), ..run }));
@@ -240,7 +243,8 @@ mod tests {
     #[test]
     fn shards_pass_only_together() {
         let folder = tempfile::tempdir().unwrap();
-        let (root, second) = (folder.path(), folder.path().join("job 2"));
+        let root = folder.path();
+        let second = folder.path().join("job 2");
         assert!(Merged::find(root).is_none());
 
         write(root, 1, Verdict::Pass, 0);

@@ -20,7 +20,8 @@ pub(super) fn growth(traffic: &Traffic, rate_of_one: f64) -> Option<EntityGrowth
     let end = traffic.last.as_ref()?.parse::<jiff::Timestamp>().ok()?.as_second() / 60;
     let lasting = Vec::from_iter(traffic.new_entities.iter().filter_map(|(method, by_minute)| {
         let created: u64 = by_minute.values().sum();
-        let (first, last) = (minute_of(by_minute, created / 10)?, minute_of(by_minute, created * 9 / 10)?);
+        let first = minute_of(by_minute, created / 10)?;
+        let last = minute_of(by_minute, created * 9 / 10)?;
         // A working day is followed by a night that is twice as long.
         (end - last <= 3 * (last - first) + 1).then_some((created, method, last - first))
     }));

@@ -37,7 +37,8 @@ impl Lifetimes {
         let mut comments = Vec::new();
         if let Some(mean_s) = self.mean_ttl_s() {
             let ttls = || self.service.iter().map(|it| it.ttl_s);
-            let (least_s, most_s) = (ttls().min().unwrap_or(mean_s), ttls().max().unwrap_or(mean_s));
+            let least_s = ttls().min().unwrap_or(mean_s);
+            let most_s = ttls().max().unwrap_or(mean_s);
             let mut ttl = duration(mean_s);
             if least_s < most_s {
                 ttl += &format!(" (the mean of TTLs from {} to {})", duration(least_s), duration(most_s));

@@ -96,7 +96,8 @@ fn rounded(rate: f64) -> f64 {
 
 pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
     let rate_of_one = log_account::rate_of_one(traffic)? * speed;
-    let (mut lines, mut others) = (BTreeMap::<&str, u64>::new(), BTreeMap::<String, u64>::new());
+    let mut lines = BTreeMap::<&str, u64>::new();
+    let mut others = BTreeMap::<String, u64>::new();
     let mut failed = 0;
     for request in &traffic.requests {
         match workload(request) {
@@ -170,8 +171,8 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
 fn head(traffic: &Traffic, speed: f64, lines: &[(&str, u64)], failed: u64) -> String {
     let total = traffic.total;
     let covered = lines.iter().map(|(_, times)| times).sum::<u64>();
-    let (first, last) =
-        (traffic.first.as_deref().unwrap_or_default(), traffic.last.as_deref().unwrap_or_default());
+    let first = traffic.first.as_deref().unwrap_or_default();
+    let last = traffic.last.as_deref().unwrap_or_default();
     let mut text = format!(
         "# The log has {total} requests of {}, from {first} to {last}.\n\
          # The load stands for {covered} of them ({:.0} %), at their average rates times {speed}.\n",
@@ -208,7 +209,8 @@ mod tests {
             outcome: Outcome::Succeeded,
             times: 200,
         };
-        let (first, last) = (Some("2026-01-02T03:00:00Z".into()), Some("2026-01-02T03:01:40Z".into()));
+        let first = Some("2026-01-02T03:00:00Z".into());
+        let last = Some("2026-01-02T03:01:40Z".into());
         let total = 200 * requests.len() as u64;
         let active = vaultquake_auditlog::ActiveTime { seconds: 100, requests: total };
         Traffic {

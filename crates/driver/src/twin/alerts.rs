@@ -33,7 +33,8 @@ pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) 
         .as_ref()
         .map(|jobs| ConfigFile { path: jobs.place.file.clone(), text: jobs.for_drills.clone() });
     let files = rules.sources.iter().map(|source| source.file.display().to_string()).collect();
-    let (target_labels, any_may_fire) = (rules.labels.clone(), !watch.fires.is_empty());
+    let target_labels = rules.labels.clone();
+    let any_may_fire = !watch.fires.is_empty();
     let fastest =
         alerts.iter().map(|rule| rule.wait.0).filter(|wait| !wait.is_zero()).min().unwrap_or(WAIT.0);
     let scale = WAIT.0.div_duration_f64(fastest).clamp(AlertWatch::SCALE_MIN, 1.0);

@@ -136,8 +136,14 @@ impl<'d> Description<'d> {
     fn new(sources: &'d Sources, snapshot: Option<&'d SnapshotSeen>) -> Self {
         let facts =
             sources.deployment.as_ref().map(|deployment| deployment.facts.clone()).unwrap_or_default();
-        let (spec, origins, differences) = Default::default();
-        let mut twin = Self { sources, snapshot, facts, spec, origins, differences };
+        let mut twin = Self {
+            sources,
+            snapshot,
+            facts,
+            spec: Default::default(),
+            origins: Default::default(),
+            differences: Default::default(),
+        };
         twin.origins.settled.name = sources.name();
         twin.origins.settled.overruled.clone_from(&sources.overruled);
         twin.server();
@@ -261,8 +267,9 @@ impl<'d> Description<'d> {
     }
 
     fn operations(&mut self, deployment: &Deployment) {
-        let (spec, operations, storage) =
-            (&mut self.spec, &deployment.operations, deployment.server.config.storage());
+        let spec = &mut self.spec;
+        let operations = &deployment.operations;
+        let storage = deployment.server.config.storage();
         let [election, switch] = [election_s(deployment), switch_s(deployment)].map(Span::from_secs);
         spec.timing = FailoverTiming { election, switch };
         spec.promised_failover = deployment.promises.failover;

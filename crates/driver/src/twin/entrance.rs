@@ -88,7 +88,8 @@ impl Entrance {
         };
         let mut source = balancer.source.clone();
         if !is_installed {
-            let (file, command) = (source.file.display(), name.to_lowercase());
+            let file = source.file.display();
+            let command = name.to_lowercase();
             return Self::Untested(format!("{file} was not tested, because `{command}` is not installed."));
         }
         let as_given = kind_of(balancer, ConfigFile { path: "".into(), text: source.text.clone() });

@@ -52,7 +52,8 @@ pub fn saved_records(
         }
         Ok(records)
     };
-    let (typed, named) = (records_among(typed)?, records_among(named)?);
+    let typed = records_among(typed)?;
+    let named = records_among(named)?;
     let records = if !typed.is_empty() || has_other_source {
         typed
     } else if !named.is_empty() {

@@ -90,7 +90,8 @@ impl Twin {
         if !self.is_whole() {
             return Ok(());
         }
-        let (mut scenario, server) = (scenario.clone(), self.named_server());
+        let mut scenario = scenario.clone();
+        let server = self.named_server();
         self.place(&mut scenario, backend == SuiteBackend::Process, &server);
         if let Some(why) = refusal_on(backend, &scenario, &server) {
             bail!("{why}");

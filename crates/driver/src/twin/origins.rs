@@ -155,7 +155,8 @@ impl Origins {
             (None, true) => own.stand_in(format!("{nodes}, which is a guess (`nodes`)")),
             (None, false) => own.stand_in("the number of nodes, and the routes to them"),
         }
-        let (count, ids) = (self.dead_voters.len() as u64, self.dead_voters.join(", "));
+        let count = self.dead_voters.len() as u64;
+        let ids = self.dead_voters.join(", ");
         if count > 0 && scenario.changes_members() {
             own.yours(format!("{} ({ids}), killed before the first step", counted(count, "dead voter")));
         } else if count > 0 {

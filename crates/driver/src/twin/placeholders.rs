@@ -74,7 +74,8 @@ impl StandIns {
                         continue;
                     };
                     let (edit, value) = self.choose(&stanza.name(), &option.name(), &marked(&text));
-                    let (span, rest) = (option.value_span.clone(), &file.text[option.value_span.end..]);
+                    let span = option.value_span.clone();
+                    let rest = &file.text[option.value_span.end..];
                     let comma = usize::from(rest.starts_with(','));
                     match value {
                         _ if edit != round => {}
@@ -105,7 +106,9 @@ impl StandIns {
 
     fn choose(&mut self, stanza: &str, key: &str, text: &str) -> (Edit, Option<String>) {
         let ends_with = |endings: &str| endings.split(' ').any(|ending| key.ends_with(ending));
-        let (own, scheme, port) = (self.hosts[self.index].clone(), self.scheme, self.port);
+        let own = self.hosts[self.index].clone();
+        let scheme = self.scheme;
+        let port = self.port;
         let cluster_port = port.saturating_add(1);
         let value = match (stanza, key) {
             _ if ends_with(COSMETIC) => return (Edit::Dropped, None),

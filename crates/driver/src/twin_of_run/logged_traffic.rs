@@ -47,7 +47,8 @@ mod tests {
     #[test]
     fn a_log_is_sent_only_to_a_copy() {
         let refusal = |backend, snapshot: Option<&str>| {
-            let (snapshot, traffic) = (snapshot.map(PathBuf::from), vec!["my audit.log".into()]);
+            let snapshot = snapshot.map(PathBuf::from);
+            let traffic = vec!["my audit.log".into()];
             let copy = CopyOptions { snapshot, ..CopyOptions::default() };
             needs_a_copy(&RunOptions { backend, copy, traffic, ..RunOptions::default() })
                 .err()

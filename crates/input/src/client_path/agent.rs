@@ -187,8 +187,8 @@ impl Rewriting {
                 approle
             }
         };
-        let (options, more) =
-            (self.kept("auto_auth.method.", &method, METHOD), self.kept("auto_auth.", blocks, AUTO_AUTH));
+        let options = self.kept("auto_auth.method.", &method, METHOD);
+        let more = self.kept("auto_auth.", blocks, AUTO_AUTH);
         let sink = format!("sink {{\ntype = \"file\"\nconfig = {{\npath = {TOKEN_FILE:?}\n}}\n}}\n");
         (format!("auto_auth {{\n{more}method {{\n{options}{login}}}\n}}\n{sink}}}\n"), needs_token)
     }

@@ -130,7 +130,9 @@ struct Rewriting<'a> {
 impl Rewriting<'_> {
     /// A line of a proxy or its defaults.
     fn line(&mut self, line: &Line) -> Result<Option<String>, ConfigError> {
-        let (first, second, third) = (line.word(0), line.word(1), line.word(2));
+        let first = line.word(0);
+        let second = line.word(1);
+        let third = line.word(2);
         let is_kept = match (first, second) {
             ("bind" | "server" | "server-template", _) => return Ok(None),
             _ if self.at.is_lenient && may_turn_away(line) => false,
@@ -195,7 +197,8 @@ impl Rewriting<'_> {
 
     /// One line for each of the user's servers, with the address of a node.
     fn servers(&mut self, index: usize) -> Result<Vec<String>, ConfigError> {
-        let (section, nodes) = (&self.sections.0[index], self.at.nodes);
+        let section = &self.sections.0[index];
+        let nodes = self.at.nodes;
         let mut lines = Vec::new();
         for line in section.servers() {
             let is_template = line.word(0) == "server-template";
@@ -225,7 +228,8 @@ impl Rewriting<'_> {
 
     /// The options from word `first` on, without those for TLS and for other addresses.
     fn server_options<'t>(&mut self, line: &Line<'t>, first: usize) -> Result<Vec<&'t str>, ConfigError> {
-        let (mut words, mut options) = (line.words.iter().copied().skip(first), Vec::new());
+        let mut words = line.words.iter().copied().skip(first);
+        let mut options = Vec::new();
         while let Some(word) = words.next() {
             let has_value =
                 [SERVER_VALUES, SERVER_VALUES_LEFT_OUT, TLS_VALUES].iter().any(|it| is_in(it, word));

@@ -62,8 +62,9 @@ pub struct Sections<'t>(pub Vec<Section<'t>>);
 
 impl<'t> Sections<'t> {
     pub fn parse(text: &'t str) -> Result<Self, ConfigError> {
-        let (mut sections, mut last_defaults, mut named_defaults) =
-            (Vec::<Section>::new(), None, HashMap::new());
+        let mut sections = Vec::<Section>::new();
+        let mut last_defaults = None;
+        let mut named_defaults = HashMap::new();
         for (text, number) in text.lines().zip(1..) {
             let open_quote = || ConfigError::new(number, "a closing quote is missing", "add it");
             let line = Line { number, words: words(text).ok_or_else(open_quote)? };
@@ -158,8 +159,11 @@ impl<'t> Sections<'t> {
 
 /// The words of a line before its comment; `None` if a quote is open.
 fn words(line: &str) -> Option<Vec<&str>> {
-    let (mut words, mut start, mut end) = (Vec::new(), None, line.len());
-    let (mut quote, mut is_escaped) = (None, false);
+    let mut words = Vec::new();
+    let mut start = None;
+    let mut end = line.len();
+    let mut quote = None;
+    let mut is_escaped = false;
     for (at, character) in line.char_indices() {
         match (character, quote) {
             _ if is_escaped => is_escaped = false,

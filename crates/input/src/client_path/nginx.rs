@@ -96,7 +96,9 @@ struct Rewriting<'a> {
 
 impl Rewriting<'_> {
     fn upstream(&mut self) -> Result<Vec<String>, ConfigError> {
-        let (target, line, nodes) = (self.route.target(), self.route.pass.line, self.at.nodes);
+        let target = self.route.target();
+        let line = self.route.pass.line;
+        let nodes = self.at.nodes;
         let Some(upstream) = self.route.upstream() else {
             if target.starts_with('$') && !target.contains(':') {
                 let help = "use a copy that names an `upstream` there";
@@ -112,7 +114,8 @@ impl Rewriting<'_> {
             self.changes.extend(fewer_servers(line, 1, self.at)?);
             return Ok(nodes.iter().take(1).map(|node| format!("server {node};")).collect());
         };
-        let (mut lines, mut servers) = (Vec::new(), 0);
+        let mut lines = Vec::new();
+        let mut servers = 0;
         for directive in upstream.inside() {
             match directive.name() {
                 "server" => {

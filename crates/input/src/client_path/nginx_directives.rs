@@ -21,10 +21,14 @@ impl Directive {
     /// The whole file, as a block without a name.
     pub fn parse(text: &str) -> Result<Self, ConfigError> {
         let file = Self { words: vec![String::new()], block: Some(Vec::new()), ..Self::default() };
-        let (mut outer, mut open, mut next) = (Vec::new(), file, Self::default());
-        let (mut at, mut line) = (0, 1);
+        let mut outer = Vec::new();
+        let mut open = file;
+        let mut next = Self::default();
+        let mut at = 0;
+        let mut line = 1;
         while let Some(first) = text[at..].chars().next() {
-            let (rest, mut length) = (&text[at..], first.len_utf8());
+            let rest = &text[at..];
+            let mut length = first.len_utf8();
             let error = |why| Err(ConfigError::new(line, why, "check the file with `nginx -t`"));
             match first {
                 '#' => length = rest.find('\n').unwrap_or(rest.len()),
@@ -96,7 +100,8 @@ impl Directive {
 /// The word with which the text begins, and the bytes that it takes; `None` if its quote is open.
 fn word(text: &str) -> Option<(&str, usize)> {
     let quote = text.chars().next().filter(|first| "\"'".contains(*first));
-    let (mut is_escaped, mut previous) = (false, ' ');
+    let mut is_escaped = false;
+    let mut previous = ' ';
     for (at, character) in text.char_indices().skip(usize::from(quote.is_some())) {
         match (character, quote) {
             _ if is_escaped => is_escaped = false,

@@ -82,7 +82,8 @@ fn take_heredocs(tokens: &mut [(Token, usize)], rest: &str, mut line: usize) -> 
             continue;
         };
         let end = word.replace(['"', '\'', '\\'], "");
-        let (mut body, first_line) = (String::new(), line);
+        let mut body = String::new();
+        let first_line = line;
         for text in rest[length..].split_inclusive('\n') {
             length += text.len();
             line += 1;

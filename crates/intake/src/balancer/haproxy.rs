@@ -22,8 +22,8 @@ pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
         parsed => parsed?,
     };
     if sections.0.len() > SECTIONS_MAX {
-        let (why, help) =
-            (format!("it has more than {SECTIONS_MAX} sections"), "use a copy with those of the cluster");
+        let why = format!("it has more than {SECTIONS_MAX} sections");
+        let help = "use a copy with those of the cluster";
         return Err(ConfigError { line: 0, why, help: help.to_owned() });
     }
     let Some(backend) = Backend::find(&sections) else { return Ok(None) };
@@ -199,7 +199,8 @@ impl<'s> Backend<'s> {
     /// A frontend that leads only to the cluster, by conditions that hold in a rewritten file too; or else the backend
     /// itself.
     fn entrance(&self) -> usize {
-        let (sections, name) = (self.sections, self.section().name());
+        let sections = self.sections;
+        let name = self.section().name();
         let is_cluster = |index: &usize| Self { sections, index: *index }.likeness() > 0;
         let fits = |index: &usize| {
             let it = &sections.0[*index];

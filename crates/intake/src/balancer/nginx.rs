@@ -13,11 +13,12 @@ pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
         parsed => parsed?,
     };
     let Some(upstream) = Upstream::find(&file)? else { return Ok(None) };
-    let (route, target) = (&upstream.route, upstream.route.target());
+    let route = &upstream.route;
+    let target = upstream.route.target();
     let has_upstreams = file.descendants().iter().any(|directive| directive.name() == "upstream");
     if !target.contains([':', '.']) && (target.starts_with('$') || !has_upstreams) {
-        let (why, help) =
-            ("the file does not show where this leads", "use a copy that names and has its `upstream`");
+        let why = "the file does not show where this leads";
+        let help = "use a copy that names and has its `upstream`";
         return Err(ConfigError { line: route.pass.line, why: why.to_owned(), help: help.to_owned() });
     }
     // A target with `@` has a password.

@@ -35,7 +35,8 @@ pub(crate) fn complete(deployment: &mut Deployment, options: &mut ServerOptions)
         described = Some(balancers::of_file(balancer, &behaviour, &server));
         addresses.extend(behaviour.servers.into_iter().filter(|_| !behaviour.finds_servers));
     }
-    let (sheet, details) = (deployment.facts.sheet(), &mut deployment.operations.details);
+    let sheet = deployment.facts.sheet();
+    let details = &mut deployment.operations.details;
     details.balancer =
         described.map(|balancer| Uncertain::new(balancer, guess_about(FactName::Route, &sheet).as_deref()));
     if let Some(rules) = &mut deployment.rules {

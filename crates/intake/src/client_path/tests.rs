@@ -32,8 +32,8 @@ const WRAPPED: (&str, &str) =
 /// Three nodes behind this balancer, with a replacement in all other files.
 pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deployment {
     let source = |name: &str, text: &str| Source::whole(name.into(), &text.replace(old, new));
-    let (server, agent) = (source("vault.hcl", SERVER), source("agent.hcl", AGENT));
-    let (paths, options, changes, seal, has_seal_plugin, untested_storage) = Default::default();
+    let server = source("vault.hcl", SERVER);
+    let agent = source("agent.hcl", AGENT);
     Deployment {
         running: None,
         twin: Default::default(),
@@ -57,7 +57,14 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
             hosts: Vec::new(),
             storage_place: server.place(1),
             configurations: vec![vec![server]],
-            config: ServerConfig { paths, options, changes, seal, has_seal_plugin, untested_storage },
+            config: ServerConfig {
+                paths: Default::default(),
+                options: Default::default(),
+                changes: Default::default(),
+                seal: Default::default(),
+                has_seal_plugin: Default::default(),
+                untested_storage: Default::default(),
+            },
             seal_place: None,
         },
         balancer: balancer::recognise(balancer).map(Result::unwrap),
@@ -92,7 +99,9 @@ fn a_sound_deployment_has_no_finding() {
 
 #[test]
 fn each_finding_is_found_alone() {
-    let (lost, sealed, restart) = (Some(Event::LeaderLost), Some(Event::NodeSealed), Some(Event::AllRestart));
+    let lost = Some(Event::LeaderLost);
+    let sealed = Some(Event::NodeSealed);
+    let restart = Some(Event::AllRestart);
     let few_retries = "failure = true }\nvault { retry { num_retries = 3 } }";
     for (balancer, change, code, shown_by) in [
         (HAPROXY, ("server v3", "# server v3"), "balancer-lacks-nodes", lost),

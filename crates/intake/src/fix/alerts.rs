@@ -16,8 +16,10 @@ pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
     let scraped = label.filter(|_| rules.scrape.is_some()).map(|job| format!("job={job:?}"));
     let job = scraped.or_else(|| job_matcher(&real, label));
 
-    let (dash, key) = (&list.dash, " ".repeat(list.dash.len()));
-    let (mut names, mut inserted) = (Vec::new(), Vec::new());
+    let dash = &list.dash;
+    let key = " ".repeat(list.dash.len());
+    let mut names = Vec::new();
+    let mut inserted = Vec::new();
     for (name, expression, summary) in outage_rules(job.as_deref(), prefix) {
         if rules.sources.iter().any(|source| has_rule(&source.text, &expression)) {
             continue;
@@ -35,7 +37,8 @@ pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
         inserted.extend([format!("{key}annotations:"), format!("{key}  summary: {summary}")]);
         names.push(name);
     }
-    let (file, line) = (lines.source.file.clone(), lines.number(list.end));
+    let file = lines.source.file.clone();
+    let line = lines.number(list.end);
     (!names.is_empty()).then(|| Fix {
         kind: FixKind::AlertOnOutage,
         change: format!("new alerts: {}", names.join(", ")),
@@ -120,7 +123,8 @@ struct RuleList {
 
 fn rule_lists(lines: &Lines) -> Vec<RuleList> {
     let content = |index: usize| lines.text[index].split('#').next().unwrap_or_default().trim();
-    let (mut lists, mut next) = (Vec::new(), 0);
+    let mut lists = Vec::new();
+    let mut next = 0;
     while next < lines.text.len() {
         let key = next;
         next += 1;

@@ -25,7 +25,8 @@ pub(crate) fn propose(deployment: &Deployment) -> Option<Fix> {
         .balancer
         .as_ref()
         .filter(|balancer| deployment.facts.node_count() > 1 && balancer.servers != Some(1))?;
-    let (lines, text) = (Lines::of(&balancer.source)?, &balancer.source.text);
+    let lines = Lines::of(&balancer.source)?;
+    let text = &balancer.source.text;
     let mut editor = Editor { lines, edited: BTreeMap::new(), added: BTreeMap::new(), changes: Vec::new() };
     match balancer.program {
         BalancerProgram::Haproxy => {
@@ -35,7 +36,8 @@ pub(crate) fn propose(deployment: &Deployment) -> Option<Fix> {
         BalancerProgram::Nginx => nginx(&mut editor, &Upstream::find(&Directive::parse(text).ok()?).ok()??),
     }
     let edits = editor.edits();
-    let (change, place) = (editor.changes.join(", "), balancer.place.clone());
+    let change = editor.changes.join(", ");
+    let place = balancer.place.clone();
     (!edits.is_empty()).then_some(Fix { kind: FixKind::BalancerChecks, change, place, edits })
 }
 
@@ -181,7 +183,9 @@ fn nginx(editor: &mut Editor, upstream: &Upstream) {
 
 /// In the block of the `proxy_pass`, so that nothing changes for other sites of the file.
 fn set_directive(editor: &mut Editor, upstream: &Upstream, name: &'static str, value: &str) {
-    let (text, pass, new) = (&editor.lines.source.text, upstream.route.pass, format!("{name} {value}"));
+    let text = &editor.lines.source.text;
+    let pass = upstream.route.pass;
+    let new = format!("{name} {value}");
     let own = upstream.route.blocks.last().and_then(|block| block.all(name).last());
     let real = editor.lines.real(pass.line - 1);
     let has_its_line = real.trim_start().starts_with("proxy_pass")

@@ -75,10 +75,12 @@ impl Patch {
         if hunks.is_empty() {
             return;
         }
-        let (a, b) = (quoted("a", name), quoted("b", name));
+        let a = quoted("a", name);
+        let b = quoted("b", name);
         let tab = if a.contains(' ') { "\t" } else { "" };
         self.text += &format!("diff --git {a} {b}\n--- {a}{tab}\n+++ {b}{tab}\n");
-        let (mut before, mut done) = ([0, 0], 0);
+        let mut before = [0, 0];
+        let mut done = 0;
         for hunk in hunks {
             before = before.map(|count| count + hunk.start - done);
             let shown = &lines[hunk.clone()];
@@ -218,7 +220,8 @@ mod tests {
             (has_bom, has_crlf, has_final_newline) in any::<(bool, bool, bool)>(),
         ) {
             let end = if has_crlf { "\r\n" } else { "\n" };
-            let (bom, last) = (if has_bom { "\u{feff}" } else { "" }, if has_final_newline { end } else { "" });
+            let bom = if has_bom { "\u{feff}" } else { "" };
+            let last = if has_final_newline { end } else { "" };
             through_git("a", &format!("{bom}{}{last}", lines.join(end)), &edits);
         }
     }

@@ -9,7 +9,8 @@ const RANDOM_LENGTH_MIN: usize = 20;
 
 /// `previous` is the line above it, which may name a value that stands on a line of its own.
 pub(super) fn may_hold_secret(previous: &str, line: &str) -> bool {
-    let (previous, line) = (previous.trim(), line.trim());
+    let previous = previous.trim();
+    let line = line.trim();
     let is_open = previous.ends_with([':', '=', '|', '>', '-', '\\', '[']) || previous.contains("<<");
     let continues = !line.is_empty() && (is_open || line.starts_with("value:")) && names_secret(previous);
     continues || has_userinfo(line) || has_random_word(line) || names_secret(line) && !shows_no_value(line)
@@ -24,7 +25,8 @@ fn names_secret(line: &str) -> bool {
 fn shows_no_value(line: &str) -> bool {
     let opens_block = line.strip_suffix('{').is_some_and(|start| !start.contains(['{', '#', '/', ',']));
     let Some((key, value)) = line.split_once(['=', ':']) else { return opens_block };
-    let (key, value) = (key.trim().trim_matches('"'), value.trim().trim_end_matches(',').trim_matches('"'));
+    let key = key.trim().trim_matches('"');
+    let value = value.trim().trim_end_matches(',').trim_matches('"');
     let is_one_option = !key.contains(char::is_whitespace) && !value.contains([' ', '\t', '"']);
     is_one_option
         && (matches!(value, "" | "{" | "[" | "true" | "false")

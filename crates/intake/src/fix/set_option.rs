@@ -52,7 +52,8 @@ pub(super) fn set_options(source: &Source, settings: &[Setting]) -> Option<Vec<E
     let text = source.text.as_str();
     let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
     let editor = Editor { lines: Lines::of(source)?, text, starts };
-    let (mut edits, mut splices) = (Vec::new(), BTreeMap::<usize, Vec<Splice>>::new());
+    let mut edits = Vec::new();
+    let mut splices = BTreeMap::<usize, Vec<Splice>>::new();
     for setting in settings {
         let splice = match setting.body.option(setting.key) {
             Some(option) => editor.new_value(option, setting.value)?,
@@ -126,12 +127,14 @@ impl Editor<'_> {
 
     /// Below the first options of the block, and if it can be, above a line that a patch may show.
     fn new_line(&self, setting: &Setting, opening: usize) -> Option<Edit> {
-        let (lines, entries) = (&self.lines, setting.body.hcl.entries());
+        let lines = &self.lines;
+        let entries = setting.body.hcl.entries();
         let is_json = setting.body.owner.form == Form::Json;
         let first = Some(self.index(opening)).filter(|first| lines.is_literal(*first))?;
         let mut anchors = vec![first];
         for entry in entries.iter().take_while(|entry| !entry.value.is_block()) {
-            let (end, previous) = (entry.value_span.end, anchors[anchors.len() - 1]);
+            let end = entry.value_span.end;
+            let previous = anchors[anchors.len() - 1];
             let index = self.index(end);
             if index != self.index(entry.key_span.start)
                 || !self.ends_line(end)
@@ -152,7 +155,8 @@ impl Editor<'_> {
                 format!("{}{step}", indentation(lines.real(first)))
             }
         };
-        let (key, value) = (setting.key, setting.value);
+        let key = setting.key;
+        let value = setting.value;
         let option = match is_json {
             true => format!("\"{key}\": {value}{}", if entries.is_empty() { "" } else { "," }),
             false => {
@@ -160,7 +164,8 @@ impl Editor<'_> {
                 format!("{key:width$} = {value}")
             }
         };
-        let (file, line) = (lines.source.file.clone(), lines.number(anchor + 1));
+        let file = lines.source.file.clone();
+        let line = lines.number(anchor + 1);
         Some(Edit { file, line, removed: 0, inserted: vec![format!("{indent}{option}")] })
     }
 
@@ -178,7 +183,8 @@ impl Editor<'_> {
     }
 
     fn rewritten(&self, index: usize, mut splices: Vec<Splice>) -> Option<Edit> {
-        let (lines, start) = (&self.lines, self.starts[index]);
+        let lines = &self.lines;
+        let start = self.starts[index];
         let mut line = (*lines.text.get(index).filter(|_| lines.is_literal(index))?).to_owned();
         splices.sort_by_key(|(range, _)| std::cmp::Reverse(range.start));
         for (range, new) in splices {

@@ -91,7 +91,8 @@ impl<'o> Job<'o> {
 
     /// Whether it knows only some of the pods, and services that drop a sealed pod.
     fn misses_sealed_pods(&self, server: &Server) -> bool {
-        let (text, pods) = (self.text(), server.pod_names());
+        let text = self.text();
+        let pods = server.pod_names();
         let drops_sealed = |service: &Service| {
             let keeps_all = service.spec.iter().any(|spec| spec.publish_not_ready_addresses == Some(true));
             active_selector(service).is_some() || !(keeps_all || is_ready_when_sealed(server))

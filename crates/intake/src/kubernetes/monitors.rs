@@ -49,14 +49,15 @@ pub fn add(server: &Server, workload: &Node, objects: &[&Node], deployed: &mut D
     let of_kinds = |kinds: [&'static str; 2]| {
         objects.iter().copied().filter(move |object| kinds.contains(&kind(object)))
     };
-    let (of_services, of_pods) =
-        (of_kinds(["ServiceMonitor", "VMServiceScrape"]), of_kinds(["PodMonitor", "VMPodScrape"]));
+    let of_services = of_kinds(["ServiceMonitor", "VMServiceScrape"]);
+    let of_pods = of_kinds(["PodMonitor", "VMPodScrape"]);
     let finds = |monitor: &Node, labels: &BTreeMap<String, String>| {
         let selector = monitor.at("spec.selector").map(Node::to_json).unwrap_or_default();
         (may_be_in(monitor, namespace(workload)) || monitor.at("spec.namespaceSelector").is_some())
             && serde_json::from_value(selector).is_ok_and(|selector| selects(&selector, labels))
     };
-    let (mut selections, mut is_annotated) = (Vec::new(), workload.mentions(SCRAPE));
+    let mut selections = Vec::new();
+    let mut is_annotated = workload.mentions(SCRAPE);
     for service in server.services() {
         let only_leader = active_selector(service)
             .is_some_and(|(label, value)| value == "true" && !server.pod_labels().contains_key(label));

@@ -19,7 +19,8 @@ pub fn hosts(server: &Server, workload: &Node, container: &Node, deployed: &Depl
     let pods = server.pod_names();
     let shared = supervised(server, workload, container);
     let host = |(index, pod): (usize, String)| {
-        let (started, mut process) = (Process::new(&server.installation, index), shared.clone());
+        let started = Process::new(&server.installation, index);
+        let mut process = shared.clone();
         started.environment.all().for_each(|(name, value)| process.set_variable(name, value));
         process.set_flags(&[&["server".to_owned()], &started.arguments[..]].concat());
         let mut configuration = Vec::from_iter(texts.iter().map(|text| text.source.clone()));

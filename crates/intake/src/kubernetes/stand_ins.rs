@@ -12,7 +12,9 @@ pub fn fill(text: &str) -> String {
 }
 
 fn fill_line(line: &str) -> String {
-    let (mut filled, mut rest, mut is_quoted) = (String::new(), line, false);
+    let mut filled = String::new();
+    let mut rest = line;
+    let mut is_quoted = false;
     while let Some((before, (inside, after))) =
         rest.split_once("${").and_then(|(before, after)| Some((before, after.split_once('}')?)))
     {

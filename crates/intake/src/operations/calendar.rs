@@ -44,7 +44,8 @@ impl Calendar {
     /// The value of `OnCalendar`. Seconds and time zones are left out, and one with a year is not read.
     pub fn from_timer(text: &str) -> Option<Self> {
         let text = text.to_ascii_lowercase();
-        let (mut fields, mut is_read) = (["0", "0", "*", "*", "*"], false);
+        let mut fields = ["0", "0", "*", "*", "*"];
+        let mut is_read = false;
         for word in text.split_whitespace() {
             if let Some(calendar) = Self::from_word(word) {
                 return Some(calendar);
@@ -92,8 +93,8 @@ impl Calendar {
 
     fn runs_on(&self, day: Date) -> bool {
         let has = |bits: u64, value: i8| (bits >> value) & 1 == 1;
-        let (by_day, by_weekday) =
-            (has(self.days, day.day()), has(self.weekdays, day.weekday().to_sunday_zero_offset()));
+        let by_day = has(self.days, day.day());
+        let by_weekday = has(self.weekdays, day.weekday().to_sunday_zero_offset());
         has(self.months, day.month())
             && if self.takes_either_day { by_day || by_weekday } else { by_day && by_weekday }
     }
@@ -127,7 +128,8 @@ pub(super) fn longest_gap(calendars: &[Calendar]) -> Option<Span> {
     let calendars = &calendars[..calendars.len().min(SCHEDULES_MAX)];
     // For each set of schedules that share a day: the first run, the last run, and the longest gap between.
     let mut days: HashMap<Vec<bool>, Option<(u64, u64, u64)>> = HashMap::new();
-    let (mut previous, mut longest) = (None, 0);
+    let mut previous = None;
+    let mut longest = 0;
     let dates = std::iter::successors(Some(date(2024, 1, 1)), |day| day.tomorrow().ok()).take(DAYS_TRIED);
     for (midnight, day) in (0..).step_by(1440).zip(dates) {
         let running = calendars.iter().map(|calendar| calendar.runs_on(day)).collect();
@@ -148,7 +150,8 @@ pub(super) fn longest_gap(calendars: &[Calendar]) -> Option<Span> {
 
 /// A duration as systemd, PostgreSQL and Go write it, such as `1h 30min`. A bare number is seconds.
 pub(crate) fn duration(text: &str) -> Option<Span> {
-    let (mut rest, mut seconds) = (text.trim(), None);
+    let mut rest = text.trim();
+    let mut seconds = None;
     while !rest.is_empty() {
         let after = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
         let number: f64 = rest[..rest.len() - after.len()].parse().ok()?;

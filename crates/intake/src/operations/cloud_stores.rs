@@ -191,7 +191,8 @@ fn expiry(rule: &Value) -> Option<Expiry> {
 fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsKey> {
     let values = &resource.values;
     let parent = |argument, kind| stack.follow(&values.get(argument)?, kind);
-    let (mut names, mut addresses) = (Vec::new(), vec![&resource.address]);
+    let mut names = Vec::new();
+    let mut addresses = vec![&resource.address];
     names.extend(["name", "key_id", "arn"].iter().filter_map(|key| values.text_at(key)));
     let (seal, leaves_region, has_other_protection, grace_days) = match resource.kind.as_str() {
         "aws_kms_key" => {

@@ -36,8 +36,10 @@ matches!(&device.value, AuditDevice::File(folder) if folder.is_relative() || has
 }
 
 fn add_jobs(facts: &Facts, operations: &mut Operations, setting: &Setting) {
-    let (all, running) = (jobs_for_store(operations, setting), running_jobs(operations, setting));
-    let (backup, guess) = (&mut operations.details.backup, guess_about(FactName::Backup, &facts.sheet()));
+    let all = jobs_for_store(operations, setting);
+    let running = running_jobs(operations, setting);
+    let backup = &mut operations.details.backup;
+    let guess = guess_about(FactName::Backup, &facts.sheet());
     backup.stopped = all.iter().find(|job| is_stopped(job)).map(|job| job.schedule.clone());
     let counts = |job: &BackupJob| matches!((job.schedule.value, facts.backup.value()), (Schedule::Every(gap), Some(Backup::Every(most))) if gap <= *most);
     backup.most_frequent = Uncertain::new(all.into_iter().filter(counts).collect(), guess.as_deref());

@@ -50,7 +50,9 @@ fn parse(source: &Source, reader: &Reader) -> Option<Vec<RotationStanza>> {
     let lines = (1..).zip(source.text.trim_start_matches('\u{feff}').lines().map(str::trim));
     let mut lines = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     let words = |line: &str| split(&line.replace('=', " "));
-    let (mut stanzas, mut global, mut patterns) = (Vec::new(), Vec::new(), Vec::new());
+    let mut stanzas = Vec::new();
+    let mut global = Vec::new();
+    let mut patterns = Vec::new();
     while let Some((number, line)) = lines.next() {
         if !line.starts_with(['/', '"', '\'', '$', '{']) {
             global.push(Some(words(line)).filter(|words| words.first().is_some_and(|name| is_option(name)))?);

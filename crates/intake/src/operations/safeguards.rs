@@ -211,7 +211,8 @@ fn link_key(Deployment { facts, operations, .. }: &mut Deployment, setting: &Set
 }
 
 fn read_shares(Deployment { facts, operations, running, .. }: &mut Deployment) {
-    let (all, details) = (&operations.notes.recovery.initialisations, &mut operations.details);
+    let all = &operations.notes.recovery.initialisations;
+    let details = &mut operations.details;
     details.initialisation =
         all.first().filter(|first| all.iter().all(|other| other.value == first.value)).cloned();
     let of_cluster = running

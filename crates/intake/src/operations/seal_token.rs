@@ -54,7 +54,8 @@ pub(super) fn read_command(command: &Command, all: &[Command], operations: &mut 
 
 /// The token for the seal's key, if all scripts that create one agree on its kind.
 fn created(deployment: &Deployment) -> Option<CreatedToken> {
-    let (notes, key) = (&deployment.operations.notes, format!("/{}\"", Setting::of(deployment).seal_key?));
+    let notes = &deployment.operations.notes;
+    let key = format!("/{}\"", Setting::of(deployment).seal_key?);
     let unseals = |name| {
         let mut policies = notes.access.policies.get(name).into_iter().flatten();
         policies
@@ -66,9 +67,11 @@ fn created(deployment: &Deployment) -> Option<CreatedToken> {
 }
 
 pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree) {
-    let (mut tokenless, mut unrenewed) = (Vec::new(), Vec::new());
+    let mut tokenless = Vec::new();
+    let mut unrenewed = Vec::new();
     for (index, host) in deployment.server.hosts.iter_mut().enumerate() {
-        let (node, process) = (nodes.get(index).unwrap_or(&nodes[0]), &mut host.process);
+        let node = nodes.get(index).unwrap_or(&nodes[0]);
+        let process = &mut host.process;
         let mut seals = node.stanzas("seal").into_iter();
         let Some(seal) = seals.find(|seal| seal.kind == "transit" && !seal.body.is_on("disabled")) else {
             continue;

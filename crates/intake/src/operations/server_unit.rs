@@ -77,7 +77,8 @@ pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place
 }
 
 fn known_variables(unit: &Unit, run: &Shell) -> Option<KnownVariables> {
-    let (files, mut text) = (unit.all("Service.EnvironmentFile"), String::new());
+    let files = unit.all("Service.EnvironmentFile");
+    let mut text = String::new();
     for file in &files {
         let found = run.files.find(file.value.trim_start_matches('-'), &file.place.file);
         text += &(found.filter(|found| found.certainty == Certainty::Sure)?.source.text + "\n");

@@ -165,7 +165,8 @@ fn a_schedule_that_never_fires_is_no_backup_and_says_why() {
 fn a_crontab_needs_its_final_newline_and_its_script() {
     let is_read = |table: &str| {
         let mut operations = Operations::default();
-        let (table, script) = (Source::whole("crontab".into(), table), Source::whole(JOB.0.into(), JOB.1));
+        let table = Source::whole("crontab".into(), table);
+        let script = Source::whole(JOB.0.into(), JOB.1);
         read_all(&[table], &[script], &Tree::default(), &mut operations);
         let backup = facts(&operations, "raft").backup;
         backup.value().map(|_| backup.is_known())
@@ -273,8 +274,8 @@ fn units_that_give_up_are_weaknesses() {
 
 #[test]
 fn audit_devices_and_backups_that_share_a_fate_are_weaknesses() {
-    let (file, save) =
-        ("vault audit enable file file_path=/var/log/a.log\n", "vault operator raft snapshot save");
+    let file = "vault audit enable file file_path=/var/log/a.log\n";
+    let save = "vault operator raft snapshot save";
     for (script, expected) in [
         (file.to_owned(), "single-audit-device"),
         (format!("{file}vault audit enable -path=b file file_path=/var/log/b.log"), "single-audit-device"),

@@ -133,7 +133,8 @@ fn doubt_of(source: &Source, root: &Path) -> Doubt {
 
 /// Units, crontabs and the files of logrotate.
 fn read_triggers(items: &[Item], reader: &mut Reader) {
-    let (disabled, masked) = (units_after("disable", items), units_after("mask", items));
+    let disabled = units_after("disable", items);
+    let masked = units_after("mask", items);
     let enabled = units_after("enable", items);
     let units = |is_installed: bool| {
         let own = items.iter().filter(|item| item.is_installed == is_installed);

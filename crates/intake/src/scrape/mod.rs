@@ -56,7 +56,8 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
         let is_foreign = |job: &Node| !job::discovers(job) && !has_known_target(job, deployment);
         others.extend(chosen.extract_if(.., |(_, job)| is_foreign(job)));
     }
-    let (mut jobs, mut first) = (Vec::<Value>::new(), None);
+    let mut jobs = Vec::<Value>::new();
+    let mut first = None;
     let mut can_run = true;
     for (file, job) in &chosen {
         let written = job::for_drills(job, file, &mut rules);

@@ -68,7 +68,8 @@ pub fn has_name(pattern: &str, file: &Path) -> bool {
 
 /// Only a relative pattern can be compared, and only for a file that lies with the configuration.
 fn may_be_in_folder(pattern: &Node, source: &Source) -> bool {
-    let (text, folder) = (pattern.words(), normalised(&pattern.place.file.with_file_name("")));
+    let text = pattern.words();
+    let folder = normalised(&pattern.place.file.with_file_name(""));
     let path = normalised(&source.file);
     text.starts_with('/')
         || text.contains("*/")

@@ -18,7 +18,8 @@ scrape_configs:
 ";
 
 fn read(old: &str, new: &str) -> Deployment {
-    let (folder, config) = (tempfile::tempdir().unwrap(), CONFIG.replace(old, new));
+    let folder = tempfile::tempdir().unwrap();
+    let config = CONFIG.replace(old, new);
     for (name, text) in [("server.hcl", SERVER), ("alerts.yml", RULES), ("prometheus.yml", &config)] {
         std::fs::write(folder.path().join(name), text).unwrap();
     }

@@ -37,7 +37,8 @@ impl NodeFiles {
         for (source, file) in &self.0 {
             let named = file.entries().into_iter().filter(|entry| entry.name() == name);
             for block in named.flat_map(Attribute::blocks) {
-                let (kind, place) = (block.kind(name).unwrap_or_default(), source.place(block.line));
+                let kind = block.kind(name).unwrap_or_default();
+                let place = source.place(block.line);
                 found.push(Stanza { kind, body: block.body, place, source });
             }
         }

@@ -73,7 +73,8 @@ pub struct PromisesFile {
 impl PromisesFile {
     /// Takes from `shared` what this file does not say.
     pub(crate) fn or(self, shared: Self) -> Self {
-        let (own, mut other) = (self.promises, shared.promises);
+        let own = self.promises;
+        let mut other = shared.promises;
         other.events_per_month.extend(own.events_per_month);
         Self {
             promises: Promises {

@@ -23,8 +23,8 @@ pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iter
         }
         all.extend(of_file.into_iter().flatten());
     }
-    let (promises, strictest) =
-        (&mut deployment.promises, all.into_iter().max_by(|a, b| a.value.total_cmp(&b.value)));
+    let promises = &mut deployment.promises;
+    let strictest = all.into_iter().max_by(|a, b| a.value.total_cmp(&b.value));
     if let Some(Placed { value, place }) = strictest.filter(|_| promises.slo_percent.is_none()) {
         (promises.slo_percent, promises.slo_file) = (Some(value), Some(place.file));
     }

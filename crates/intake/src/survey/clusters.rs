@@ -135,14 +135,16 @@ fn are_peers((one, here): (&Node, &Location), (other, there): (&Node, &Location)
         return false;
     }
     let joins = |node: &Node| node.joins().map(|joins| joins.addresses).unwrap_or_default();
-    let (ours, theirs) = (joins(one), joins(other));
+    let ours = joins(one);
+    let theirs = joins(other);
     if ours.iter().any(|address| other.is_at(address)) || theirs.iter().any(|address| one.is_at(address)) {
         return true;
     }
     let share_a_join = ours.iter().any(|address| theirs.contains(address));
     let has_other_store = !one.is_raft()
         && ["path", "table", "bucket"].iter().any(|key| differ(of_storage(one, key), of_storage(other, key)));
-    let (name, other_name) = (one.option("cluster_name"), other.option("cluster_name"));
+    let name = one.option("cluster_name");
+    let other_name = other.option("cluster_name");
     let has_same_name = name.is_some() && name == other_name;
     let has_same_database =
         of_storage(one, "connection_url").is_some_and(|url| Some(url) == of_storage(other, "connection_url"));

@@ -20,7 +20,8 @@ pub fn hosts(
     found: Vec<ServerHost>,
     beside: &[&Source],
 ) -> Vec<ServerHost> {
-    let (facts, place) = (&deployment.facts, &deployment.server.storage_place);
+    let facts = &deployment.facts;
+    let place = &deployment.server.storage_place;
     // The user may have named another configuration.
     let has_own = |host: &ServerHost| {
         host.configuration
@@ -124,7 +125,8 @@ fn note_foreign_name(names: &[String], configuration: &[Source], process: &mut S
 }
 
 fn of_environment_file(source: &Source) -> ServerProcess {
-    let (mut shell, mut process) = (Shell::default(), ServerProcess::at(&source.place(1)));
+    let mut shell = Shell::default();
+    let mut process = ServerProcess::at(&source.place(1));
     shell.variables.load(&source.text);
     shell.variables.values.iter().for_each(|(name, value)| process.set_variable(name, value));
     process

@@ -59,7 +59,8 @@ pub fn drafts(files: &[File], scopes: &Scopes) -> Vec<Draft> {
     for piece in files.iter().flat_map(|file| pieces_of(file, scopes)) {
         containers.entry(piece.container.clone()).or_default().push(piece);
     }
-    let (mut drafts, mut loose) = (Vec::new(), Vec::new());
+    let mut drafts = Vec::new();
+    let mut loose = Vec::new();
     for pieces in containers.into_values() {
         let mut environments: BTreeSet<_> = pieces.iter().map(|piece| piece.environment.clone()).collect();
         if environments.len() > 1 {
@@ -107,7 +108,8 @@ fn combine(pieces: &[&Piece]) -> (Vec<Draft>, Vec<Piece>) {
         };
         return (including.iter().map(with_included).collect(), Vec::new());
     }
-    let (with_storage, with_address) = (having(|shape| shape.has_storage), having(|shape| shape.has_address));
+    let with_storage = having(|shape| shape.has_storage);
+    let with_address = having(|shape| shape.has_address);
     let is_read_whole = pieces.first().is_some_and(|piece| piece.is_in_configuration_folder());
     let owns = match with_storage[..] {
         [] => return (Vec::new(), pieces.iter().copied().cloned().collect()),
@@ -121,7 +123,8 @@ fn combine(pieces: &[&Piece]) -> (Vec<Draft>, Vec<Piece>) {
         _ => with_storage,
     };
     let is_own = |piece: &Piece| owns.iter().any(|main| std::ptr::eq(*main, piece));
-    let (mut drafts, mut used) = (Vec::new(), BTreeSet::new());
+    let mut drafts = Vec::new();
+    let mut used = BTreeSet::new();
     for own in &owns {
         let fits = |piece: &&Piece| {
             piece.location.environment().is_none_or(|name| Some(name) == own.location.environment())

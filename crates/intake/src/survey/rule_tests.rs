@@ -60,7 +60,8 @@ fn shown(finding: &Finding) -> String {
 
 #[test]
 fn each_rule_is_silent_on_its_base_and_reports_its_fixture() {
-    let (mut of_bases, mut wrong) = (BTreeMap::new(), Vec::new());
+    let mut of_bases = BTreeMap::new();
+    let mut wrong = Vec::new();
     for code in codes_with_a_check() {
         let Fixture { base, replace, with } = fixture(code);
         let files = Files::of(&base);

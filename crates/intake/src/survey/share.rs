@@ -85,8 +85,8 @@ pub fn owners(location: &Location, sites: &[&Site], names: &[String]) -> Vec<usi
     if let Some(named) = names.iter().position(|name| is_sheet_of(location, name)) {
         return vec![named];
     }
-    let (environment, path_words) =
-        (location.environment(), location.parts().flat_map(words).collect::<Vec<_>>());
+    let environment = location.environment();
+    let path_words = location.parts().flat_map(words).collect::<Vec<_>>();
     let score = |(index, site): (usize, &&Site)| {
         if environment.zip(site.environment()).is_some_and(|(ours, theirs)| ours != theirs) {
             return None;

@@ -12,7 +12,9 @@ const SKIPPED: &str =
 
 /// Each file once, by name within a folder. A link to a folder is followed unless its files are listed anyway, or it leads upwards.
 pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
-    let (mut files, mut seen, mut visited) = (Vec::new(), HashSet::new(), 0);
+    let mut files = Vec::new();
+    let mut seen = HashSet::new();
+    let mut visited = 0;
     let mut folders = Vec::from_iter(paths.iter().filter_map(|path| path.canonicalize().ok()));
     let mut leads_elsewhere = |link: &Path| {
         let is_new = |target: &PathBuf| {

@@ -18,7 +18,8 @@ const TYPES: [(&str, &str); 5] = [
 /// Puts the filled text into `result`, with what was assumed.
 pub fn fill(text: &str, result: &mut ServerText) {
     let has_certificate = text.contains("tls_cert_file");
-    let (mut lines, mut unknown) = (Vec::new(), Vec::new());
+    let mut lines = Vec::new();
+    let mut unknown = Vec::new();
     for (number, line) in (1..).zip(text.split('\n')) {
         if !line.contains(GAP) || line.trim_start().starts_with(['#', '/']) {
             lines.push(line.replace(GAP, ""));
@@ -53,7 +54,8 @@ pub fn fill(text: &str, result: &mut ServerText) {
     }
     if !unknown.is_empty() {
         let numbers = unknown.iter().map(usize::to_string).collect::<Vec<_>>().join(", ");
-        let (file, lines) = (result.source.file.display(), if unknown.len() == 1 { "line" } else { "lines" });
+        let file = result.source.file.display();
+        let lines = if unknown.len() == 1 { "line" } else { "lines" };
         result.assumptions.push(format!(
             "{file}: no file has the values in {lines} {numbers}, so they are not judged, and drills use \
              their own or the server's defaults."
@@ -76,7 +78,9 @@ type Gap = (&'static str, Option<&'static str>);
 
 /// `None` if a gap stands for a name, or for whole options.
 fn fill_line(line: &str, has_certificate: bool) -> Option<(String, Vec<Gap>)> {
-    let (mut filled, mut gaps, mut is_in_string) = (String::new(), Vec::new(), false);
+    let mut filled = String::new();
+    let mut gaps = Vec::new();
+    let mut is_in_string = false;
     let mut chars = line.chars().peekable();
     while let Some(c) = chars.next() {
         if c != GAP {

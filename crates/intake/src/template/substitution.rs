@@ -38,7 +38,8 @@ pub fn substitute(source: &Source, variables: &Variables, braces: Braces) -> Ser
     let mut result = ServerText::plain(source.clone());
     // For each open block, whether its first branch is over.
     let mut blocks = Vec::new();
-    let (mut text, mut line) = (String::new(), 1);
+    let mut text = String::new();
+    let mut line = 1;
     for (tag, piece) in split(&source.text, braces) {
         let is_active = !blocks.contains(&true);
         let line_ends = piece.matches('\n').count();
@@ -67,7 +68,8 @@ pub fn substitute(source: &Source, variables: &Variables, braces: Braces) -> Ser
 }
 
 fn split(template: &str, braces: Braces) -> Vec<(Tag<'_>, &str)> {
-    let (mut pieces, mut done) = (Vec::new(), 0);
+    let mut pieces = Vec::new();
+    let mut done = 0;
     let has_tags = ["$", "%", "{{"].iter().any(|mark| template.contains(mark));
     for found in TAG.find_iter(if has_tags { template } else { "" }) {
         pieces.push((Tag::Text, &template[done..found.start()]));

@@ -18,7 +18,8 @@ pub struct VariableFile {
 impl VariableFile {
     /// These files have no content of their own kind, so their tools find them by name, as this does.
     pub fn read(source: &Source) -> Option<Self> {
-        let (path, text) = (&source.file, &source.text);
+        let path = &source.file;
+        let text = &source.text;
         let name = path.file_name()?.to_str()?;
         let folders: Vec<_> = path.parent()?.iter().rev().take(2).filter_map(|name| name.to_str()).collect();
         let is_yaml = name.ends_with(".yml") || name.ends_with(".yaml");
@@ -87,7 +88,9 @@ fn terraform_defaults(source: &Source) -> Option<Variables> {
 
 /// The hosts of an inventory in the form of an INI file, as `groups`, and the variables of its groups.
 fn inventory(text: &str) -> Variables {
-    let (mut variables, mut groups, mut section) = (Variables::new(), Variables::new(), "");
+    let mut variables = Variables::new();
+    let mut groups = Variables::new();
+    let mut section = "";
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with(['#', ';'])) {
         let host = line.split_whitespace().next().unwrap_or_default();
         if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {

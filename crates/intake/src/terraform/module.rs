@@ -82,7 +82,8 @@ struct Instance<'m> {
 
 impl<'m> Instance<'m> {
     fn new(module: &'m Module, prefix: String, call: Option<Call<'m>>) -> Rc<Self> {
-        let (mut declared, mut locals) = (HashMap::new(), HashMap::new());
+        let mut declared = HashMap::new();
+        let mut locals = HashMap::new();
         for File { lines, body } in &module.files {
             for block in body.blocks() {
                 let name = block
@@ -192,7 +193,8 @@ impl<'m> Frame<'_, 'm> {
 
     fn features(&self, provider: Declaration) -> Option<Features> {
         let block = provider.block.body.get_blocks("features").next()?;
-        let (name, alias) = (provider.label(0), provider.argument("alias").and_then(|alias| alias.as_str()));
+        let name = provider.label(0);
+        let alias = provider.argument("alias").and_then(|alias| alias.as_str());
         Some(Features {
             provider: alias.map_or_else(|| name.to_owned(), |alias| format!("{name}.{alias}")),
             values: self.evaluator(provider.lines).body(&block.body, &"".into()).into(),

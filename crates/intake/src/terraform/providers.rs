@@ -76,7 +76,8 @@ fn allowed(constraint: &str) -> Option<Range<Numbers>> {
     let parts = version.trim().split('-').next()?.split('.');
     let parts: Vec<u32> = parts.map(|part| part.parse().ok()).collect::<Option<_>>()?;
     let [major, minor, patch] = [0, 1, 2].map(|index| parts.get(index).copied().map_or(0, u64::from));
-    let (named, next) = ([major, minor, patch], [major, minor, patch + 1]);
+    let named = [major, minor, patch];
+    let next = [major, minor, patch + 1];
     Some(match operator.trim() {
         "" | "=" => named..next,
         ">=" => named..ANY_VERSION.end,

@@ -227,7 +227,8 @@ impl<'j> Secrets<'j> {
     }
 
     fn found_in(&self, text: &str) -> BTreeSet<&'j str> {
-        let (mut found, mut last_bytes) = (BTreeSet::new(), 0);
+        let mut found = BTreeSet::new();
+        let mut last_bytes = 0;
         for (at, byte) in text.bytes().enumerate() {
             last_bytes = last_bytes << 8 | u64::from(byte);
             let lengths = &self.lengths[(last_bytes % Self::SLOTS) as usize];

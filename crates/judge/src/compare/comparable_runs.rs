@@ -24,8 +24,10 @@ pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
     let aspects: [(&str, Describe); 6] = [
         ("the machine", |info| {
             let machine = &info.machine;
-            let (cores, cpu, mib, kernel) =
-                (machine.cores, &machine.cpu, machine.memory_mib, &machine.kernel);
+            let cores = machine.cores;
+            let cpu = &machine.cpu;
+            let mib = machine.memory_mib;
+            let kernel = &machine.kernel;
             format!("{cores} cores of {cpu}, {} GiB, kernel {kernel}", mib / 1024)
         }),
         ("the backend", |info| info.backend.clone()),
@@ -36,7 +38,8 @@ pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
     ];
     for (what, describe) in aspects {
         let of = |runs: &[RunInfo]| runs.iter().map(describe).collect::<BTreeSet<_>>();
-        let (in_a, in_b) = (of(&a), of(&b));
+        let in_a = of(&a);
+        let in_b = of(&b);
         if in_a.len() == 1 && in_a == in_b {
             continue;
         }

@@ -33,7 +33,8 @@ pub fn changes(a: &[PastRun], b: &[PastRun]) -> Option<Vec<String>> {
         let first = of(runs.first()?);
         runs.iter().all(|run| of(run) == first).then_some(first)
     };
-    let ((a_has_config, a), (b_has_config, b)) = (shared(a)?, shared(b)?);
+    let (a_has_config, a) = shared(a)?;
+    let (b_has_config, b) = shared(b)?;
     let names: BTreeSet<&String> =
         a.keys().chain(b.keys()).filter(|name| a.get(*name) != b.get(*name)).collect();
     let line = |name| format!("{name}: {} in A, {} in B", shown(a.get(name)), shown(b.get(name)));
@@ -64,7 +65,8 @@ pub fn without_settings(info: &RunInfo) -> RunInfo {
 
 /// A run records the path of a balancer's or a client's file, but not its text.
 pub fn settings(scenario: &Scenario) -> Settings {
-    let (mut settings, deployment) = (Settings::new(), &scenario.deployment);
+    let mut settings = Settings::new();
+    let deployment = &scenario.deployment;
     if let Some(config) = &deployment.config {
         add_options(&mut settings, "", &config.options);
         // On hosts, the files run with the options that a rewritten one lacks.
@@ -72,7 +74,8 @@ pub fn settings(scenario: &Scenario) -> Settings {
         for change in config.changes.iter().filter(|change| change.kind == ConfigChangeKind::LeftOut) {
             settings.entry(change.option.clone()).or_insert_with(|| value.to_owned());
         }
-        let (tested, written) = (scenario.blueprint.seal.kind.name(), config.seal.as_deref());
+        let tested = scenario.blueprint.seal.kind.name();
+        let written = config.seal.as_deref();
         let stand_in =
             written.filter(|kind| *kind != tested).map(|kind| format!("{kind}, tested as {tested}"));
         settings.insert("seal".to_owned(), stand_in.unwrap_or_else(|| tested.to_owned()));

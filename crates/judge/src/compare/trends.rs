@@ -33,7 +33,8 @@ fn metrics_of(runs: &[&PastRun]) -> Vec<FigureTrend> {
         let all = run.result.server.all();
         let server = all.iter().map(|server| server.version.as_str()).collect::<Vec<_>>().join(" → ");
         for Metric { id, unit, direction, value, counts, verdict } in metrics::from_result(&run.result) {
-            let (started_at, server) = (run.result.started_at, server.clone());
+            let started_at = run.result.started_at;
+            let server = server.clone();
             let point = TrendPoint { started_at, value, verdict, counts, server };
             found.entry(id).or_insert_with(|| (unit, direction, Vec::new())).2.push(point);
         }
@@ -69,7 +70,8 @@ fn band(earlier: &[f64]) -> Option<Band> {
     let middle = median(&values);
     let deviations: Vec<f64> = values.iter().map(|value| (value - middle).abs()).collect();
     let half = DEVIATIONS * NORMAL * median(&sorted(&deviations));
-    let (lowest, highest) = (values[0], values[values.len() - 1]);
+    let lowest = values[0];
+    let highest = values[values.len() - 1];
     let (low, high) = match half > 0.0 {
         true => (middle - half, middle + half),
         // More than half of the values are equal, so the deviation is 0. The other values occurred all the same.

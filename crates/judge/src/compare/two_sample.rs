@@ -45,12 +45,14 @@ pub fn obstacles(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
 }
 
 pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison {
-    let (in_a, in_b) = (names(a), names(b));
+    let in_a = names(a);
+    let in_b = names(b);
     let mut differences = obstacles(a, b);
     let mut scenarios: Vec<_> = in_a
         .intersection(&in_b)
         .map(|name| {
-            let (a, b) = (of(a, name), of(b, name));
+            let a = of(a, name);
+            let b = of(b, name);
             let changed = changes(&a, &b).unwrap_or_default();
             let is_experiment = !changed.is_empty();
             for line in changed {
@@ -81,7 +83,8 @@ fn scenario(name: &str, a: &[PastRun], b: &[PastRun], is_experiment: bool) -> Sc
         let named = runs.iter().flat_map(|run| run.result.server.all());
         named.map(|server| format!("{}@{}", server.product, server.version)).collect::<BTreeSet<_>>()
     };
-    let (mut in_a, in_b) = (values(a), values(b));
+    let mut in_a = values(a);
+    let in_b = values(b);
     // The change may have ended an outage that never ended before.
     for (id, b) in in_b.iter().filter(|(_, b)| is_experiment && !b.counting.is_empty()) {
         in_a.entry(*id).or_insert(Values { counting: Vec::new(), uncertain: Vec::new(), ..*b });
@@ -193,7 +196,8 @@ fn correct(scenarios: &mut [ScenarioComparison]) {
     let (still, mut figures): (Vec<_>, Vec<_>) = tested.partition(|figure| figure.is_constant());
     still.into_iter().for_each(|figure| figure.change = Change::NoneShown);
     figures.sort_by(|one, other| one.p.unwrap_or(1.0).total_cmp(&other.p.unwrap_or(1.0)));
-    let (count, mut highest) = (figures.len(), 0.0_f64);
+    let count = figures.len();
+    let mut highest = 0.0_f64;
     let mut significant = 0;
     for (place, figure) in figures.into_iter().enumerate() {
         highest = highest.max(figure.p.unwrap_or(1.0) * (count - place) as f64).min(1.0);

@@ -9,9 +9,12 @@ pub(crate) fn by_second<'h>(
     ops: impl Iterator<Item = Request<'h>>,
     latency_us: fn(Request) -> Option<u64>,
 ) -> Vec<Second> {
-    let (mut ops, mut seconds) = (ops.peekable(), Vec::new());
+    let mut ops = ops.peekable();
+    let mut seconds = Vec::new();
     while let Some(number) = ops.peek().map(|op| op.due_us / 1_000_000) {
-        let (mut served, mut failed, mut unknown) = (0, 0, 0);
+        let mut served = 0;
+        let mut failed = 0;
+        let mut unknown = 0;
         let of_second = std::iter::from_fn(|| ops.next_if(|op| op.due_us / 1_000_000 == number));
         let counted = of_second.inspect(|op| match op.outcome {
             _ if op.is_served => served += 1,

@@ -49,7 +49,8 @@ impl Clocks {
             .filter(|(fault, _)| fault.not_applied.is_none() || fault.heal_requested_ms.is_some())
             .collect();
         let clock = |track: &RoleTrack| {
-            let (mut periods, mut right_from_ms) = (Vec::new(), f64::NEG_INFINITY);
+            let mut periods = Vec::new();
+            let mut right_from_ms = f64::NEG_INFINITY;
             for (fault, by_s) in shifts.iter().filter(|(fault, _)| fault.nodes.contains(&track.node)) {
                 let healed_ms = fault.healed_ms().unwrap_or(f64::INFINITY);
                 periods.push((fault.requested_ms, healed_ms, *by_s));
@@ -122,8 +123,10 @@ pub(crate) fn with_clock(
     during_ms: RangeInclusive<f64>,
 ) -> SavedRun {
     use vaultquake_model::{Entry, Event, FaultKind};
-    let ((from_ms, to_ms), fault) = (during_ms.into_inner(), || format!("clock-{node}"));
-    let (nodes, strain) = (vec![NodeId::new(node)], Some(ResourceFault::Clock { by_s }));
+    let (from_ms, to_ms) = during_ms.into_inner();
+    let fault = || format!("clock-{node}");
+    let nodes = vec![NodeId::new(node)];
+    let strain = Some(ResourceFault::Clock { by_s });
     let events = [
         (
             from_ms - 10.0,

@@ -11,7 +11,8 @@ pub fn wilson(successes: f64, samples: f64) -> [f64; 2] {
     if samples <= 0.0 {
         return [0.0, 1.0];
     }
-    let (p, z2) = (successes / samples, Z * Z);
+    let p = successes / samples;
+    let z2 = Z * Z;
     let centre = p + z2 / (2.0 * samples);
     let half = Z * (p * (1.0 - p) / samples + z2 / (4.0 * samples * samples)).sqrt();
     let scale = 1.0 + z2 / samples;

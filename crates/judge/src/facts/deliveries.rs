@@ -50,7 +50,8 @@ pub fn deliveries(run: &SavedRun) -> Vec<Deliveries<'_>> {
 
 impl<'a> Deliveries<'a> {
     fn from_journal(client: &'a RunningClient, journal: &'a [Entry]) -> Self {
-        let (is_restarted, client) = (client.setup.restart, client.id.as_str());
+        let is_restarted = client.setup.restart;
+        let client = client.id.as_str();
         let mut it = Self { client, is_restarted, ..Self::default() };
         for entry in journal {
             let seen = match &entry.event {

@@ -34,8 +34,10 @@ impl Facts<'_> {
         self.merged(as_member.collect(), |periods| {
             // A node that starts is sealed for a moment, and one that stops is unreachable for a moment.
             let total_ms = |role| periods.iter().filter(|it| it.2 == role).map(|it| it.1 - it.0).sum::<f64>();
-            let (down_ms, sealed_ms) = (total_ms(Role::Unreachable), total_ms(Role::Sealed));
-            let (was_down, was_sealed) = (down_ms * 10.0 > sealed_ms, sealed_ms * 10.0 > down_ms);
+            let down_ms = total_ms(Role::Unreachable);
+            let sealed_ms = total_ms(Role::Sealed);
+            let was_down = down_ms * 10.0 > sealed_ms;
+            let was_sealed = sealed_ms * 10.0 > down_ms;
             IncidentKind::Node { node: node.clone(), was_down, was_sealed }
         })
     }
@@ -80,11 +82,13 @@ impl Facts<'_> {
         mut periods: Vec<Period<T>>,
         kind: impl Fn(&[Period<T>]) -> IncidentKind,
     ) -> Vec<Incident> {
-        let (from_ms, until_ms) = (self.judged_from_ms(), self.watched_until_ms());
+        let from_ms = self.judged_from_ms();
+        let until_ms = self.watched_until_ms();
         periods.iter_mut().for_each(|it| (it.0, it.1) = (it.0.max(from_ms), it.1.min(until_ms)));
         periods.retain(|it| it.0 < it.1);
         periods.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let (mut incidents, mut rest) = (Vec::new(), &periods[..]);
+        let mut incidents = Vec::new();
+        let mut rest = &periods[..];
         while let Some(&(start_ms, mut end_ms, _)) = rest.first() {
             let mut count = 0;
             while let Some(next) = rest.get(count).filter(|next| next.0 < end_ms + SCRAPE_MS) {

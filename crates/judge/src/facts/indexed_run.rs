@@ -41,7 +41,8 @@ impl IndexedRun {
             || source.journal(|entry| journal.push(entry)),
             || source.log_lines(&[&LEADERSHIP_MESSAGES[..], &NOT_SERVING, &[CATALOGUE_CONFLICT]].concat()),
         );
-        let (scratch, file) = (source.scratch(sizes.memory_bytes), source.history);
+        let scratch = source.scratch(sizes.memory_bytes);
+        let file = source.history;
         let mut run =
             SavedRun { info: source.info, journal: journal.entries, history: Vec::new(), damage, logs };
         let (history, damage) =

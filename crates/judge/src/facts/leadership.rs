@@ -54,7 +54,8 @@ mod tests {
 
     fn read_from(name: &str, sent_ms: f64, done_ms: f64) -> Operation {
         let run = steady_run().build();
-        let (sent_us, done_us) = ((sent_ms * 1e3) as u64, (done_ms * 1e3) as u64);
+        let sent_us = (sent_ms * 1e3) as u64;
+        let done_us = (done_ms * 1e3) as u64;
         Operation { node: Some(node(name)), sent_us, done_us, ..run.history[0].clone() }
     }
 

@@ -48,7 +48,8 @@ impl<'a> Facts<'a> {
     pub(crate) fn without_quorum_at(&self, t_ms: f64) -> Option<(usize, usize)> {
         let voters = self.voters_at(t_ms)?;
         let is_up = |node: &&NodeId| !self.faults.iter().any(|fault| fault.has_down(node, t_ms, t_ms));
-        let (left, all) = (voters.iter().copied().filter(is_up).count(), voters.len());
+        let left = voters.iter().copied().filter(is_up).count();
+        let all = voters.len();
         (left * 2 <= all).then_some((left, all))
     }
 
@@ -82,7 +83,8 @@ impl<'a> Facts<'a> {
     pub(crate) fn describe_voters(&self) -> Option<String> {
         let voters = Voters::at(&self.voters, self.watched_until_ms())?;
         let dead: Vec<_> = voters.all().filter(|node| self.is_dead(node, self.end_ms)).collect();
-        let (all, healthy) = (voters.all().count(), voters.healthy.len());
+        let all = voters.all().count();
+        let healthy = voters.healthy.len();
         let counted = format!(
             "autopilot last saw {healthy} of {all} voters healthy, failure tolerance {}",
             voters.failure_tolerance

@@ -53,7 +53,9 @@ impl NetworkFact {
             Event::LinkProbe { when, from, to, asked, sent, arrived, delay_ms, .. } => {
                 let at = self.links.iter().position(|row| row.from == *from && row.to == *to);
                 let at = at.unwrap_or_else(|| {
-                    let (from, to, asked) = (from.clone(), to.clone(), Default::default());
+                    let from = from.clone();
+                    let to = to.clone();
+                    let asked = Default::default();
                     self.links.push(LinkRow { from, to, asked, before: None, during: None, after: None });
                     self.links.len() - 1
                 });

@@ -116,13 +116,15 @@ fn cause(causes: &Spans<(usize, &FaultFact)>, start_ms: f64, end_ms: f64) -> Opt
 /// The time spans of one operation and route that may be long enough, in µs.
 fn windows(ops: &Requests) -> impl Iterator<Item = (u64, u64)> {
     let load_start_us = ops.iter().next().map_or(0, |first| first.due_us);
-    let (mut s0_done_us, mut served_due_us) = (None::<u64>, None::<u64>);
+    let mut s0_done_us = None::<u64>;
+    let mut served_due_us = None::<u64>;
     let load_end_us = ops.totals().map(|(_, total)| total.last_done_us).max();
     let load_end = load_end_us.map(|us| Served { first_done_us: us, last_done_us: us, last_due_us: 0 });
     let mut waiting = ops.iter();
     let mut first_waiting: Option<Request> = None;
     ops.served().chain(load_end).filter_map(move |s1| {
-        let (from_us, served_us) = (s0_done_us.unwrap_or(load_start_us), served_due_us);
+        let from_us = s0_done_us.unwrap_or(load_start_us);
+        let served_us = served_due_us;
         s0_done_us = s0_done_us.max(Some(s1.last_done_us));
         served_due_us = served_due_us.max(Some(s1.last_due_us));
         if s1.first_done_us.saturating_sub(from_us) < Served::PAUSE_US {

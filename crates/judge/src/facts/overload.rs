@@ -105,13 +105,15 @@ impl Facts<'_> {
     /// The windows that are wanted by their start and end. An attached cluster has none.
     fn cpu_use(&self, is_wanted: impl Fn(f64, f64) -> bool) -> Vec<CpuUse> {
         let Some(cores) = self.shared_cores() else { return Vec::new() };
-        let (mut windows, mut idle_s) = (Vec::new(), 0.0);
+        let mut windows = Vec::new();
+        let mut idle_s = 0.0;
         for (t_ms, event) in self.events() {
             match *event {
                 Event::IdleCpu { seconds } => idle_s = seconds,
                 Event::Cpu { window_ms, servers, harness, siblings, other, steal } => {
                     let others = other - std::mem::take(&mut idle_s) + steal;
-                    let (capacity, load) = (f64::from(cores) * window_ms / 1e3, servers + harness + siblings);
+                    let capacity = f64::from(cores) * window_ms / 1e3;
+                    let load = servers + harness + siblings;
                     windows.extend(is_wanted(t_ms - window_ms, t_ms).then_some(CpuUse {
                         capacity,
                         load,
@@ -170,7 +172,8 @@ impl Facts<'_> {
             let loads = loads.filter(|(index, _)| info.scenario.is_from_audit_log(*index) == is_logged);
             loads.fold(0.0, |sum, (_, load)| sum + load.rate.highest())
         };
-        let (own, logged) = (rate(false), rate(true));
+        let own = rate(false);
+        let logged = rate(true);
         let mut text = format!("{:.0} requests a second", own + logged);
         if logged > 0.0 {
             text += &format!(" ({own:.0} of the scenario, {logged:.0} of --audit-log)");

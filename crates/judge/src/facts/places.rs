@@ -25,7 +25,8 @@ impl Facts<'_> {
     /// By key: its requests, how many of its reads a standby may have served, and its anomalies.
     pub fn all_by_key(&self) -> BTreeMap<u32, (Vec<KeyOp>, u64, Vec<Anomaly>)> {
         let found = self.history().by_secret(|found: &mut Vec<_>, secret: &KeyHistory| {
-            let (mut ops, mut anomalies) = (Vec::new(), Vec::new());
+            let mut ops = Vec::new();
+            let mut anomalies = Vec::new();
             secret.each(|op| ops.push(*op));
             let reads = stale_sessions::find(secret, |anomaly| anomalies.push(anomaly));
             found.push((secret.key, (ops, reads, anomalies)));

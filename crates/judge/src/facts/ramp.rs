@@ -90,9 +90,12 @@ pub(super) fn stages(facts: &Facts) -> Vec<StageFact> {
 }
 
 fn stage(facts: &Facts, index: usize, rate: f64, start_ms: f64, end_ms: f64) -> Option<StageFact> {
-    let (run, load, control) = (facts.run, &facts.loads[index], &facts.control);
+    let run = facts.run;
+    let load = &facts.loads[index];
+    let control = &facts.control;
     let requests = facts.of_load(load);
-    let (ops, counts) = (|| requests.within(start_ms, end_ms), requests.counts_within(start_ms, end_ms));
+    let ops = || requests.within(start_ms, end_ms);
+    let counts = requests.counts_within(start_ms, end_ms);
     if counts.all == 0 {
         return None;
     }

@@ -73,7 +73,8 @@ impl Redundancy {
             reported_ms.chain(faults.iter().filter_map(FaultFact::applied_ms)).collect();
         times_ms.sort_by(f64::total_cmp);
         let state = |t_ms: f64| {
-            let (voters, running) = (Voters::at(reported, t_ms)?, running_at(run, faults, t_ms));
+            let voters = Voters::at(reported, t_ms)?;
+            let running = running_at(run, faults, t_ms);
             let is_settled = running.iter().all(|node| voters.healthy.contains(node));
             // Autopilot takes a dead node for healthy at first.
             let is_full = is_settled

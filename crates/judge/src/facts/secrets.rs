@@ -45,7 +45,8 @@ impl Facts<'_> {
         if let Some(survey) = self.survey.get() {
             return self.history().by_secret(|own, secret| add(own, secret, &survey.reused_versions));
         }
-        let (cuts, bound) = (Cuts::from_facts(self), self.staleness_bound());
+        let cuts = Cuts::from_facts(self);
+        let bound = self.staleness_bound();
         let found = self.history().by_secret(|(survey, own): &mut (Survey, T), secret| {
             let Survey { reused_versions, staleness, lacking } = survey;
             find_reused_versions(secret, reused_versions);

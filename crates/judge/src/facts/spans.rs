@@ -11,7 +11,8 @@ pub struct Spans<T> {
 
 impl<T> FromIterator<(f64, f64, T)> for Spans<T> {
     fn from_iter<I: IntoIterator<Item = (f64, f64, T)>>(spans: I) -> Self {
-        let (mut closed, mut open) = (Vec::new(), Vec::new());
+        let mut closed = Vec::new();
+        let mut open = Vec::new();
         for (start_ms, end_ms, item) in spans {
             match end_ms < f64::INFINITY {
                 true => closed.push((start_ms, end_ms, end_ms, item)),

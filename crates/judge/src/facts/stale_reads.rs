@@ -53,7 +53,8 @@ pub(super) struct Cuts<'f> {
 
 impl<'f> Cuts<'f> {
     pub fn from_facts(facts: &'f Facts) -> Self {
-        let (mut all, mut first_ms) = (Vec::new(), BTreeMap::new());
+        let mut all = Vec::new();
+        let mut first_ms = BTreeMap::new();
         for (fault, network) in facts.faults.iter().filter_map(|fault| Some((fault, fault.network.as_ref()?)))
         {
             let cuts = network.cut_off.iter().map(|node| Cut {
@@ -110,7 +111,8 @@ pub(super) struct Lacking(BTreeMap<Option<usize>, Behind>);
 
 impl Lacking {
     pub fn add(&mut self, facts: &Facts, cuts: &Cuts, stale: &Stale) {
-        let (read, shape) = (&stale.read, facts.history().shape(&stale.read));
+        let read = &stale.read;
+        let shape = facts.history().shape(&stale.read);
         let is_reading = |load: &u16| {
             facts.loads.get(usize::from(*load)).is_some_and(|it| it.load.workload.reads_a_secret())
         };
@@ -121,10 +123,12 @@ impl Lacking {
         let oldest = Some((stale.by_us(), Reverse((load, read.id))));
         let behind = Behind { stale: 1, versions: stale.versions, oldest, after_heal_ms: None };
         let mut add = |place, behind| self.0.entry(place).or_default().add(behind);
-        let (sent_ms, done_ms) = (read.sent_ms(), read.done_ms());
+        let sent_ms = read.sent_ms();
+        let done_ms = read.done_ms();
         let newer_ms = sent_ms - stale.by_us() as f64 / 1e3;
         for &place in cuts.places.touching(newer_ms, sent_ms) {
-            let (cut, healed_ms) = (&cuts.all[place], cuts.all[place].healed_ms());
+            let cut = &cuts.all[place];
+            let healed_ms = cuts.all[place].healed_ms();
             if cut.has(shape, sent_ms, done_ms) {
                 add(Some(place), behind);
             }
@@ -145,7 +149,8 @@ impl Lacking {
 
 /// One row for each fault and each node that it cut off. If there were other reads, one more row for them.
 pub fn stale_reads(facts: &Facts) -> Vec<StaleReads> {
-    let (cuts, reads) = (Cuts::from_facts(facts), facts.of_loads(|load| load.workload.reads_a_secret()));
+    let cuts = Cuts::from_facts(facts);
+    let reads = facts.of_loads(|load| load.workload.reads_a_secret());
     let mut rows = Vec::new();
     for (place, cut) in cuts.all.iter().enumerate() {
         let (from_ms, to_ms) = cut.extent_ms();
@@ -174,7 +179,9 @@ fn measure<'h>(
     reads: impl Iterator<Item = Request<'h>>,
     first_ms: f64,
 ) -> StaleReads {
-    let (mut answered, mut unanswered, mut last_us) = (0, 0, None);
+    let mut answered = 0;
+    let mut unanswered = 0;
+    let mut last_us = None;
     for op in reads {
         *(if op.is_ok() { &mut answered } else { &mut unanswered }) += 1;
         last_us = last_us.max(op.is_ok().then_some(op.done_us));

@@ -40,7 +40,8 @@ pub enum Anomaly {
 /// Calls `take` in the order of the history. Returns the number of reads from nodes that did not certainly lead.
 pub(super) fn find(secret: &KeyHistory, mut take: impl FnMut(Anomaly)) -> u64 {
     // What earlier chunks have shown, if a later response is older.
-    let (mut reads, mut carried) = (0, Vec::<(Age, KeyOp)>::new());
+    let mut reads = 0;
+    let mut carried = Vec::<(Age, KeyOp)>::new();
     secret.chunks(|chunk| {
         let of_value = ages_of_values(chunk);
         let earlier = || carried.iter().map(|(age, op)| (*age, op));
@@ -85,7 +86,8 @@ fn find_among(
     // All that a client did, and its writes. Needed only where a response was older than some write.
     let mut own: HashMap<(u16, bool), Newer> = HashMap::default();
     let mut by_client: Option<HashMap<Option<u16>, Vec<VersionedOp>>> = None;
-    let (mut reads, mut known) = (0, 0);
+    let mut reads = 0;
+    let mut known = 0;
     for &(age, op) in &operations[judged..] {
         let is_read = !op.op.stores_a_version();
         reads += u64::from(is_read & !op.is_by_leader());

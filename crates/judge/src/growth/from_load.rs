@@ -78,7 +78,8 @@ fn new_requests(info: &RunInfo, load: &Load) -> f64 {
 /// The bytes per millisecond by which the cache may still grow after it was in use for `after_ms`, and when it is full
 /// at the latest.
 pub fn cache(info: &RunInfo, after_ms: f64) -> (f64, f64) {
-    let (mut bytes, mut full_ms) = (0.0, 0.0_f64);
+    let mut bytes = 0.0;
+    let mut full_ms = 0.0_f64;
     for (index, load) in info.scenario.load.iter().enumerate() {
         let fills_for_ms = new_requests(info, load).min(CACHE_ENTRIES) / per_ms(load);
         let size = info.scenario.load_options(index).and_then(|it| it.size).or(info.scenario.secret_size());

@@ -49,7 +49,8 @@ pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
     let samples = Samples::from_journal(info, journal);
     let step_ms = (samples.all.last().map_or(0.0, |last| last.t_ms) / STEPS as f64).floor() + 1.0;
     let judge = Judge { info, samples: &samples };
-    let (mut series, mut active_judged) = (Vec::new(), BTreeSet::new());
+    let mut series = Vec::new();
+    let mut active_judged = BTreeSet::new();
     let mut unseen: BTreeMap<Gauge, f64> = BTreeMap::new();
     for gauge in Gauge::ALL {
         for node in owners(info, gauge) {
@@ -126,7 +127,8 @@ fn owners(info: &RunInfo, gauge: Gauge) -> Vec<Option<&NodeId>> {
 }
 
 fn sensitivity(series: &[GrowthSeries], unseen: &BTreeMap<Gauge, f64>) -> String {
-    let (mut rates, mut exempt) = (Vec::new(), Vec::new());
+    let mut rates = Vec::new();
+    let mut exempt = Vec::new();
     for (gauge, slope) in unseen {
         let own = || series.iter().filter(|series| series.gauge == *gauge);
         if own().all(|series| series.trend <= Trend::Slow) {

@@ -46,7 +46,8 @@ impl<'r> Samples<'r> {
         let mut upgraded: BTreeMap<&NodeId, Vec<(f64, bool)>> = BTreeMap::new();
         let mut requested: BTreeMap<&str, f64> = BTreeMap::new();
         let mut faults: Vec<Range<f64>> = Vec::new();
-        let (mut load_from_ms, mut load_until_ms) = (f64::INFINITY, f64::INFINITY);
+        let mut load_from_ms = f64::INFINITY;
+        let mut load_until_ms = f64::INFINITY;
         for Entry { t_ms, event } in journal {
             match event {
                 Event::Usage(usage) => all.push(Sample { t_ms: *t_ms, usage, is_upgraded: false }),
@@ -76,7 +77,8 @@ impl<'r> Samples<'r> {
         let collect_ms = load_until_ms.is_finite().then_some(load_until_ms);
         let load_until_ms = load_until_ms.min(all.last().map_or(0.0, |sample| sample.t_ms));
         faults.sort_by(|one, other| one.start.total_cmp(&other.start));
-        let (mut faults, mut disturbed_until_ms) = (faults.into_iter().peekable(), 0.0_f64);
+        let mut faults = faults.into_iter().peekable();
+        let mut disturbed_until_ms = 0.0_f64;
         let calm = all.iter().copied().filter(|sample| {
             while let Some(fault) = faults.next_if(|fault| fault.start <= sample.t_ms) {
                 disturbed_until_ms = disturbed_until_ms.max(fault.end);

@@ -73,8 +73,9 @@ fn fit(window: &[Point], material: f64) -> Shape {
     let bins = floors(window);
     let (early, late) = bins.split_at(BINS / 2);
     let [whole, early, late] = [&bins[..], early, late].map(Line::through);
-    let (from_ms, middle_ms, until_ms) =
-        (window[0].0, window[window.len() / 2].0, window[window.len() - 1].0);
+    let from_ms = window[0].0;
+    let middle_ms = window[window.len() / 2].0;
+    let until_ms = window[window.len() - 1].0;
     let material_slope = material / (until_ms - middle_ms).max(1.0);
 
     let rises = |line: &Line, errors: f64| line.slope > material_slope.max(errors * line.error);
@@ -130,7 +131,8 @@ pub fn quantile(values: impl IntoIterator<Item = f64>, share: f64) -> f64 {
     sorted.sort_by(f64::total_cmp);
     let Some(last) = sorted.len().checked_sub(1) else { return f64::NAN };
     let place = last as f64 * share;
-    let (below, above) = (sorted[place.floor() as usize], sorted[place.ceil() as usize]);
+    let below = sorted[place.floor() as usize];
+    let above = sorted[place.ceil() as usize];
     below + (above - below) * place.fract()
 }
 

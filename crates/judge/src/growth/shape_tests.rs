@@ -19,7 +19,8 @@ fn saw(t_s: f64, period_s: f64, phase: f64) -> f64 {
 /// The curve with noise in which each sample keeps 70 % of the one before, and with a spike in 2 % of the samples.
 fn series(curve: Curve, (minutes, count): (f64, usize), seed: u64) -> Vec<Point> {
     let mut rng = ChaCha12Rng::seed_from_u64(seed);
-    let (draw, mut noise) = (rng.random::<f64>(), 0.0);
+    let draw = rng.random::<f64>();
+    let mut noise = 0.0;
     let mut point = |index: usize| {
         let share = (index + 1) as f64 / count as f64;
         noise = 0.7 * noise + rng.random_range(-1.0..1.0);

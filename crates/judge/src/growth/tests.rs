@@ -233,7 +233,8 @@ fn upgraded(minutes: u32, old_started_ms: f64, extra: fn(bool, f64) -> f64) -> S
     let mut run = run(builder, minutes, |t_s, usage| {
         let is_new = usage.node.as_str() == "n2" && t_s >= at_s;
         usage.started_ms = if is_new { at_s * 1e3 - 1e3 } else { old_started_ms };
-        let (name, age_s) = (usage.node.to_string(), t_s - usage.started_ms / 1e3);
+        let name = usage.node.to_string();
+        let age_s = t_s - usage.started_ms / 1e3;
         add(usage, &name, Gauge::Memory, (age_s.min(60.0) + extra(is_new, age_s)) * MIB);
         for gauge in [Gauge::OpenFiles, Gauge::Goroutines] {
             add(usage, &name, gauge, if is_new { 150.0 } else { 0.0 });
@@ -293,7 +294,8 @@ fn a_small_leak_passes_only_if_it_reaches_no_limit() {
         row(&run(reads(), minutes, |t_s, usage| add(usage, "n2", Gauge::Memory, t_s * per_s)))
     };
     // 16 MiB an hour fill 8 GiB in three weeks, and 2 MiB an hour in half a year.
-    let (fast, slow) = (leak(15), leak(120));
+    let fast = leak(15);
+    let slow = leak(120);
     assert_eq!((fast.verdict, slow.verdict), (Verdict::Inconclusive, Verdict::Pass));
     assert!(
         fast.note.starts_with("1 of 16 gauges is undecided; the memory on n2: growth of up to 16"),

@@ -57,7 +57,8 @@ pub struct Judge<'a> {
 impl Judge<'_> {
     /// `None` if the stretch is too short.
     pub fn judge(&self, stretch: &Stretch) -> Option<Judged> {
-        let (gauge, points) = (stretch.gauge, stretch.points());
+        let gauge = stretch.gauge;
+        let points = stretch.points();
         if points.len() < POINTS_MIN || stretch.watched_ms() < span_min_ms(gauge) {
             return None;
         }
@@ -70,8 +71,10 @@ impl Judge<'_> {
             let reaches_limit_at = left_ms.and_then(|left_ms| self.date(shape.until_ms, left_ms));
             Some(Judged { trend, note, shape, limit, reaches_limit_at })
         };
-        let (limit_words, grows) = (limit.words(gauge), format!("grows by {}", rate(gauge, shape.slope)));
-        let (left_ms, left_min_ms) = (room / shape.slope, room / shape.slope_max);
+        let limit_words = limit.words(gauge);
+        let grows = format!("grows by {}", rate(gauge, shape.slope));
+        let left_ms = room / shape.slope;
+        let left_min_ms = room / shape.slope_max;
 
         // What has run into its limit is level too.
         let last = shape::quantile(points[points.len() - 3..].iter().map(|point| point.1), 0.5);
@@ -144,7 +147,8 @@ impl Judge<'_> {
 
     /// Why the load can cause this growth.
     fn explanation(&self, stretch: &Stretch, shape: &Shape) -> Option<String> {
-        let (info, lease_slope) = (self.info, from_load::lease_slope(self.info, self.samples, shape));
+        let info = self.info;
+        let lease_slope = from_load::lease_slope(self.info, self.samples, shape);
         let after_ms = shape.middle_ms - stretch.first().t_ms;
         match stretch.gauge {
             Gauge::Memory => {

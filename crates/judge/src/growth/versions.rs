@@ -47,13 +47,15 @@ fn row(stretches: &[Stretch], gauge: Gauge, role: Role) -> Option<VersionUsageRo
         late.collect()
     });
     let ages = [&old, &new].map(|side| quantile(side.iter().map(|it| it.t_ms - it.usage.started_ms), 0.5));
-    let (younger, older) = (ages[0].min(ages[1]), ages[0].max(ages[1]));
+    let younger = ages[0].min(ages[1]);
+    let older = ages[0].max(ages[1]);
     if old.len().min(new.len()) < SAMPLES_MIN || after_ms == 0.0 || younger < WARM_MS && older > 2.0 * younger
     {
         return None;
     }
     let of = |side: &[&Sample], gauge, share| quantile(side.iter().filter_map(|it| it.value(gauge)), share);
-    let (old_value, new_value) = (of(&old, gauge, 0.5), of(&new, gauge, 0.5));
+    let old_value = of(&old, gauge, 0.5);
+    let new_value = of(&new, gauge, 0.5);
     // The new version comes later. By then the load holds more leases, and each outage has made it open connections.
     let more = |gauge| (of(&new, gauge, 0.5) - of(&old, gauge, 0.5)).max(0.0);
     let expected = match gauge {

@@ -66,7 +66,8 @@ impl Pile<'_> {
         }
         let mut counts = Vec::from_iter(self.counts());
         counts.sort_unstable();
-        let (mut keys, mut room) = (Keys::default(), 0);
+        let mut keys = Keys::default();
+        let mut room = 0;
         for (key, count) in counts {
             match keys.groups.last_mut() {
                 _ if count > chunk => {
@@ -85,7 +86,8 @@ impl Pile<'_> {
 
     /// Calls `take` with the operations of each of these keys.
     fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>, take: &mut dyn FnMut(u32, &[KeyOp])) {
-        let (mut blocks, mut places) = (Vec::new(), HashMap::<u32, Vec<[u32; 2]>>::default());
+        let mut blocks = Vec::new();
+        let mut places = HashMap::<u32, Vec<[u32; 2]>>::default();
         for mut block in self.piles.blocks(self.number, self.scratch) {
             if *keys != ALL_KEYS {
                 block.retain(KEY, |key| keys.contains(&(key as u32)));
@@ -122,7 +124,8 @@ impl Keyed {
     ) -> Vec<T> {
         let next = AtomicUsize::new(0);
         let work = |_| {
-            let (mut folded, buffer) = (T::default(), RefCell::new(Vec::new()));
+            let mut folded = T::default();
+            let buffer = RefCell::new(Vec::new());
             loop {
                 let number = next.fetch_add(1, Ordering::Relaxed);
                 let Some(keys) = self.keys.get(number) else { return folded };
@@ -147,7 +150,9 @@ impl Keyed {
 
 /// The writes, and all other operations. Without a branch, because no processor can predict which operation is a write.
 fn by_kind(ops: &[KeyOp]) -> [Vec<&KeyOp>; 2] {
-    let (mut writes, mut others, mut count) = (Vec::from_iter(ops), Vec::from_iter(ops), 0);
+    let mut writes = Vec::from_iter(ops);
+    let mut others = Vec::from_iter(ops);
+    let mut count = 0;
     for (place, op) in ops.iter().enumerate() {
         (writes[count], others[place - count]) = (op, op);
         count += usize::from(op.op.stores_a_version());
@@ -237,7 +242,8 @@ impl KeyHistory<'_> {
     pub fn chunks(&self, mut take: impl FnMut(&Chunk)) {
         let (pile, plan, buffer) = match self.source {
             Source::Loaded(ops, ref kinds) => {
-                let ([writes, others], future) = (kinds.get_or_init(|| by_kind(ops)), Future::NONE);
+                let [writes, others] = kinds.get_or_init(|| by_kind(ops));
+                let future = Future::NONE;
                 return take(&Chunk {
                     ops,
                     writes,
@@ -250,13 +256,16 @@ impl KeyHistory<'_> {
             }
             Source::Stored(pile, plan, buffer) => (pile, plan, buffer),
         };
-        let (ops, mut planned) = (&mut *buffer.borrow_mut(), &plan.chunks[..]);
+        let ops = &mut *buffer.borrow_mut();
+        let mut planned = &plan.chunks[..];
         ops.clear();
         pile.each_of(self.key, |op| {
             ops.push(*op);
             if let Some((next, later)) = planned.split_first().filter(|(next, _)| next.length == ops.len()) {
-                let (future, foreign) = (next.future, &next.foreign);
-                let (is_last, shared) = (later.is_empty(), Some(&plan.shared));
+                let future = next.future;
+                let foreign = &next.foreign;
+                let is_last = later.is_empty();
+                let shared = Some(&plan.shared);
                 let [writes, others] = &by_kind(ops);
                 take(&Chunk { ops, writes, others, is_last, future, foreign, shared });
                 ops.clear();

@@ -56,7 +56,8 @@ impl KeyOp {
             | (u8::from(it.client.is_some()) * OF_CLIENT)
             | (u8::from(is_remote) * REMOTE);
         let &OperationRef { id, sent_us, done_us, op, outcome, error, .. } = it;
-        let (numbers, client) = (numbers.map(Option::unwrap_or_default), it.client.unwrap_or_default());
+        let numbers = numbers.map(Option::unwrap_or_default);
+        let client = it.client.unwrap_or_default();
         Self { sent_us, done_us, at, op, outcome, error, id, shape, numbers, client, flags }
     }
 
@@ -84,9 +85,11 @@ impl KeyOp {
     #[inline(always)]
     pub(super) fn from_row(row: Row, shapes: &[Shape]) -> Self {
         let [_, at, id, sent_us, took_us, kind, client, value, version, expected] = row;
-        let (shape, flags) = ((kind >> FLAG_BITS) as u32, (kind % (1 << FLAG_BITS)) as u8);
+        let shape = (kind >> FLAG_BITS) as u32;
+        let flags = (kind % (1 << FLAG_BITS)) as u8;
         let Shape { op, outcome, error, .. } = shapes[shape as usize];
-        let (done_us, numbers) = (sent_us.wrapping_add(took_us), [value, version, expected]);
+        let done_us = sent_us.wrapping_add(took_us);
+        let numbers = [value, version, expected];
         Self {
             sent_us,
             done_us,

@@ -124,7 +124,8 @@ impl Plan {
             let oldest_us = sent.map(|it| it.shown_us).chain(early).min().filter(|_| draft.has_values);
             draft.lowest.age = draft.lowest.age.min(oldest_us.unwrap_or(u64::MAX));
         }
-        let (mut chunks, mut future) = (Vec::<PlannedChunk>::new(), Future::NONE);
+        let mut chunks = Vec::<PlannedChunk>::new();
+        let mut future = Future::NONE;
         for Draft { length, foreign, lowest, last_sent_us, .. } in drafts.into_iter().rev() {
             match chunks.last_mut() {
                 // A chunk must have everything that ended before one of its operations was sent, unless an earlier one has it.
@@ -144,8 +145,10 @@ impl Plan {
 fn drafts(length: usize, each: &impl Fn(&mut dyn FnMut(&KeyOp))) -> Vec<Draft> {
     let new =
         || Draft { length: 0, foreign: Vec::new(), lowest: Future::NONE, last_sent_us: 0, has_values: false };
-    let (mut drafts, mut draft) = (Vec::new(), new());
-    let (mut sent, mut found) = (HashSet::default(), HashSet::default());
+    let mut drafts = Vec::new();
+    let mut draft = new();
+    let mut sent = HashSet::default();
+    let mut found = HashSet::default();
     let mut last_sent = None;
     let mut close = |draft: &mut Draft, sent: &mut HashSet<u64>, found: &mut HashSet<u64>| {
         draft.foreign = found.drain().filter(|value| !sent.contains(value)).collect();

@@ -192,7 +192,8 @@ impl History {
     /// The places of operations whose request id has the hash of an earlier one, each with the first of these.
     pub fn repeated_request_ids(&self) -> First<u32, u32> {
         let of_pile = |pile| {
-            let (mut first, mut repeated) = (foldhash::HashMap::default(), First::default());
+            let mut first = foldhash::HashMap::default();
+            let mut repeated = First::default();
             first.reserve(self.request_ids.len_of(pile));
             for [hash, id, at] in
                 self.request_ids.blocks(pile, &self.scratch).flat_map(packed::Packed::into_rows)

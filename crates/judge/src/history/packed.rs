@@ -100,7 +100,8 @@ pub fn pack<const N: usize>(
     scratch: &mut Scratch,
 ) -> Range<u64> {
     // The bits that the distances from one row need, with their sign. Unlike a minimum, this has vector instructions everywhere.
-    let (middle, mut bits) = (rows.get(rows.len() / 2).copied().unwrap_or([0; N]), [0; N]);
+    let middle = rows.get(rows.len() / 2).copied().unwrap_or([0; N]);
+    let mut bits = [0; N];
     for row in rows {
         for column in 0..N {
             let distance = row[column].wrapping_sub(middle[column]);
@@ -168,7 +169,8 @@ impl<const N: usize> Packed<N> {
 
     /// Frees the memory of the other rows.
     pub fn retain(&mut self, column: usize, is_wanted: impl Fn(u64) -> bool) {
-        let (row_bytes, mut kept) = (self.layout.row_bytes, 0);
+        let row_bytes = self.layout.row_bytes;
+        let mut kept = 0;
         let start = |row| Self::header(N) + row * row_bytes;
         for row in 0..self.rows {
             if is_wanted(self.get(row, column)) {

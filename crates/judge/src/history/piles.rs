@@ -94,7 +94,8 @@ mod tests {
                 (number, [0usize, 1].map(|column| row[column].checked_shr(shifts[column].into()).unwrap_or(0)))
             };
             let rows: Vec<(u32, [u64; 2])> = rows.into_iter().map(of_any_width).collect();
-            let (mut piles, mut scratch) = (Piles::new(3, 4), Scratch::default());
+            let mut piles = Piles::new(3, 4);
+            let mut scratch = Scratch::default();
             rows.iter().for_each(|(number, row)| piles.push(*number, *row, &mut scratch));
             piles.finish(&mut scratch);
             for pile in 0..3 {

@@ -137,7 +137,9 @@ impl<'h> Requests<'h> {
 
     /// [`Self::within`] in no order, which is faster.
     pub fn unsorted_within(&self, start_ms: f64, end_ms: f64) -> impl Iterator<Item = Request<'h>> + use<'h> {
-        let (us, shapes, scratch) = (us_from(start_ms)..us_from(end_ms), self.shapes, self.scratch);
+        let us = us_from(start_ms)..us_from(end_ms);
+        let shapes = self.shapes;
+        let scratch = self.scratch;
         let closed: Vec<_> = self.timelines.iter().map(|timeline| timeline.blocks_within(&us)).collect();
         let blocks = closed.into_iter().flatten().filter_map(move |summary| open(summary, &us, scratch));
         // Inlined, it unpacks only the columns that the caller uses.
@@ -165,7 +167,8 @@ impl<'h> Requests<'h> {
         is_wanted: impl Fn(&Request) -> bool,
         tie: impl Fn(&Request) -> K,
     ) -> Option<Request<'h>> {
-        let (mut first, early_us) = (None::<Request>, self.early_us());
+        let mut first = None::<Request>;
+        let early_us = self.early_us();
         for op in self.sent_within(from_ms, f64::INFINITY) {
             if first.is_some_and(|first| op.time_us > first.done_us.saturating_add(early_us)) {
                 break;
@@ -181,7 +184,8 @@ impl<'h> Requests<'h> {
 
     /// The same as counting [`Self::within`], but it reads only the blocks at the two ends.
     pub fn counts_within(&self, start_ms: f64, end_ms: f64) -> Counts {
-        let (us, mut counts) = (us_from(start_ms)..us_from(end_ms), Counts::default());
+        let us = us_from(start_ms)..us_from(end_ms);
+        let mut counts = Counts::default();
         for summary in self.timelines.iter().flat_map(|timeline| timeline.blocks_within(&us)) {
             if us.contains(&summary.first_us) && us.contains(&summary.last_us) {
                 counts.add(summary.counts);
@@ -196,7 +200,9 @@ impl<'h> Requests<'h> {
 
     /// The served requests in groups, which may overlap, by their first completion. Reads only the blocks with a pause.
     pub fn served(&self) -> impl Iterator<Item = Served> + use<'h> {
-        let (early_us, shapes, scratch) = (self.early_us(), self.shapes, self.scratch);
+        let early_us = self.early_us();
+        let shapes = self.shapes;
+        let scratch = self.scratch;
         let mut closed: Vec<&Summary> = self.timelines.iter().flat_map(|timeline| &timeline.blocks).collect();
         closed.sort_by_key(|summary| Reverse(summary.first_us));
         let mut groups = BinaryHeap::<Reverse<Served>>::new();
@@ -224,7 +230,8 @@ impl<'h> Requests<'h> {
 
     fn sorted(&self, us: Range<u64>) -> Sorted<'h> {
         let closed: Vec<_> = self.timelines.iter().map(|timeline| timeline.blocks_within(&us)).collect();
-        let (shapes, scratch) = (self.shapes, self.scratch);
+        let shapes = self.shapes;
+        let scratch = self.scratch;
         Sorted {
             us,
             closed,

@@ -121,7 +121,8 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn a_term_includes_both_of_its_ends_and_no_more(from_us in 1..1u64 << 40, length_us in 0..1u64 << 30) {
-            let (node, to_us) = (NodeId::new("n1"), from_us + length_us);
+            let node = NodeId::new("n1");
+            let to_us = from_us + length_us;
             let terms = Terms::new([(node.clone(), vec![(from_us as f64 / 1e3, to_us as f64 / 1e3)])].into_iter());
             let covers = |sent_us, done_us| Terms::cover(terms.led_by(Some(&node)), sent_us, done_us);
             assert!(covers(from_us, to_us) && !covers(from_us - 1, to_us) && !covers(from_us, to_us + 1));

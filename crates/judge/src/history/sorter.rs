@@ -108,7 +108,8 @@ impl<'c> Batch<'c> {
             // With a reference, every operation would have to be put together in memory.
             None => self.learn(code, OperationRef { ..*it }, context.terms, shapes),
         };
-        let (mut key, mut expected) = (it.key, it.expected);
+        let mut key = it.key;
+        let mut expected = it.expected;
         if has_ciphertext(it.op) {
             let number = it.subject.and_then(|subject| str::from_utf8(subject).ok()?.parse::<u32>().ok());
             (key, expected) = (number.map(|number| number / CIPHERTEXTS_IN_GROUP), number.map(u64::from));
@@ -126,7 +127,8 @@ impl<'c> Batch<'c> {
 
     #[inline(always)]
     fn find(&self, code: Code, it: &OperationRef) -> Option<&Known<'c>> {
-        let (mut alike, node) = (self.known.get(&code)?.iter(), it.node.unwrap_or_default());
+        let mut alike = self.known.get(&code)?.iter();
+        let node = it.node.unwrap_or_default();
         // `Iterator::find` would stay a call.
         loop {
             let known = alike.next()?;
@@ -198,7 +200,9 @@ impl Sorter {
     }
 
     pub fn take(&mut self, batch: &mut Batch, lines_before: u64) {
-        let (scratch, block, others) = (&mut self.scratch, self.sizes.block, self.loads.len() - 1);
+        let scratch = &mut self.scratch;
+        let block = self.sizes.block;
+        let others = self.loads.len() - 1;
         let fitting =
             batch.parsed.partition_point(|it| u32::try_from(lines_before + u64::from(it.op.at)).is_ok());
         self.left_out += batch.parsed.drain(fitting..).len() as u64;
@@ -242,7 +246,9 @@ impl Sorter {
     }
 
     pub fn finish(mut self, shapes: Shapes, file: Option<HistoryFile>) -> History {
-        let (shapes, mut scratch, others) = (shapes.all, self.scratch, self.loads.len() - 1);
+        let shapes = shapes.all;
+        let mut scratch = self.scratch;
+        let others = self.loads.len() - 1;
         self.totals.resize(shapes.len(), Total::NONE);
         let numbers =
             |is_in: &dyn Fn(&Shape) -> bool| (0..shapes.len()).filter(|at| is_in(&shapes[*at])).collect();

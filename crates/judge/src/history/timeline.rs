@@ -123,7 +123,8 @@ impl Timeline {
         let rank = |place: usize| u128::from(rows[place][TIME]) << 64 | u128::from(rows[place][ID]);
         let mut moves = 0;
         for place in 1..rows.len() {
-            let (own, mut free) = (rank(place), place);
+            let own = rank(place);
+            let mut free = place;
             while free > 0 && rank(order[free - 1]) > own {
                 order[free] = order[free - 1];
                 free -= 1;
@@ -136,7 +137,8 @@ impl Timeline {
             }
         }
         let Some((first, last)) = order.first().zip(order.last()) else { return };
-        let (first_us, last_us) = (rows[*first][TIME], rows[*last][TIME]);
+        let first_us = rows[*first][TIME];
+        let last_us = rows[*last][TIME];
         self.blocks.push(Summary {
             place: pack(rows, order.into_iter(), scratch),
             first_us,
@@ -184,7 +186,8 @@ pub fn us_from(t_ms: f64) -> u64 {
 /// The rows of a block whose time is within the range.
 pub fn rows_within(block: &Block, us: &Range<u64>) -> Range<usize> {
     let before = |time_us: u64| {
-        let (mut low, mut high) = (0, block.rows);
+        let mut low = 0;
+        let mut high = block.rows;
         while low < high {
             let middle = (low + high) / 2;
             (low, high) = if block.get(middle, TIME) < time_us { (middle + 1, high) } else { (low, middle) };
@@ -201,9 +204,12 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn a_block_is_sorted_however_late_its_requests_end(delays: Vec<(u8, u8)>, shift in 0..8) {
-            let (mut timeline, mut scratch, mut expected) = (Timeline::default(), Scratch::default(), Vec::new());
+            let mut timeline = Timeline::default();
+            let mut scratch = Scratch::default();
+            let mut expected = Vec::new();
             for (at, (delay, id)) in (0..).zip(delays) {
-                let (due_us, id) = (u64::from(at) + u64::from(delay >> shift), u64::from(id % 4));
+                let due_us = u64::from(at) + u64::from(delay >> shift);
+                let id = u64::from(id % 4);
                 let times = Times { id, due_us, sent_us: due_us, done_us: due_us, at, shape: 0, number: None };
                 timeline.push(due_us, times, true, usize::MAX, &mut scratch);
                 expected.push((due_us, id, at));

@@ -13,7 +13,9 @@ const FELT_FOR_MS: f64 = 5_000.0;
 
 pub fn check(facts: &Facts) -> Checked {
     let actions = &facts.run.info.scenario.actions;
-    let (mut doubts, mut violations, mut checked) = (Vec::new(), Vec::new(), 0);
+    let mut doubts = Vec::new();
+    let mut violations = Vec::new();
+    let mut checked = 0;
     for (number, action) in (1..).zip(actions) {
         let id = format!("a{number}");
         let what = format!("{id} ({})", action.words());
@@ -131,7 +133,8 @@ mod tests {
     use vaultquake_model::{Actor, FaultKind, NodeSelector, Span, Verdict};
 
     fn read(status: Option<u16>) -> Action {
-        let (deed, node) = (ActionKind::Read { path: "old/a".into() }, NodeSelector::Leader);
+        let deed = ActionKind::Read { path: "old/a".into() };
+        let node = NodeSelector::Leader;
         Action { at: Span::default(), deed, node, actor: Actor::Operator, status, within: None }
     }
 

@@ -15,8 +15,10 @@ type Responses<'f> = BTreeMap<&'f NodeId, (&'f Entry, &'f NodeAnswered)>;
 
 /// `number` is the place of the expectation in the scenario.
 pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
-    let (first, last) = (answers(facts, number, false), answers(facts, number, true));
-    let (mut doubts, mut violations) = (Vec::new(), Vec::new());
+    let first = answers(facts, number, false);
+    let last = answers(facts, number, true);
+    let mut doubts = Vec::new();
+    let mut violations = Vec::new();
     for (asked, when) in [(&first, "after the timeline"), (&last, "at the end of the run")] {
         if asked.is_empty() {
             doubts.push(format!("no node was asked {when}"));
@@ -27,7 +29,8 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
         doubts.extend(missing.map(|id| format!("{id} was not asked {when}")));
     }
     let silent = |response: &NodeAnswered, when: &str| {
-        let (node, at_s) = (&response.node, response.sent_ms / 1e3);
+        let node = &response.node;
+        let at_s = response.sent_ms / 1e3;
         format!("{node} did not answer {when}, at {at_s:.1} s: {}", expected.describe_actual(response))
     };
     for (entry, response) in first.values() {
@@ -38,7 +41,9 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
         {
             doubts.push(format!("{} was not asked for long enough after the timeline", response.node));
         } else if !expected.is_met_by(response) {
-            let (node, at_s, for_s) = (&response.node, response.sent_ms / 1e3, response.asked_for_ms / 1e3);
+            let node = &response.node;
+            let at_s = response.sent_ms / 1e3;
+            let for_s = response.asked_for_ms / 1e3;
             let came = expected.describe_actual(response);
             let summary = format!("{node} answered at {at_s:.1} s, after {for_s:.1} s of asking: {came}");
             let mut found = unmet(Code::ExpectationNotMet, summary, expected, (entry, response));
@@ -57,7 +62,8 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
         if response.status.is_none() {
             doubts.push(silent(response, "at the end of the run"));
         } else if !expected.is_met_by(response) && !was_wrong {
-            let (at_s, came) = (response.sent_ms / 1e3, expected.describe_actual(response));
+            let at_s = response.sent_ms / 1e3;
+            let came = expected.describe_actual(response);
             let summary = format!(
                 "{node} no longer answered as expected at the end of the run, at {at_s:.1} s: {came}"
             );

@@ -61,7 +61,8 @@ fn missing(facts: &Facts, read: &AuditRead) -> (Vec<Violation>, usize) {
     let places: BTreeMap<u64, u32> =
         all.iter().filter(|op| ids.contains(&op.id)).map(|op| (op.id, op.at)).collect();
     let mut with_power: BTreeMap<usize, (Operation, u64)> = BTreeMap::new();
-    let (mut violations, mut unlisted) = (Vec::new(), read.missing_total);
+    let mut violations = Vec::new();
+    let mut unlisted = read.missing_total;
     for missing in &read.missing {
         let ops: Vec<_> = missing
             .operations
@@ -132,8 +133,10 @@ fn describe(ops: &[Operation], missing: &Unaudited) -> Violation {
 /// Two responses with the same request id.
 fn repeated(facts: &Facts) -> Vec<Violation> {
     listed(facts.history().repeated_request_ids(), |at, earlier_at| {
-        let (earlier, op) = (facts.operation(earlier_at), facts.operation(at));
-        let (one, other) = (earlier.op.name(), op.op.name());
+        let earlier = facts.operation(earlier_at);
+        let op = facts.operation(at);
+        let one = earlier.op.name();
+        let other = op.op.name();
         let summary = format!("the answers to a {one} and to a {other} have the same request id");
         // Two ids can have the same hash.
         (earlier.request == op.request)

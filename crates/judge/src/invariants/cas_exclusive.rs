@@ -48,7 +48,8 @@ pub(super) struct Found {
 
 impl Found {
     pub fn add(&mut self, facts: &Facts, secret: &KeyHistory) {
-        let (mut undecided, mut reported) = (Vec::<KeyOp>::new(), HashSet::default());
+        let mut undecided = Vec::<KeyOp>::new();
+        let mut reported = HashSet::default();
         secret.chunks(|chunk| {
             let attempts = undecided.iter().chain(chunk.writes.iter().copied()).filter(|op| is_attempt(op));
             let mut attempts: Vec<_> = attempts.map(|op| (op.expected().unwrap_or_default(), op)).collect();
@@ -103,8 +104,8 @@ impl Found {
     }
 
     fn merge(self, other: Self) -> Self {
-        let (acknowledged, contended) =
-            (self.acknowledged + other.acknowledged, self.contended + other.contended);
+        let acknowledged = self.acknowledged + other.acknowledged;
+        let contended = self.contended + other.contended;
         let repeated = [self.repeated, other.repeated].concat();
         Self { acknowledged, contended, repeated, wrong: self.wrong.merge(other.wrong) }
     }
@@ -112,7 +113,9 @@ impl Found {
 
 fn describe(facts: &Facts, at: u32, wrong: Wrong) -> Violation {
     let op = facts.operation(at);
-    let (key, expected, via) = (op.key.unwrap_or_default(), op.expected.unwrap_or_default(), through(&op));
+    let key = op.key.unwrap_or_default();
+    let expected = op.expected.unwrap_or_default();
+    let via = through(&op);
     match wrong {
         Wrong::Skipped => {
             let version = op.version.unwrap_or_default();

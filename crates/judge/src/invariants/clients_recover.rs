@@ -43,14 +43,17 @@ fn check_programs(facts: &Facts) -> Checked {
     let Some(over_ms) = held_from_ms(facts) else {
         return Checked::undecided("no request was sent after the faults");
     };
-    let (mut checked, mut notes, mut violations) = (0, Vec::new(), Vec::new());
+    let mut checked = 0;
+    let mut notes = Vec::new();
+    let mut violations = Vec::new();
     let mut coverage = Verdict::Pass;
     for load in programs(facts) {
         let name = &load.name;
         let ops = facts.of_load(load);
-        let (before, after) =
-            (ops.counts_within(0.0, first_fault_ms), ops.counts_within(over_ms, f64::INFINITY));
-        let (good, later) = (before.all - before.unserved, after.all);
+        let before = ops.counts_within(0.0, first_fault_ms);
+        let after = ops.counts_within(over_ms, f64::INFINITY);
+        let good = before.all - before.unserved;
+        let later = after.all;
         checked += later;
         if good < INVOCATIONS_MIN || later < INVOCATIONS_MIN {
             coverage = Verdict::Inconclusive;

@@ -152,7 +152,8 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
 fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation> {
     let until_ms = until_ms(facts, fault);
     let mut asked: BTreeMap<(&NodeId, Workload), Service> = BTreeMap::new();
-    let (kept, fresh) = (Sent::over(facts, Connections::Kept), Sent::over(facts, Connections::Fresh));
+    let kept = Sent::over(facts, Connections::Kept);
+    let fresh = Sent::over(facts, Connections::Fresh);
     let mut last_served: BTreeMap<_, u64> = BTreeMap::new();
     for op in kept.within(from_ms, until_ms).filter(|op| op.is_served) {
         let last_us = last_served.entry(&op.shape.node).or_default();

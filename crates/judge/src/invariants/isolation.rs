@@ -41,7 +41,9 @@ fn is_answered(op: &Operation) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (mut shares, mut granted, mut checked) = (shares(facts), BTreeSet::<(u16, Verb)>::new(), 0);
+    let mut shares = shares(facts);
+    let mut granted = BTreeSet::<(u16, Verb)>::new();
+    let mut checked = 0;
     let mut may_be_broken = false;
     for (_, op, probe) in probes(facts) {
         granted.extend((probe.is_own() && op.is_ok()).then_some((probe.owner, probe.verb)));
@@ -148,7 +150,9 @@ impl Share<'_> {
     }
 
     fn words(&self) -> String {
-        let (when, answered, of) = (self.when, self.answered.len(), self.of);
+        let when = self.when;
+        let answered = self.answered.len();
+        let of = self.of;
         let enough = if self.is_enough() { "" } else { " (too few)" };
         format!(
             "{when} {answered} of {of} combinations of requester, owner of the secret, request and node were \
@@ -160,10 +164,12 @@ impl Share<'_> {
 /// The shares before, during and after the faults. Without faults, one share for the whole run.
 fn shares<'f>(facts: &Facts<'f>) -> Vec<Share<'f>> {
     let combinations = Probe::all(facts.run.info.scenario.blueprint.tenants).count();
-    let (first_nodes, last_nodes) = (facts.running_at(0.0), facts.running_at_end());
+    let first_nodes = facts.running_at(0.0);
+    let last_nodes = facts.running_at_end();
     let all = || first_nodes.iter().copied().collect::<BTreeSet<_>>();
     let share = |when, from_ms: f64, to_ms: f64, nodes: BTreeSet<&'f NodeId>| {
-        let (sent_us, of) = (from_ms * 1e3..to_ms * 1e3, combinations * nodes.len());
+        let sent_us = from_ms * 1e3..to_ms * 1e3;
+        let of = combinations * nodes.len();
         Share { when, sent_us, nodes, answered: BTreeSet::new(), of }
     };
     if !has_data(facts) {

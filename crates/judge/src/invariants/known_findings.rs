@@ -44,7 +44,9 @@ impl<'a> KnownFindings<'a> {
         fits: impl Fn(&FindingConditions, &Violation) -> bool + 'a,
     ) -> Self {
         let servers = info.servers();
-        let (mut findings, mut inherited, mut optional) = (Vec::new(), BTreeMap::new(), Vec::new());
+        let mut findings = Vec::new();
+        let mut inherited = BTreeMap::new();
+        let mut optional = Vec::new();
         for finding in &info.known_findings {
             let find = |server: &Server| {
                 ReleaseMatcher::new(server, info.known_findings.iter().flat_map(KnownFinding::releases))

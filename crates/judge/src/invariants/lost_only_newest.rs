@@ -29,7 +29,8 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let found = no_lost_writes::find(facts, true);
-    let (mut violations, mut lost) = (Vec::new(), Vec::new());
+    let mut violations = Vec::new();
+    let mut lost = Vec::new();
     for (_, loss) in found.lost.finish().0 {
         match losses_of_quorum(facts).find(|fault| may_have_been_lost_by(fault, &loss.op)) {
             None => violations.push(loss.violation(facts)),

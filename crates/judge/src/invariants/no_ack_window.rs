@@ -79,7 +79,8 @@ impl<'f> Sent<'f> {
 }
 
 pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) -> Checked {
-    let (mut acknowledged, mut attempts) = (First::default(), 0);
+    let mut acknowledged = First::default();
+    let mut attempts = 0;
     let mut tried = BTreeSet::new();
     for (place, Silenced { node, times, .. }) in silenced.iter().enumerate() {
         // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among them.
@@ -101,7 +102,8 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
         }
     }
     let violations = listed(acknowledged, |(place, ..), (at, after_ms)| {
-        let (Silenced { node, because, .. }, what) = (&silenced[place], words.what);
+        let Silenced { node, because, .. } = &silenced[place];
+        let what = words.what;
         let summary = format!("{node} acknowledged {what} {after_ms:.0} ms after {because}");
         violation(words.code, summary, vec![line_at(facts, at)])
     });

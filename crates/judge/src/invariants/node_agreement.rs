@@ -106,7 +106,8 @@ fn settled(settled_late: u32, late: &[LateAgreement]) -> String {
     let named = late.iter().take(NAMED_MAX).map(|late| {
         let behind: Vec<_> = late.behind.iter().map(|node| node.as_str()).collect();
         let who = if behind.is_empty() { String::new() } else { format!("{} behind, ", behind.join(", ")) };
-        let (least_s, most_s) = (late.at_least_ms / 1e3, late.at_most_ms / 1e3);
+        let least_s = late.at_least_ms / 1e3;
+        let most_s = late.at_most_ms / 1e3;
         format!("{} ({who}{least_s:.1} to {most_s:.1} s)", late.first.path)
     });
     let named: Vec<_> = named.collect();
@@ -121,7 +122,8 @@ fn late_difference(facts: &Facts, t_ms: f64, late: &LateAgreement) -> Option<Vio
         // It must have led all the time. A new leader may still have been a standby when it was queried.
         [t_ms - late.at_most_ms, t_ms].iter().all(|t_ms| facts.had_role(node, Role::Active, *t_ms))
     });
-    let (about, seconds) = (about(&late.first), late.at_least_ms / 1e3);
+    let about = about(&late.first);
+    let seconds = late.at_least_ms / 1e3;
     let (code, summary) = match led {
         Some(leader) => {
             (Code::LeaderBehind, format!("the leader {leader} was behind other nodes about {about}"))
@@ -153,7 +155,9 @@ fn short_list(facts: &Facts, list: &ShortList) -> Option<Violation> {
     let missing: BTreeMap<u32, KeyOp> =
         first.into_iter().flatten().filter(|(_, op)| before_ms(op) > BEHIND_MAX_MS).collect();
     let (_, op) = missing.first_key_value()?;
-    let (node, keys, before_s) = (&list.node, missing.len(), before_ms(op) / 1e3);
+    let node = &list.node;
+    let keys = missing.len();
+    let before_s = before_ms(op) / 1e3;
     let summary = format!("{node} does not list {keys} keys, the first acknowledged {before_s:.1} s before");
     Some(violation(Code::KeysNotListed, summary, vec![line_at(facts, op.at), line(list)]))
 }
@@ -181,7 +185,8 @@ mod tests {
 
     fn run(compared: u32, differing: &[[u16; 2]]) -> SavedRun {
         let differences = differing.iter().map(difference).collect();
-        let (settled_late, details) = (1, ComparisonDetails::default());
+        let settled_late = 1;
+        let details = ComparisonDetails::default();
         run_with(Event::NodesCompared { compared, settled_late, left_out: Vec::new(), differences, details })
     }
 
@@ -192,12 +197,15 @@ mod tests {
     /// Enough responses without lasting differences.
     fn agreed(details: ComparisonDetails) -> SavedRun {
         let settled_late = details.late.len() as u32;
-        let (left_out, differences) = (Vec::new(), Vec::new());
+        let left_out = Vec::new();
+        let differences = Vec::new();
         run_with(Event::NodesCompared { compared: 200, settled_late, left_out, differences, details })
     }
 
     fn late(behind: &str, at_least_ms: f64) -> SavedRun {
-        let (first, at_most_ms, behind) = (difference(&[200, 200]), at_least_ms + 600.0, vec![node(behind)]);
+        let first = difference(&[200, 200]);
+        let at_most_ms = at_least_ms + 600.0;
+        let behind = vec![node(behind)];
         let late = vec![LateAgreement { first, at_least_ms, at_most_ms, behind }];
         agreed(ComparisonDetails { late, ..ComparisonDetails::default() })
     }

@@ -20,8 +20,11 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
-    let (all, fresh) = (Sent::of_loads(facts), Sent::over(facts, Connections::Fresh));
+    let mut checked = 0;
+    let mut violations = Vec::new();
+    let mut thin = Vec::new();
+    let all = Sent::of_loads(facts);
+    let fresh = Sent::over(facts, Connections::Fresh);
     for (fault, applied_ms) in facts.applied(FaultKind::RenewCertificate) {
         let until_ms = applied_ms + AFTERWARDS_MS;
         if let Some(other) = facts.others_felt_in(fault, fault.requested_ms, until_ms).next() {

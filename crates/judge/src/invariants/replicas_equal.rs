@@ -24,7 +24,10 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (mut checked, mut violations, mut doubts, mut notes) = (0, Vec::new(), Vec::new(), Vec::new());
+    let mut checked = 0;
+    let mut violations = Vec::new();
+    let mut doubts = Vec::new();
+    let mut notes = Vec::new();
     let running = facts.running_at_end();
     if comparisons(facts).all(|comparison| comparison.restored) {
         doubts.push(

@@ -15,7 +15,9 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (mut checked, mut violations, mut refused) = (0, Vec::new(), Vec::new());
+    let mut checked = 0;
+    let mut violations = Vec::new();
+    let mut refused = Vec::new();
     // Whether the node ever gave a clear response about it.
     let mut is_clear: BTreeMap<(&str, &NodeId), bool> = BTreeMap::new();
     for (_, event) in facts.events() {
@@ -56,7 +58,8 @@ mod tests {
     use vaultquake_model::testing::*;
 
     fn tried(what: &str, accepted: Option<bool>) -> Event {
-        let (what, node) = (what.to_owned(), node("n2"));
+        let what = what.to_owned();
+        let node = node("n2");
         Event::RetiredTried { what, node, sent_ms: 20e3, accepted, said: "400: invalid key".to_owned() }
     }
 
@@ -85,7 +88,8 @@ mod tests {
 
     #[test]
     fn a_node_without_a_clear_response_is_undecided() {
-        let (what, said) = ("key shares".to_owned(), "timeout".to_owned());
+        let what = "key shares".to_owned();
+        let said = "timeout".to_owned();
         let unclear = Event::RetiredTried { what, node: node("n3"), sent_ms: 21e3, accepted: None, said };
         let run = rekeyed().event(20.1e3, tried("key shares", Some(false))).event(21.1e3, unclear);
         let (undecided, found) = verdict(check, &run.build());

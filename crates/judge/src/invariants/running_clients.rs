@@ -33,7 +33,10 @@ pub fn client_findings(run: &SavedRun) -> Vec<ClientFindings> {
 
 pub(super) fn check(facts: &Facts) -> Checked {
     let within_ms = facts.run.info.scenario.recovery.within.as_ms();
-    let (mut checked, mut coverage, mut notes, mut violations) = (0, Verdict::Pass, Vec::new(), Vec::new());
+    let mut checked = 0;
+    let mut coverage = Verdict::Pass;
+    let mut notes = Vec::new();
+    let mut violations = Vec::new();
     for seen in deliveries(facts.run) {
         let id = seen.client;
         checked += seen.count();
@@ -94,7 +97,8 @@ fn exited(seen: &Deliveries) -> Option<Violation> {
 
 /// It was awaited for the whole time, and had a newer value to fetch for at least half of it.
 fn gave_up(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
-    let (end, (written_ms, is_delivered)) = (seen.end.as_ref()?, seen.last_wait()?);
+    let end = seen.end.as_ref()?;
+    let (written_ms, is_delivered) = seen.last_wait()?;
     let end_ms = end.entry.t_ms;
     if is_delivered || end_ms - end.awaited_ms < within_ms || end_ms - written_ms < within_ms / 2.0 {
         return None;
@@ -116,14 +120,17 @@ fn gave_up(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
 
 /// By the same rule: it was awaited for the whole time, and both it and the cluster ran for at least half of it.
 fn pod_without_secret(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
-    let (awaited_ms, (written_ms, _)) = (seen.end.as_ref()?.awaited_ms, seen.last_wait()?);
+    let awaited_ms = seen.end.as_ref()?.awaited_ms;
+    let (written_ms, _) = seen.last_wait()?;
     seen.pods.iter().find_map(|pod| {
         let PodEnd::WithoutSecret { entry, errors } = pod.end else { return None };
-        let (waited_ms, fault) = (pod.waited_ms()?, pod.fault?);
+        let waited_ms = pod.waited_ms()?;
+        let fault = pod.fault?;
         if entry.t_ms - awaited_ms < within_ms || waited_ms.min(entry.t_ms - written_ms) < within_ms / 2.0 {
             return None;
         }
-        let (id, log) = (seen.client, log_words(seen, errors));
+        let id = seen.client;
+        let log = log_words(seen, errors);
         let summary = format!(
             "a pod of {id} that started during {fault} has no secret after {:.0} s{log}-{}",
             waited_ms / 1e3,

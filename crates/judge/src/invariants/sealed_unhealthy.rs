@@ -18,7 +18,8 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (mut checked, mut violations) = (0, Vec::new());
+    let mut checked = 0;
+    let mut violations = Vec::new();
     for track in &facts.roles {
         for check in responses_while_sealed(facts, track) {
             checked += 1;

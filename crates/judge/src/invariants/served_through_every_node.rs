@@ -22,13 +22,16 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     // A machine leaves by a stop and a removal, and the next one may join at once.
-    let (rests, mut steps) = (facts.rests(), Vec::from_iter(facts.disturbing_faults()));
+    let rests = facts.rests();
+    let mut steps = Vec::from_iter(facts.disturbing_faults());
     let last = steps.last().map(|last| &last.id);
     let leaving = Vec::from_iter(steps.extract_if(.., |step| {
         (step.stays_down() || step.kind == FaultKind::RemovePeer) && Some(&step.id) != last
     }));
     let is_required = |rest: &&QuietPeriod| leaving.iter().all(|step| rest.after.as_ref() != Some(&step.id));
-    let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
+    let mut checked = 0;
+    let mut violations = Vec::new();
+    let mut thin = Vec::new();
     let mut rare = BTreeSet::new();
     for rest in &rests {
         let asked = requests_in(facts, rest);
@@ -76,7 +79,8 @@ type Requests<'f> = BTreeMap<(&'f NodeId, Workload), Service>;
 fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
     let mut asked: Requests = BTreeMap::new();
     for op in Sent::of_loads(facts).within(rest.start_ms, rest.end_ms) {
-        let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
+        let sent_ms = op.sent_ms();
+        let done_ms = op.done_ms();
         // A request that was under way when the next step began belongs to that step.
         let is_within = rest.start_ms <= sent_ms && done_ms < rest.end_ms;
         // A request that was never answered belongs to the pause in which it was sent.

@@ -49,7 +49,8 @@ pub fn check(facts: &Facts) -> Checked {
     let mut defects: Vec<JournalEvent<ServerDefect>> = Vec::new();
     let mut ends: Vec<End> = Vec::new();
     let mut silent: Vec<JournalEvent<RecoveryFailure>> = Vec::new();
-    let (mut notes, mut doubts) = (Vec::new(), Vec::new());
+    let mut notes = Vec::new();
+    let mut doubts = Vec::new();
     let mut read: Option<&LogsRead> = None;
     let mut violations = Vec::new();
     for entry in &facts.run.journal {
@@ -317,7 +318,8 @@ mod tests {
     }
 
     fn not_back(ended: Option<&str>) -> Event {
-        let (why, ended) = ("it stays sealed".to_owned(), ended.map(str::to_owned));
+        let why = "it stays sealed".to_owned();
+        let ended = ended.map(str::to_owned);
         Event::NotBack(RecoveryFailure { node: node("n2"), why, ended, said: vec!["core: it hangs".into()] })
     }
 

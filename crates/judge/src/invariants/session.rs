@@ -15,7 +15,8 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (sessions, bound) = (&facts.survey().staleness, facts.staleness_bound());
+    let sessions = &facts.survey().staleness;
+    let bound = facts.staleness_bound();
     let mut violations = listed(sessions.backwards.clone(), |(key, _), [earlier, later]| {
         let later = facts.operation(later.at);
         let summary = format!(
@@ -25,7 +26,8 @@ pub fn check(facts: &Facts) -> Checked {
         violation(Code::WritesReordered, summary, vec![line_at(facts, earlier.at), line(&later)])
     });
     violations.extend(listed(sessions.beyond.clone(), |_, stale| {
-        let (read, missed) = (facts.operation(stale.read.at), facts.operation(stale.missed?.at));
+        let read = facts.operation(stale.read.at);
+        let missed = facts.operation(stale.missed?.at);
         let what = if missed.op.stores_a_version() { "its own write of" } else { "having read" };
         let (older, newer) = match missed.op.kv_version() {
             Some(1) => ("an old value".to_owned(), "a newer one".to_owned()),
@@ -71,7 +73,8 @@ mod tests {
 
     fn verdict(operations: Vec<Operation>, promised: Option<&str>) -> (Verdict, Checked) {
         let mut run = run_of(operations);
-        let (id, source) = ("staleness".into(), "a-document.txt".into());
+        let id = "staleness".into();
+        let source = "a-document.txt".into();
         run.info.scenario.blueprint.objectives.extend(promised.map(|text| Objective {
             id,
             target: text.parse().unwrap(),

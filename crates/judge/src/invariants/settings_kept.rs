@@ -61,7 +61,8 @@ pub fn check(facts: &Facts) -> Checked {
     for (number, read) in reads.iter().enumerate() {
         doubts.extend(read.refused.iter().map(|refused| format!("the server refused {refused}")));
         for wrong in &read.wrong {
-            let (key, from_ms) = ((wrong.path.as_str(), &wrong.node), wrong.t_ms - wrong.asked_for_ms);
+            let key = (wrong.path.as_str(), &wrong.node);
+            let from_ms = wrong.t_ms - wrong.asked_for_ms;
             let defect = match defect(&reads[..=number], wrong) {
                 Defect::NotReached if was_never_written(facts, wrong) => Defect::NeverWritten,
                 defect => defect,

@@ -67,7 +67,8 @@ pub fn check(facts: &Facts) -> Checked {
     if !unseen.is_empty() || facts.roles.is_empty() {
         doubts.push(format!("the role of {} was never observed", unseen.join(", ")));
     }
-    let (from_ms, until_ms) = (facts.loaded_from_ms(), facts.watched_until_ms());
+    let from_ms = facts.loaded_from_ms();
+    let until_ms = facts.watched_until_ms();
     let blind = facts.roles.iter().filter(|track| !track.segments.is_empty()).filter_map(|track| {
         // A node that joins is watched from its start on.
         let is_new = !facts.running_at(from_ms).contains(&&track.node);
@@ -119,7 +120,8 @@ fn judge_overlap(facts: &Facts, a: &NodeId, b: &NodeId, start_ms: f64, end_ms: f
         let sent = facts.history().writes().sent_within(start_ms, end_ms);
         sent.filter(|op| op.node.as_ref() == Some(node) && op.is_ok() && op.done_ms() <= end_ms).collect()
     };
-    let (by_a, by_b) = (by(a), by(b));
+    let by_a = by(a);
+    let by_b = by(b);
     let (Some(first_a), Some(first_b)) = (by_a.first(), by_b.first()) else { return None };
     let length_ms = end_ms - start_ms;
     let contradiction = contradicting_indices(&by_a, &by_b);
@@ -180,7 +182,8 @@ fn contradicting_indices<'o>(
 }
 
 fn doubly_acknowledged(facts: &Facts) -> Vec<Violation> {
-    let (mut found, node_of) = (First::default(), |op| facts.history().shape(op).node.as_ref());
+    let mut found = First::default();
+    let node_of = |op| facts.history().shape(op).node.as_ref();
     for ((key, version), writes) in &facts.survey().reused_versions {
         for op in &writes[1..] {
             if let Some((one, other)) =

@@ -147,7 +147,8 @@ impl Taken {
 }
 
 fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
-    let (restored, reused) = (restored(facts), &facts.survey().reused_versions);
+    let restored = restored(facts);
+    let reused = &facts.survey().reused_versions;
     let Compared { checked, lacking, senders } = Compared::from_facts(facts, |compared, secret| {
         let Some((&key, held)) = restored.get_key_value(&secret.key) else { return };
         let values: BTreeMap<u64, u64> =

@@ -56,7 +56,8 @@ pub fn check(facts: &Facts) -> Checked {
 
 fn rejected(number: u32, attempts: &[Attempt]) -> Option<Violation> {
     let mut rejections = attempts.iter().filter(|it| it.worked == Some(false));
-    let (first, last) = (rejections.next()?, rejections.next_back()?);
+    let first = rejections.next()?;
+    let last = rejections.next_back()?;
     let for_ms = last.read_ms - first.entry.t_ms;
     let summary = format!(
         "password {number} was handed out for {} after the database had rejected it",
@@ -93,7 +94,8 @@ mod tests {
             .applied(12e3, "f1")
             .healed(20e3, "f1");
         let run = (1..80).fold(run, |run, second| {
-            let (read_ms, (password, worked)) = (f64::from(second) * 1e3, attempt(second));
+            let read_ms = f64::from(second) * 1e3;
+            let (password, worked) = attempt(second);
             run.event(read_ms + 10.0, Event::StaticPasswordTried { password, read_ms, worked: Some(worked) })
         });
         let checked = check(&Facts::of(&run.build()));

@@ -98,7 +98,8 @@ pub fn read_nothing(sent_ms: u64, done_ms: u64) -> Operation {
 
 /// The same operation without a response, so its outcome is unknown.
 pub fn unanswered(op: Operation) -> Operation {
-    let (outcome, error) = (Outcome::Unknown, Some(ErrorKind::Timeout));
+    let outcome = Outcome::Unknown;
+    let error = Some(ErrorKind::Timeout);
     Operation { outcome, error, version: None, done_us: op.sent_us + 10_000_000, ..op }
 }
 

@@ -113,14 +113,16 @@ struct Found<'f> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (nodes, rotations) = (responses_by_node(facts), Rotations::from_facts(facts));
+    let nodes = responses_by_node(facts);
+    let rotations = Rotations::from_facts(facts);
     let found = facts
         .history()
         .by_ciphertexts(|found: &mut Found, group| found.add(facts, group, &nodes, &rotations));
     let Found { ciphertexts, checked, unfinished, mut wrong } =
         found.into_iter().fold(Found::default(), Found::merge);
     if let Some(newest) = facts.history().key_versions().iter().max_by_key(|op| (op.number, op.at)) {
-        let (newest, highest) = (Named::from_request(&newest), newest.number.unwrap_or_default());
+        let highest = newest.number.unwrap_or_default();
+        let newest = Named::from_request(&newest);
         for (node, responses) in &nodes {
             if let Some(known) = responses.done.flatten().filter(|known| *known < highest) {
                 let doubt = rotations.doubt(newest);
@@ -198,7 +200,8 @@ impl Made<'_> {
     /// `summary` gets the name of the ciphertext for people.
     fn wrong(&self, code: Code, other: Option<u32>, summary: impl FnOnce(String) -> String) -> Wrong {
         let op = Named { done_us: self.op.done_us, at: self.op.at, version: self.op.version() };
-        let (version, doubt) = (op.version.unwrap_or_default(), self.rotations.doubt(op));
+        let version = op.version.unwrap_or_default();
+        let doubt = self.rotations.doubt(op);
         let what = format!("ciphertext {} (version {version} of the key{doubt})", self.number);
         self.rotations.wrong(op, code, summary(what), other)
     }
@@ -252,8 +255,8 @@ impl<'f> Found<'f> {
 
     /// Compares a response during the load.
     fn during_the_load(&mut self, made: &Made, op: &KeyOp, shape: &Shape) {
-        let (order, node) =
-            (Order::DuringTheLoad { at: op.at }, shape.node.as_ref().map_or("no node", NodeId::as_str));
+        let order = Order::DuringTheLoad { at: op.at };
+        let node = shape.node.as_ref().map_or("no node", NodeId::as_str);
         if op.is_ok() {
             self.checked += 1;
             if op.value() != made.op.value() {
@@ -269,14 +272,16 @@ impl<'f> Found<'f> {
 
     fn merge(mut self, other: Self) -> Self {
         self.unfinished.extend(other.unfinished);
-        let (ciphertexts, checked) = (self.ciphertexts + other.ciphertexts, self.checked + other.checked);
+        let ciphertexts = self.ciphertexts + other.ciphertexts;
+        let checked = self.checked + other.checked;
         Self { ciphertexts, checked, wrong: self.wrong.merge(other.wrong), ..self }
     }
 }
 
 /// The leader must not encrypt with an older version than one acknowledged before the request.
 fn versions_through_the_leader(facts: &Facts, rotations: &Rotations, wrong: &mut First<Order, Wrong>) {
-    let (mut under_way, mut newest) = (BinaryHeap::<Reverse<Named>>::new(), None::<Named>);
+    let mut under_way = BinaryHeap::<Reverse<Named>>::new();
+    let mut newest = None::<Named>;
     for op in facts.history().key_versions().iter() {
         while let Some(&Reverse(earlier)) = under_way.peek().filter(|earlier| earlier.0.done_us < op.sent_us)
         {

@@ -45,7 +45,8 @@ impl Service {
         when: &str,
     ) -> Option<Violation> {
         let [slow, certain] = &self.unserved;
-        let (bad, all) = (slow.count + certain.count, self.requests);
+        let bad = slow.count + certain.count;
+        let all = self.requests;
         let are_many = |count: usize| count >= UNSERVED_MIN && count as f64 > UNSERVED_SHARE * all as f64;
         are_many(bad).then(|| {
             // The evidence shows whether errors that a busy machine cannot cause suffice.

@@ -150,7 +150,8 @@ pub(super) fn sighting(item: &ItemRuns, row: &BenchmarkRow) -> Sighting {
 
 fn describe(metric: Measure, tonight_ms: &[f64], baseline_ms: &[f64]) -> String {
     let median = |values: &[f64]| {
-        let (median_ms, runs) = (sample(values).median, counted(values.len() as u64, "run"));
+        let median_ms = sample(values).median;
+        let runs = counted(values.len() as u64, "run");
         match metric {
             Outage | Rerouting => format!("{:.1} s (median of {runs})", median_ms / 1e3),
             ReadLatency => format!("{median_ms:.2} ms (median of {runs})"),

@@ -80,7 +80,8 @@ impl Measured {
         validity: &Validity,
     ) -> Self {
         let idle_s = |entry: &Entry| if let Event::IdleCpu { seconds } = entry.event { seconds } else { 0.0 };
-        let (cost, settings) = (cost(scenario, &result, charts), cluster_settings(scenario, run, &result));
+        let cost = cost(scenario, &result, charts);
+        let settings = cluster_settings(scenario, run, &result);
         Self {
             calm_read_ms: calm_read_ms(&result, charts),
             result,
@@ -221,7 +222,8 @@ impl<'n> Night<'n> {
         let mut items: Vec<ItemRuns> = Vec::new();
         let failed_turns = evidence.against.iter().flatten().filter(|run| run.has_harness_failed);
         for run in evidence.runs.iter().chain(failed_turns) {
-            let (item, name) = (&run.listed.item, run.listed.item.to_string());
+            let item = &run.listed.item;
+            let name = run.listed.item.to_string();
             match items.iter_mut().find(|other| other.name == name) {
                 Some(other) => other.runs.push(run),
                 None => items.push(ItemRuns {

@@ -109,8 +109,8 @@ impl NightEvidence {
 
     /// The history for the next night. Nobody may have read a night that did not end, so it adds only its safety violations.
     pub fn remember(&self, suite: &SuiteReport, report: &SloReport) -> NightHistory {
-        let (mut history, open) =
-            (self.history.clone(), report.findings.iter().filter(|finding| is_open(finding)).cloned());
+        let mut history = self.history.clone();
+        let open = report.findings.iter().filter(|finding| is_open(finding)).cloned();
         if suite.end != SuiteEnd::Whole {
             let is_added = |finding: &NightFinding| {
                 self.history.findings.iter().all(|earlier| earlier.key != finding.key)
@@ -202,7 +202,8 @@ fn is_open(finding: &NightFinding) -> bool {
 fn with_history(night: &Night, mut row: PromiseRow, findings: &[NightFinding]) -> PromiseRow {
     let earlier = night.evidence.history.promises.iter().find(|earlier| earlier.is_same_promise(&row));
     row.nights = earlier.map(|earlier| earlier.nights.clone()).unwrap_or_default();
-    let (started_at, verdict) = (night.suite.started_at, row.status.verdict());
+    let started_at = night.suite.started_at;
+    let verdict = row.status.verdict();
     row.nights.extend(row.measured.filter(|value| value.is_finite()).map(|value| NightPoint {
         started_at,
         value,

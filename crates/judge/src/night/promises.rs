@@ -213,8 +213,8 @@ fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> Str
             let count = readings.iter().filter(|reading| reading.verdict() == verdict).count();
             (count > 0).then(|| format!("{word} in {}", counted(count as u64, "run")))
         });
-    let (mut note, scenario) =
-        (Vec::from_iter(counts.into_iter().flatten()).join(", "), &worst.item.item.scenario);
+    let mut note = Vec::from_iter(counts.into_iter().flatten()).join(", ");
+    let scenario = &worst.item.item.scenario;
     if readings.iter().all(|reading| reading.item.name == worst.item.name) {
         note += &format!(" of {scenario}");
     } else if readings.iter().any(|reading| reading.row.measured != worst.row.measured) || status != Holds {
@@ -234,7 +234,8 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
     let Some((item, costliest)) = costs.max_by(|(_, a), (_, b)| a.cost_s.total_cmp(&b.cost_s)) else {
         return;
     };
-    let (failures, cost_s) = (night.evidence.failures_per_month, costliest.cost_s);
+    let failures = night.evidence.failures_per_month;
+    let cost_s = costliest.cost_s;
     let allowed = budget.allows(cost_s).map_or("any number".into(), |count| count.floor().to_string());
     promise.measured = Some(ErrorBudget::availability_percent(cost_s * failures));
     promise.note = format!(

@@ -32,7 +32,8 @@ fn run(name: &str, seconds: f64) -> NightRun {
         let (result, charts) = judge_and_picture(&run);
         Measured::new(&run.info.scenario, &run, result, &charts, &Default::default())
     });
-    let (mut measured, verdict) = (JUDGED.clone(), if seconds < 60.0 { Pass } else { Fail });
+    let mut measured = JUDGED.clone();
+    let verdict = if seconds < 60.0 { Pass } else { Fail };
     measured.result.objectives.retain(|row| row.id == MTTR);
     measured.result.invariants.retain(|row| row.id == "no-lost-writes");
     let row = &mut measured.result.objectives[0];
@@ -194,7 +195,8 @@ fn a_suite_without_the_key_fails_for_every_failure() {
 
 #[test]
 fn a_lost_write_stays_red_until_the_cluster_changes_or_it_is_accepted() {
-    let (mut nights, sound) = (Nights::new(), || runs(BENCHMARK, &[9.0, 9.0]));
+    let mut nights = Nights::new();
+    let sound = || runs(BENCHMARK, &[9.0, 9.0]);
     let lossy = || [edited(runs(BENCHMARK, &[9.0]), lose_a_write), sound()].concat();
     nights.expect(lossy(), Fail, &[New]);
     nights.expect(sound(), Fail, &[Known]);
@@ -208,7 +210,8 @@ fn a_lost_write_stays_red_until_the_cluster_changes_or_it_is_accepted() {
 
 #[test]
 fn a_longer_outage_is_news_within_its_promise_and_never_becomes_the_baseline_by_itself() {
-    let (mut nights, slow) = (Nights::new(), || runs(BENCHMARK, &[20.0, 21.0, 22.0, 23.0, 24.0]));
+    let mut nights = Nights::new();
+    let slow = || runs(BENCHMARK, &[20.0, 21.0, 22.0, 23.0, 24.0]);
     nights.expect(edited(runs(BENCHMARK, &[10.0, 11.0, 13.0]), |run| run.is_overloaded = true), Pass, &[]);
     assert!(
         nights.wants_repeat(BENCHMARK, &[20.0, 21.0, 22.0])
@@ -267,7 +270,8 @@ fn a_turn_of_the_earlier_files_without_a_verdict_is_made_up_for() {
 
 #[test]
 fn availability_is_what_the_faults_leave_of_the_budget() {
-    let (mut nights, kill) = (Nights::new(), || runs(BENCHMARK, &[11.0]));
+    let mut nights = Nights::new();
+    let kill = || runs(BENCHMARK, &[11.0]);
     nights.evidence.failures_per_month = 23.0;
     let kept = &nights.expect(kill(), Pass, &[]).promises[1];
     assert!(
@@ -287,7 +291,8 @@ fn availability_is_what_the_faults_leave_of_the_budget() {
 
 #[test]
 fn nights_without_verdicts_never_pass() {
-    let (mut nights, blank) = (Nights::new(), || edited(runs(OTHER, &[9.0]), invalidate));
+    let mut nights = Nights::new();
+    let blank = || edited(runs(OTHER, &[9.0]), invalidate);
     nights.expect(Vec::new(), Inconclusive, &[]);
     nights.expect(blank(), Inconclusive, &[New]);
     assert_eq!(nights.expect(blank(), Inconclusive, &[Known]).promises[0].status, PromiseStatus::Undecided);
@@ -351,7 +356,8 @@ fn a_run_alone_replaces_a_parallel_one_without_a_verdict_but_not_one_with_a_lost
     let parallel = || {
         edited(runs(OTHER, &[9.0]), |run| (run.result.control.side_by_side, run.is_overloaded) = (4, true))
     };
-    let (mut nights, blank) = (Nights::new(), edited(parallel(), invalidate));
+    let mut nights = Nights::new();
+    let blank = edited(parallel(), invalidate);
     nights.evidence.runs.clone_from(&blank);
     assert!(nights.evidence.wants_repeat(&nights.suite, &item(OTHER)));
     let replaced = nights.expect([blank, runs(OTHER, &[9.0])].concat(), Pass, &[]);

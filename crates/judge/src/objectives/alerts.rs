@@ -132,7 +132,8 @@ fn silent(row: &AlertRow) -> (Verdict, String) {
 
 /// Compares what an alert did with what it should do. Only a firing that a fault can have caused meets `fires`.
 fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRow]) -> (Verdict, String) {
-    let (name, all) = (&row.alert, rule.fired());
+    let name = &row.alert;
+    let all = rule.fired();
     let applied = || facts.faults.iter().filter(|fault| fault.applied.is_some());
     let onset_ms = applied().map(|fault| fault.requested_ms).fold(f64::INFINITY, f64::min);
     let early: Vec<_> = all.iter().copied().filter(|(firing_ms, _)| *firing_ms < onset_ms).collect();
@@ -224,7 +225,8 @@ mod tests {
         let working =
             working.map(|expr| WorkingExpression { expr: expr.to_owned(), why: "so it is".to_owned() });
         let documented = documented.map(str::to_owned);
-        let (name, source) = (name.to_owned(), "a-document.txt".to_owned());
+        let name = name.to_owned();
+        let source = "a-document.txt".to_owned();
         AlertRule { name, documented, working, wait: Span::from_secs(60), source }
     }
 
@@ -260,7 +262,8 @@ mod tests {
         ];
         let loaded = |rule: &AlertRule| -> Vec<LoadedRule> {
             let form = |(form, expr): (AlertForm, &str)| {
-                let (alert, expr) = (rule.name.clone(), expr.to_owned());
+                let alert = rule.name.clone();
+                let expr = expr.to_owned();
                 LoadedRule { alert, form, expr, wait_ms: 6e3, documented_wait_ms: 60e3 }
             };
             rule.forms().map(form).collect()
@@ -272,7 +275,8 @@ mod tests {
         let mut run = quiet.event(1.0, Event::AlertRules { scale: 0.1, scrape_ms: 1e3, rules: all });
         for (alert, form, t_ms) in seen {
             for (t_ms, state) in [(t_ms - 6e3, AlertState::Pending), (*t_ms, AlertState::Firing)] {
-                let (alert, instance) = ((*alert).to_owned(), "n1".to_owned());
+                let alert = (*alert).to_owned();
+                let instance = "n1".to_owned();
                 let previous_ms = t_ms - 200.0;
                 run =
                     run.event(t_ms, Event::AlertChanged { alert, form: *form, instance, state, previous_ms });

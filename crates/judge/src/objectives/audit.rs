@@ -91,7 +91,8 @@ mod tests {
     fn read(audited: u64) -> AuditRead {
         let file =
             AuditFileRead { node: node("n1"), file: "audit.log".into(), bytes: 1, entries: 1, broken: 0 };
-        let (entries_of_tenants, complete_entries) = (20, 2 * audited);
+        let entries_of_tenants = 20;
+        let complete_entries = 2 * audited;
         let missing_total = 10 - audited;
         let files = vec![file];
         let acknowledged = 10;
@@ -143,7 +144,9 @@ mod tests {
         let of = |control_found, times| {
             let kind = PlaceKind::Snapshot;
             let place = SearchedPlace { kind, node: None, files: 1, bytes: 9, control_found };
-            let (file, secret, form) = ("under-load.snap".into(), "canary".into(), "raw".into());
+            let file = "under-load.snap".into();
+            let secret = "canary".into();
+            let form = "raw".into();
             let hit = PlaintextHit { kind, node: None, file, offset: 0, times, secret, form };
             let hits = if times > 0 { vec![hit] } else { vec![] };
             let search = PlaintextSearch { places: vec![place], hits, ..PlaintextSearch::default() };

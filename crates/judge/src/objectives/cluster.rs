@@ -101,7 +101,8 @@ fn polls_while_up(facts: &Facts, id: &NodeId, from_ms: f64, until_ms: f64) -> Ve
     (facts.health_checks(id).iter())
         .filter(|check| (from_ms..until_ms).contains(&check.t_ms))
         .filter(|check| {
-            let (sent_ms, answered_ms) = (check.t_ms - check.latency_ms, check.t_ms + check.latency_ms);
+            let sent_ms = check.t_ms - check.latency_ms;
+            let answered_ms = check.t_ms + check.latency_ms;
             !faults.touching(sent_ms, answered_ms).any(|fault| fault.has_down(id, sent_ms, answered_ms))
         })
         .map(|check| (check.status, check.latency_ms))

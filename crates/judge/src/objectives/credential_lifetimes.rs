@@ -57,7 +57,9 @@ pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
     let Some(worst) = lives.iter().max_by_key(|life| verdict(life)) else {
         return Measurement::unknown("no certificate was issued").into();
     };
-    let (measured, interval, samples) = (Some(worst[0]), Some(*worst), lives.len() as u64);
+    let measured = Some(worst[0]);
+    let interval = Some(*worst);
+    let samples = lives.len() as u64;
     let verdict = verdict(worst);
     Measurement { measured, interval, samples, verdict, note: String::new() }.into()
 }
@@ -176,7 +178,8 @@ mod tests {
         run.history[2].ttl_s = Some(3_700);
         assert_eq!(credentials_ttl(&Facts::of(&run), bound("<= 1 h")).figure.verdict, Verdict::Fail);
         let roles = vec![DatabaseRole { name: "app".into(), grants: None }];
-        let (default_ttl, max_ttl) = (Span::from_secs(3_600), Span::from_secs(86_400));
+        let default_ttl = Span::from_secs(3_600);
+        let max_ttl = Span::from_secs(86_400);
         let engine = DatabaseEngine { connection: "app-db".into(), default_ttl, max_ttl, roles };
         let mount = Mount { path: "database".into(), empty: false, engine: model::Engine::Database(engine) };
         run.info.scenario.blueprint.mounts.push(mount);

@@ -24,7 +24,8 @@ impl<'f> Heal<'f> {
     /// `None` also if the fault ends by itself, or left no node that could take over.
     pub fn of(facts: &'f Facts<'f>, failover: &'f Failover) -> Option<Self> {
         let fault = facts.fault_of(failover)?;
-        let (applied_ms, requested_ms) = (fault.applied_ms()?, fault.heal_requested_ms?);
+        let applied_ms = fault.applied_ms()?;
+        let requested_ms = fault.heal_requested_ms?;
         let needs_a_failover =
             fault.kind.heals_itself_after().is_none() && facts.lost_quorum(fault).is_none();
         needs_a_failover.then_some(Self { facts, failover, fault, applied_ms, requested_ms })
@@ -63,8 +64,8 @@ impl<'f> Heal<'f> {
 
     fn precedes_writes(&self, first_write_ms: Option<f64>, counts: impl Fn(&Route) -> bool) -> bool {
         // `first_write_ms` leaves out writes from before a relapse, and from before a poll saw the new leader.
-        let (writes, recently) =
-            (self.facts.history().writes(), self.requested_ms - RECENT_MS..=self.requested_ms);
+        let writes = self.facts.history().writes();
+        let recently = self.requested_ms - RECENT_MS..=self.requested_ms;
         first_write_ms.is_some_and(|first_ms| self.applied_ms + first_ms > self.requested_ms)
             && writes
                 .within(self.applied_ms, self.requested_ms)

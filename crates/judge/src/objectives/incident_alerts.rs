@@ -215,7 +215,8 @@ impl<'c, 'f> Case<'c, 'f> {
         reports.sort_by(|a, b| fired_ms(a.1).total_cmp(&fired_ms(b.1)));
         let name = |(rule, it): Alert| rule.name_for(it.instance);
         if self.is_late(reports[0]) {
-            let (silence_ms, wait_ms) = (fired_ms(reports[0].1) - start_ms, reports[0].0.loaded.wait_ms);
+            let silence_ms = fired_ms(reports[0].1) - start_ms;
+            let wait_ms = reports[0].0.loaded.wait_ms;
             let rule = format!("{} waits only {}", name(reports[0]), seconds(wait_ms));
             return (Verdict::Fail, format!("it paged nobody for {}, although {rule}", seconds(silence_ms)));
         }
@@ -224,7 +225,8 @@ impl<'c, 'f> Case<'c, 'f> {
             t_ms if t_ms > end_ms => format!("fired {} after its end", seconds(t_ms - end_ms)),
             t_ms => format!("fired after {}", seconds(t_ms - start_ms)),
         };
-        let (mut last, mut remark) = (reports[0], String::new());
+        let mut last = reports[0];
+        let mut remark = String::new();
         for next in reports.iter().copied().map(Some).chain([None]) {
             let resumed_ms = next.map_or(end_ms, |(_, it)| fired_ms(it).min(end_ms));
             let silence_ms = resumed_ms - last.1.end_ms();
@@ -267,7 +269,8 @@ impl<'c, 'f> Case<'c, 'f> {
 /// Whether an alert for this instance can be about the incident. That of a healthy node cannot.
 pub(super) fn concerns(facts: &Facts, incident: &Incident, rule: &RuleSeen, instance: &str) -> bool {
     let Some(track) = facts.roles.iter().find(|track| track.node.as_str() == instance) else { return true };
-    let (from_ms, to_ms) = (incident.start_ms, incident.end_ms);
+    let from_ms = incident.start_ms;
+    let to_ms = incident.end_ms;
     rule.is_about_peers()
         || match &incident.kind {
             IncidentKind::Node { node, .. } => *node == track.node,

@@ -43,7 +43,8 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
     let ends_before_actions =
         phase == Phase::Steady && !scenario.actions.is_empty() && scenario.expects(&level.to_string());
     let of_part = |part: &Part| {
-        let (requests, bound_us) = (facts.of_part(part), bound.value * unit_ms * 1e3);
+        let requests = facts.of_part(part);
+        let bound_us = bound.value * unit_ms * 1e3;
         let ops =
             || requests.unsorted_within(span.start_ms, span.end_ms).filter(|op| op.has_latency(bound_us));
         let mut figure = percentile(|| ops().map(|op| op.latency_us()), &bound, percent / 100.0, span);

@@ -53,7 +53,8 @@ impl Measurement {
 
     pub fn breakdown(&self, part: &str) -> Breakdown {
         let Self { measured, interval, samples, verdict, .. } = self;
-        let (measured, interval) = (*measured, *interval);
+        let measured = *measured;
+        let interval = *interval;
         Breakdown { part: part.into(), measured, interval, samples: *samples, verdict: *verdict }
     }
 }

@@ -220,7 +220,8 @@ fn row(promise: &Promise, judged: Judged) -> ObjectiveRow {
     // Percentages keep all digits, because the difference from 100 counts.
     let is_time = promise.target.is_some_and(|bound| measurement::ms_in(bound.unit, 1.0).is_some());
     let digits = |value: f64| if is_time { six_digits(value) } else { value };
-    let (measured, interval) = (measured.map(digits), interval.map(|ends| ends.map(digits)));
+    let measured = measured.map(digits);
+    let interval = interval.map(|ends| ends.map(digits));
     for part in &mut breakdown {
         part.measured = part.measured.map(digits);
         part.interval = part.interval.map(|ends| ends.map(digits));
@@ -271,7 +272,9 @@ fn verdict_of(bound: &Bound, interval: [f64; 2]) -> Verdict {
 
 /// A row that only informs: it has no limit and never decides the verdict.
 pub(crate) fn informative_row(id: &str, source: &str, unit: Unit, figure: Measurement) -> ObjectiveRow {
-    let (id, source, shown) = (id.into(), source.into(), "nothing".into());
+    let id = id.into();
+    let source = source.into();
+    let shown = "nothing".into();
     let promise = Promise { id, gating: false, source, target: None, shown };
     ObjectiveRow { unit: unit.name().into(), ..row(&promise, figure.into()) }
 }

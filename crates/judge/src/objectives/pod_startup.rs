@@ -13,7 +13,8 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     if !facts.run.info.scenario.deployment.client_path.has_pods() {
         return Measurement::unknown("pods start only with `--backend kubernetes`").into();
     }
-    let (mut parts, mut baselines) = (Vec::new(), Vec::new());
+    let mut parts = Vec::new();
+    let mut baselines = Vec::new();
     for seen in deliveries(facts.run) {
         let usual_ms = seen.pods.iter().find(|pod| pod.fault.is_none()).and_then(PodStart::waited_ms);
         let usual = usual_ms.map(|usual_ms| Measurement::exact(&bound, usual_ms * unit));
@@ -47,8 +48,8 @@ fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Me
         let why = lost.first().map(|why| format!(": {why}")).unwrap_or_default();
         return Measurement::unknown(format!("no pod was seen to start{why}"));
     };
-    let (served, gap_ms) =
-        (pods.iter().filter(|pod| pod.served_ms().is_some()).count(), longest_gap_ms(fault, pods));
+    let served = pods.iter().filter(|pod| pod.served_ms().is_some()).count();
+    let gap_ms = longest_gap_ms(fault, pods);
     let mut note = format!(
         "{served} of {} got the secret; the slowest started {:.1} s after the fault and {}",
         counted(waits.len() as u64, "new pod"),

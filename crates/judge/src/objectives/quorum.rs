@@ -33,7 +33,8 @@ fn figure(facts: &Facts, cut: &FaultFact, bound: &Bound) -> Option<Measurement> 
     let from_ms = times.iter().map(|time| time.0).fold(f64::INFINITY, f64::min);
     let until_ms = times.iter().map(|time| time.1).fold(0.0, f64::max);
     let during = facts.history().writes().sent_within(from_ms, until_ms);
-    let (mut few, mut many) = (Group::default(), Group::default());
+    let mut few = Group::default();
+    let mut many = Group::default();
     for op in during.filter(|op| times.iter().any(|time| fits(op, time))) {
         let Some(node) = &op.node else { continue };
         let group = if network.without_quorum.contains(node) { &mut few } else { &mut many };

@@ -17,7 +17,8 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     {
         return Measurement::unknown("the load changed no secret, so no read could be stale").into();
     }
-    let (oldest, words) = (sessions.oldest, sessions.in_words(!facts.forwarding().is_empty()));
+    let oldest = sessions.oldest;
+    let words = sessions.in_words(!facts.forwarding().is_empty());
     let oldest_us = oldest.map_or(0, |stale| stale.by_us());
     let has_several_routes = facts.parts.iter().filter(|part| part.op.reads_a_secret()).count() > 1;
     let route = oldest
@@ -44,7 +45,8 @@ mod tests {
         assert_eq!((fresh.verdict, fresh.samples), (Verdict::Inconclusive, 0), "reads that tell no version");
         for (late_us, verdict) in [(99_000, Verdict::Pass), (101_000, Verdict::Fail)] {
             let sent_us = write.done_us + late_us;
-            let (node, done_us) = (Some(node("n2")), sent_us + 1_000);
+            let node = Some(node("n2"));
+            let done_us = sent_us + 1_000;
             let old = Operation { node, key: write.key, version: Some(1), sent_us, done_us, ..read.clone() };
             run.history.push(old);
             let figure = judged(&run);

@@ -50,7 +50,8 @@ struct Takeover<'f> {
 impl<'f> Takeover<'f> {
     fn measure(facts: &Facts, marks: &[LogMark], failover: &'f Failover) -> Option<Self> {
         let fault = facts.fault_of(failover)?;
-        let (leader, applied_ms) = (failover.new_leader.as_ref()?, fault.applied_ms()?);
+        let leader = failover.new_leader.as_ref()?;
+        let applied_ms = fault.applied_ms()?;
         let is_its = |mark: &LogMark, kind| mark.node == *leader && mark.mark == kind;
         let later = marks.partition_point(|mark| mark.t_ms < fault.requested_ms);
         let first = later + marks[later..].iter().position(|mark| is_its(mark, Mark::TakingOver))?;
@@ -94,8 +95,8 @@ impl<'f> Takeover<'f> {
             return Measurement { samples: 1, verdict, ..Measurement::unknown(note) };
         };
         // The leader may have been ready since the attempt before the first write.
-        let (took_ms, at_best_ms) =
-            (served_ms.max(restored_ms), (served_ms - self.failover.resolution_ms).max(restored_ms));
+        let took_ms = served_ms.max(restored_ms);
+        let at_best_ms = (served_ms - self.failover.resolution_ms).max(restored_ms);
         Measurement { note, ..Measurement::polled(bound, took_ms * unit, (took_ms - at_best_ms) * unit) }
     }
 }

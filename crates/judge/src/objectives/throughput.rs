@@ -25,7 +25,8 @@ fn knee_of(stages: &[&StageFact], per_node: bool) -> Knee {
     let broke = above.iter().position(|stage| stage.doubt.is_none());
     let doubt = above[..broke.unwrap_or(above.len())].iter().find_map(|stage| stage.doubt);
     let samples = stages.iter().map(|stage| stage.samples).sum();
-    let (held, broken) = (held.map(|held| rate(stages[held])), broke.map(|broke| rate(above[broke])));
+    let held = held.map(|held| rate(stages[held]));
+    let broken = broke.map(|broke| rate(above[broke]));
     Knee { held, broken, samples, doubt }
 }
 

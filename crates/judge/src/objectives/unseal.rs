@@ -92,7 +92,8 @@ mod tests {
     use vaultquake_model::testing::*;
 
     fn came_back(node: &str, opened: bool, said: Option<&str>) -> Event {
-        let (node, said) = (NodeId::new(node), said.map(str::to_owned));
+        let node = NodeId::new(node);
+        let said = said.map(str::to_owned);
         let starts = if said.is_some() { 4 } else { 1 };
         Event::CameBack { node, opened, starts, said, hung: false, took_ms: 900.0 }
     }

@@ -13,7 +13,8 @@ use vaultquake_model::{Bound, Failover, Route, Verdict};
 /// The worst failover and route count. With `route`, only the requests of that route do.
 pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
-    let (mut parts, mut has_routes) = (Vec::new(), false);
+    let mut parts = Vec::new();
+    let mut has_routes = false;
     let mut by_fault: BTreeMap<&str, Vec<&RouteRecovery>> = BTreeMap::new();
     facts.route_recoveries.iter().for_each(|it| by_fault.entry(&it.fault).or_default().push(it));
     for failover in &facts.failovers {

@@ -73,7 +73,8 @@ fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {
             let latencies = Latencies::of(ops.filter_map(latency_us));
             let points =
                 PERCENTILES.map(|percentile| (percentile, latencies.quantile_us(percentile / 100.0)));
-            let (name, phase) = (load.name.clone(), span.phase.name().into());
+            let name = load.name.clone();
+            let phase = span.phase.name().into();
             (latencies.count() > 0).then(|| PercentileCurve { name, phase, points: points.to_vec() })
         })
         .collect()
@@ -83,8 +84,10 @@ fn errors(facts: &Facts, load: &LoadOps) -> Vec<ErrorCount> {
     let mut counts: BTreeMap<(String, String, &str), ErrorCount> = BTreeMap::new();
     for (op, total) in facts.of_load(load).totals().filter(|(op, _)| !op.is_served) {
         let node = op.node.as_ref().map_or("none".into(), |node| node.to_string());
-        let (error, outcome) = (error_text(op), op.outcome);
-        let (first_ms, last_ms) = (total.first_due_us as f64 / 1e3, total.last_due_us as f64 / 1e3);
+        let error = error_text(op);
+        let outcome = op.outcome;
+        let first_ms = total.first_due_us as f64 / 1e3;
+        let last_ms = total.last_due_us as f64 / 1e3;
         let kind = if outcome == Outcome::Failed { "failed" } else { "unknown" };
         let count = counts.entry((node.clone(), error.clone(), kind)).or_insert_with(|| ErrorCount {
             load: load.name.clone(),

@@ -16,7 +16,8 @@ pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
     let requests = facts.of_loads(|_| true);
     let refused = requests.count(|op| op.is_refused_by_quota() && !op.is_served);
     let cut_off = |why| requests.count(|op| op.cut_off == Some(why) && !op.is_served);
-    let (silent, in_use) = (cut_off(CutOff::NodeSilent), cut_off(CutOff::AllInUse));
+    let silent = cut_off(CutOff::NodeSilent);
+    let in_use = cut_off(CutOff::AllInUse);
     let causes = [(silent, "their node responded to nothing"), (in_use, "every connection was in use")];
     let causes =
         causes.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!("{count} while {why}"));
@@ -33,7 +34,8 @@ pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
         (CONNECTION_LIMIT_ROW, silent + in_use, waited),
     ];
     let row = |(id, count, note): (&str, u64, String)| {
-        let (measured, samples) = (Some(count as f64), requests.count(|_| true));
+        let measured = Some(count as f64);
+        let samples = requests.count(|_| true);
         let figure = Measurement { measured, samples, ..Measurement::unknown(note) };
         informative_row(id, "scenario", Unit::Count, figure)
     };

@@ -10,10 +10,13 @@ pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
 }
 
 fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
-    let (load, mut rows) = (&facts.loads[index], Vec::new());
+    let load = &facts.loads[index];
+    let mut rows = Vec::new();
     let within =
         |start_ms, end_ms| Tally::from_requests(facts.of_load(load).unsorted_within(start_ms, end_ms));
-    let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
+    let mut total = 0.0;
+    let mut all = Tally::default();
+    let mut counted_ms = 0.0;
     for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase)) {
         let tally = within(span.start_ms, span.end_ms);
         let planned = planned(facts, index, span).unwrap_or(tally.latencies.count() as f64);

@@ -28,7 +28,8 @@ pub(super) fn too_little(facts: &Facts) -> Option<String> {
     let Some(share) = share(facts) else { return Some("no request of the audit log was sent".into()) };
     let succeeded =
         share.considered.saturating_sub(share.left_out.get(&Omission::FailedInLog).map_or(0, |it| *it));
-    let (playable, sent) = (share.playable(), sent(facts));
+    let playable = share.playable();
+    let sent = sent(facts);
     if percent(playable, succeeded) < PLAYABLE_PERCENT_MIN {
         let why = share.omissions();
         return Some(format!(
@@ -46,8 +47,10 @@ fn percent(part: u64, whole: u64) -> f64 {
 
 /// Measures the share of the whole log that was sent at least once. It does not decide the verdict.
 pub(super) fn row(facts: &Facts) -> Option<ObjectiveRow> {
-    let (share, source) = (share(facts)?, facts.run.info.scenario.deployment.traffic.as_ref()?);
-    let (playable, sent) = (share.playable(), sent(facts));
+    let share = share(facts)?;
+    let source = facts.run.info.scenario.deployment.traffic.as_ref()?;
+    let playable = share.playable();
+    let sent = sent(facts);
     let time = |seconds: f64| Span(Duration::from_secs(seconds.round() as u64));
     let mut note = format!(
         "the log has {} requests in {}; its busiest part begins after {}, and has {} in {}. Of these, \

@@ -13,7 +13,8 @@ pub(super) fn is_missed_without(
     is_excused: impl Fn(&Request) -> bool,
     excusable_share: impl Fn(f64, f64) -> f64,
 ) -> Option<bool> {
-    let (id, bound) = (promise.id.as_str(), promise.target?);
+    let id = promise.id.as_str();
+    let bound = promise.target?;
     let level = ServiceLevel::of(id).filter(|level| !level.is_latency());
     let of_logins = ObjectiveId::from_id(id) == Some(ObjectiveId::AuthSuccess);
     if level.is_none() && !of_logins && ObjectiveId::from_id(id) != Some(ObjectiveId::Availability) {

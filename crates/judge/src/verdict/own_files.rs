@@ -21,7 +21,8 @@ pub(super) fn remove_limit(row: &mut ObjectiveRow) {
 /// The TLS versions are those that the nodes accepted in a handshake.
 pub(super) fn what_ran(facts: &Facts) -> Option<String> {
     let scenario = &facts.run.info.scenario;
-    let (deployment, blueprint) = (&scenario.deployment, &scenario.blueprint);
+    let deployment = &scenario.deployment;
+    let blueprint = &scenario.blueprint;
     let has_own_files =
         deployment.borrows_blueprint || deployment.config.is_some() || deployment.from_snapshot;
     if !has_own_files || !facts.run.info.backend_kind().owns_nodes() {

@@ -13,7 +13,8 @@ pub(super) fn rejected(facts: &Facts) -> Vec<String> {
     let loads = loads.filter(|it| it.load.rate.ramp_length().is_none());
     let reasons = loads.filter_map(|load| {
         let counts = facts.of_load(load).counts_within(steady.start_ms, steady.end_ms);
-        let (served, all) = (counts.all - counts.unserved, counts.all);
+        let served = counts.all - counts.unserved;
+        let all = counts.all;
         (served * 2 < all).then(|| {
             format!("only {served} of {all} requests of {} succeeded in the steady phase", load.name)
         })

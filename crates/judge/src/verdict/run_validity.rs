@@ -102,7 +102,8 @@ fn harness(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<String> {
         }
     }
     reasons.extend(unrecorded(facts));
-    let (mut sent, mut late) = (0, 0);
+    let mut sent = 0;
+    let mut late = 0;
     for (_, total) in facts.of_loads(|_| true).totals().filter(|(op, _)| op.node.is_some()) {
         sent += total.count;
         late += total.late;
@@ -188,7 +189,8 @@ fn faults(facts: &Facts) -> Vec<String> {
 /// Says how many of its faults a long run has left out.
 pub fn faults_left_out(facts: &Facts) -> Option<String> {
     let scenario = &facts.run.info.scenario;
-    let (begun, drawn) = (facts.faults.len(), scenario.timeline.len());
+    let begun = facts.faults.len();
+    let drawn = scenario.timeline.len();
     (scenario.stretched_to().is_some() && facts.run.ended() && begun < drawn)
         .then(|| format!("only {begun} of {drawn} drawn faults had begun when the run ended"))
 }

@@ -54,7 +54,8 @@ fn after_a_restore_leases_and_writes_are_not_judged_and_the_rows_say_why() {
             .collect()
     };
     assert_eq!(unjudged(&run), [""; 0]);
-    let (at, deed) = (Span::default(), ActionKind::Restore { name: "before".into() });
+    let at = Span::default();
+    let deed = ActionKind::Restore { name: "before".into() };
     let action =
         Action { at, deed, node: NodeSelector::Leader, actor: Actor::Operator, status: None, within: None };
     run.info.scenario.actions.push(action);

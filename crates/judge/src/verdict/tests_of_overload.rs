@@ -117,8 +117,9 @@ fn overload_excuses_a_lease_that_ends_a_little_late_and_no_token() {
         (Lease, 15e3, BUILDING, Verdict::Fail),
         (Token, 8.5e3, BUILDING, Verdict::Fail),
     ] {
-        let (fault, subject, end) =
-            (String::from("f1"), String::from("a"), vaultquake_model::EndRule::LeftAlone);
+        let fault = String::from("f1");
+        let subject = String::from("a");
+        let end = vaultquake_model::EndRule::LeftAlone;
         let sighting = Event::Sighting {
             fault: fault.clone(),
             subject: subject.clone(),

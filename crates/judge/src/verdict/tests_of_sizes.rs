@@ -28,7 +28,8 @@ fn from_folder(run: &SavedRun, sizes: Sizes) -> (RunResult, ChartData) {
 }
 
 fn simulated(seed: u64) -> SavedRun {
-    let (keys, kv_version) = (1 + (seed % 4) as u32, if seed.is_multiple_of(3) { 1 } else { 2 });
+    let keys = 1 + (seed % 4) as u32;
+    let kv_version = if seed.is_multiple_of(3) { 1 } else { 2 };
     let plan = Simulation {
         operations: 800,
         keys,
@@ -52,7 +53,8 @@ fn simulated(seed: u64) -> SavedRun {
 fn plant(rng: &mut ChaCha12Rng, history: &mut Vec<Operation>) {
     let place = rng.random_range(0..history.len());
     let alike: Vec<_> = history.iter().filter(|op| op.key == history[place].key).cloned().collect();
-    let (other, op) = (&alike[rng.random_range(0..alike.len())], &mut history[place]);
+    let other = &alike[rng.random_range(0..alike.len())];
+    let op = &mut history[place];
     match rng.random_range(0..9) {
         0..3 if op.op.reads_a_secret() => (op.version, op.digest) = (other.version, other.digest.clone()),
         3 if op.op.reads_a_secret() => op.digest.clone_from(&other.digest),
@@ -70,7 +72,8 @@ fn random_runs_with_planted_bugs_have_the_same_result_from_a_folder_in_tiny_piec
     let seeds = 48;
     let mut failed = 0;
     for seed in 0..seeds {
-        let (rng, mut run) = (&mut ChaCha12Rng::seed_from_u64(seed), simulated(seed));
+        let rng = &mut ChaCha12Rng::seed_from_u64(seed);
+        let mut run = simulated(seed);
         let bugs = seed % 5;
         (0..bugs).for_each(|_| plant(rng, &mut run.history));
         let (whole, picture) = judge_and_picture(&run);

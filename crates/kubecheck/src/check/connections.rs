@@ -30,7 +30,8 @@ impl<'s> Server<'s> {
         let jobs = self.near(&self.resources.cron_jobs).filter_map(|it| {
             Some((it.into_subject(), &it.spec.as_ref()?.job_template.spec.as_ref()?.template))
         });
-        let (mut clients, services) = (Vec::new(), self.services());
+        let mut clients = Vec::new();
+        let services = self.services();
         for (object, template) in deployments.chain(jobs) {
             let containers =
                 template.spec.iter().flat_map(|pod| pod.containers.iter().chain(items(&pod.init_containers)));

@@ -50,7 +50,8 @@ impl Checked {
         object: impl IntoSubject,
         what: impl ToString,
     ) -> &mut Finding {
-        let (index, object) = (self.findings.len(), Some(object.into_subject()));
+        let index = self.findings.len();
+        let object = Some(object.into_subject());
         self.findings.push(Finding { object, ..Finding::new(severity, code, what.to_string()) });
         &mut self.findings[index]
     }

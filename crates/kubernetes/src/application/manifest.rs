@@ -138,7 +138,8 @@ mod tests {
         assert_eq!(pod["metadata"]["labels"], json!({ "vaultquake": "application", "team": "a" }));
         assert_eq!(pod["metadata"]["ownerReferences"][0]["uid"], "u");
         assert_eq!(pod["metadata"]["name"], "vaultquake-application-2");
-        let (init, app) = (&pod["spec"]["initContainers"][0], &pod["spec"]["containers"][1]);
+        let init = &pod["spec"]["initContainers"][0];
+        let app = &pod["spec"]["containers"][1];
         assert_eq!(init["env"][2]["value"], "a = \"$$(HOME)\"");
         assert_eq!(init["securityContext"]["capabilities"]["drop"], json!(["ALL"]));
         assert_eq!(app["volumeMounts"], json!([{ "name": "secrets", "mountPath": SECRETS }]));

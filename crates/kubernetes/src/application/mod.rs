@@ -54,13 +54,16 @@ async fn carry_out(
     input: impl AsyncRead + Unpin,
     reports: mpsc::UnboundedSender<PodReport>,
 ) -> Result<(), KubeError> {
-    let (mut lines, mut template) = (BufReader::new(input).lines(), None);
-    let (mut watches, mut removals) = (JoinSet::new(), BTreeMap::new());
+    let mut lines = BufReader::new(input).lines();
+    let mut template = None;
+    let mut watches = JoinSet::new();
+    let mut removals = BTreeMap::new();
     while let Ok(Some(line)) = lines.next_line().await {
         match (serde_json::from_str(&line), &template) {
             (Ok(PodCommand::Prepare { files }), None) => {
                 template = Some(prepare(api, server, runner, files).await?);
-                let (namespace, account) = (api.namespace.clone(), APPLICATION.to_owned());
+                let namespace = api.namespace.clone();
+                let account = APPLICATION.to_owned();
                 let _ = reports.send(PodReport::Prepared {
                     namespace,
                     account,

@@ -63,7 +63,9 @@ impl PodWatch {
         keeps_running: bool,
         reports: mpsc::UnboundedSender<PodReport>,
     ) -> Self {
-        let (api, name, requested) = (api.clone(), application_pod(slot), Instant::now());
+        let api = api.clone();
+        let name = application_pod(slot);
+        let requested = Instant::now();
         Self { api, slot, name, keeps_running, reports, requested, seen: Default::default() }
     }
 

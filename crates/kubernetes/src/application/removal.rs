@@ -19,7 +19,8 @@ pub async fn remove_all(api: &KubeApi) -> Result<Vec<String>, KubeError> {
         remove_pod(api, name(&pod)).await?;
         removed.push(format!("pod {}", name(&pod)));
     }
-    let (secrets, accounts) = (api.namespaced::<Secret>(), api.namespaced::<ServiceAccount>());
+    let secrets = api.namespaced::<Secret>();
+    let accounts = api.namespaced::<ServiceAccount>();
     if is_ours(secrets.find(APPLICATION).await)? {
         secrets.delete(APPLICATION).await?;
         removed.push(format!("Secret {APPLICATION}"));
@@ -41,7 +42,8 @@ fn is_ours(found: Result<Option<impl Object>, KubeError>) -> Result<bool, KubeEr
 
 /// Waits until its name is free.
 pub async fn remove_pod(api: &KubeApi, name: &str) -> Result<(), KubeError> {
-    let (pods, began) = (api.namespaced::<Pod>(), Instant::now());
+    let pods = api.namespaced::<Pod>();
+    let began = Instant::now();
     while let Some(pod) = pods.find(name).await?.filter(|pod| label(pod, OURS) == Some(KIND)) {
         // Its node may be lost.
         let is_late = began.elapsed() > GONE_WITHIN;

@@ -21,7 +21,8 @@ pub fn cuts(api: &KubeApi) -> Handle<DynamicObject> {
 
 /// Whether the cluster knows its objects. This query needs no permission.
 pub async fn has_chaos_mesh(api: &KubeApi) -> Result<bool, KubeError> {
-    let (client, version) = (cuts(api).raw().clone().into_client(), resource().api_version);
+    let client = cuts(api).raw().clone().into_client();
+    let version = resource().api_version;
     match KubeApi::request(&format!("get the kinds of {version}"), client.list_api_group_resources(&version))
         .await
     {
@@ -64,7 +65,8 @@ pub(super) async fn cut(api: &KubeApi, order: &Order<'_>) -> Result<String, Kube
     if peers.is_empty() {
         return Err(KubeError::failed(order.pod, "there is no other server to cut it off from"));
     }
-    let (cuts, name) = (cuts(api), cut_name(order.pod));
+    let cuts = cuts(api);
+    let name = cut_name(order.pod);
     cuts.create(&partition(&api.namespace, order, &peers)).await?;
     let injected =
         watch(async || is_injected(&cuts.get(&name).await.ok()?.data, peers.len() + 1).then_some(()));

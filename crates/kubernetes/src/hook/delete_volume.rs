@@ -54,7 +54,8 @@ pub(super) async fn lose(api: &KubeApi, pod_name: &str) -> Result<String, KubeEr
                    the chart's values";
         return Err(kept(why));
     }
-    let (claims, pods) = (api.namespaced::<PersistentVolumeClaim>(), api.namespaced::<Pod>());
+    let claims = api.namespaced::<PersistentVolumeClaim>();
+    let pods = api.namespaced::<Pod>();
     let before = claims.get(data).await?;
     claims.delete(data).await?;
     // Kubernetes keeps a claim until no pod uses it.

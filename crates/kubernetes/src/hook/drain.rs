@@ -189,8 +189,9 @@ mod tests {
 
     #[test]
     fn daemons_static_pods_finished_ones_and_runners_stay() {
-        let (mut etcd, mut runner, mut done) =
-            (pod("etcd", "Node", true), pod("runner", "", true), pod("done", "", true));
+        let mut etcd = pod("etcd", "Node", true);
+        let mut runner = pod("runner", "", true);
+        let mut done = pod("done", "", true);
         etcd.annotations_mut().insert("kubernetes.io/config.mirror".into(), "1".into());
         runner.labels_mut().insert(OURS.into(), "runner".into());
         done.status.get_or_insert_default().phase = Some("Succeeded".into());

@@ -209,7 +209,8 @@ fn to_server(signal: &str) -> String {
 
 async fn signal(api: &KubeApi, pod_name: &str, signal: &str) -> Result<String, KubeError> {
     let pod = pod(api, pod_name).await?;
-    let (container, script) = (&container_of(&pod)?.name, to_server(signal));
+    let container = &container_of(&pod)?.name;
+    let script = to_server(signal);
     let ran = api.run_in(pod_name, container, &["sh", "-c", &script], None, COMMAND_WITHIN).await?;
     let Some(failure) = ran.failed else { return Ok(format!("SIG{signal} in pod {}", uid(&pod))) };
     let why = if ran.stderr.is_empty() { failure } else { ran.stderr };
@@ -262,8 +263,8 @@ async fn delete(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
 
 async fn request_eviction(api: &KubeApi, pod: &Pod) -> Result<(), KubeError> {
     let namespace = pod.metadata.namespace.as_deref().unwrap_or_default();
-    let (pods, what) =
-        (api.in_namespace::<Pod>(namespace), format!("evict pods/{} in namespace {namespace}", name(pod)));
+    let pods = api.in_namespace::<Pod>(namespace);
+    let what = format!("evict pods/{} in namespace {namespace}", name(pod));
     KubeApi::request(&what, pods.raw().evict(name(pod), &EvictParams::default())).await.map(drop)
 }
 

@@ -15,7 +15,8 @@ const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
 const CLUSTER_PORT: i32 = 8201;
 
 fn pods_whose_name_is(operator: &str, names: &[String]) -> LabelSelector {
-    let (key, operator) = (POD_NAME.to_owned(), operator.to_owned());
+    let key = POD_NAME.to_owned();
+    let operator = operator.to_owned();
     let requirement = LabelSelectorRequirement { key, operator, values: Some(names.to_vec()) };
     LabelSelector { match_expressions: Some(vec![requirement]), match_labels: None }
 }
@@ -40,7 +41,8 @@ fn policies(pod: &Pod, peers: &[String], owner: Option<&Owner>) -> Result<[Netwo
             egress: None,
         }),
     };
-    let ([own, others], it) = (policy_names(name(pod)), [name(pod).to_owned()]);
+    let [own, others] = policy_names(name(pod));
+    let it = [name(pod).to_owned()];
     let not_from_it = allow([CLUSTER_PORT], Some(pods_whose_name_is("NotIn", &it)));
     Ok([
         policy(&own, pods_whose_name_is("In", &it), vec![open.clone()]),
@@ -97,7 +99,8 @@ mod tests {
 
     #[test]
     fn a_cut_closes_the_port_between_servers_only() {
-        let (cut_off, peer) = (server("bao-1"), server("bao-0"));
+        let cut_off = server("bao-1");
+        let peer = server("bao-0");
         let [own, others] = policies(&cut_off, &["bao-0".into(), "bao-2".into()], None).unwrap();
         assert!(applies_to(&own, &cut_off) && !applies_to(&own, &peer));
         assert!(applies_to(&others, &peer) && !applies_to(&others, &cut_off));

@@ -47,7 +47,8 @@ pub fn servers_in(set: &Resources) -> Result<Installation<'_>, KubeError> {
 /// Leaves the field without a manager. Otherwise Helm 4, which applies on the server, would report a conflict whenever it changes
 /// the image later.
 async fn set_image(api: &KubeApi, servers: &Installation<'_>, image: &str) -> Result<(), KubeError> {
-    let (sets, name) = (api.namespaced::<StatefulSet>(), servers.name());
+    let sets = api.namespaced::<StatefulSet>();
+    let name = servers.name();
     let container = json!({ "name": servers.container_name(), "image": image });
     let change =
         Patch::Strategic(json!({ "spec": { "template": { "spec": { "containers": [container] } } } }));

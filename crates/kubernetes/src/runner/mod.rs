@@ -94,7 +94,8 @@ pub const ANSWERS: &str = "answers";
 
 /// The lines that the script in [`Runner::news`] writes.
 fn read_news(lines: &str) -> (Vec<CommandRequest>, Option<u8>) {
-    let (mut asks, mut ended) = (Vec::new(), None);
+    let mut asks = Vec::new();
+    let mut ended = None;
     for line in lines.lines() {
         match line.split_whitespace().collect::<Vec<_>>()[..] {
             ["ended", code] => ended = code.parse().ok(),
@@ -200,7 +201,9 @@ impl Runner {
 
     /// Returns once the pod waits for the program. `progress` gets what Kubernetes says meanwhile.
     pub async fn wait_until_it_runs(&self, progress: impl Fn(&str)) -> Result<(), KubeError> {
-        let (began, mut moved, mut reported) = (Instant::now(), Instant::now(), String::new());
+        let began = Instant::now();
+        let mut moved = Instant::now();
+        let mut reported = String::new();
         let what = format!("the runner pod {} does not start", self.pod);
         loop {
             let pod = self.pods().get(&self.pod).await?;

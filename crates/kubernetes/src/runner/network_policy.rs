@@ -148,7 +148,8 @@ mod tests {
             let spec = json!({ "podSelector": {}, "policyTypes": types });
             vec![serde_json::from_value(json!({ "metadata": { "name": "deny" }, "spec": spec })).unwrap()]
         });
-        let (servers, runner) = (Installation::find(&resources, None).unwrap(), Labels::new());
+        let servers = Installation::find(&resources, None).unwrap();
+        let runner = Labels::new();
         let text = advice_for(deny.as_deref(), &["10.0.0.1:6443".parse().unwrap()], "c", &servers, &runner);
         let yaml = text.split_once("<<'END'\n").map_or("", |(_, yaml)| yaml.strip_suffix("END").unwrap());
         let printed = serde_saphyr::from_multiple(yaml).unwrap();

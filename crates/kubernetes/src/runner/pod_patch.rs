@@ -45,7 +45,8 @@ impl PodPatch {
         if let Some(path) = unknown_field(&merged, &json!(changed)) {
             bail!("a Pod has no field `{}`", path.trim_start_matches('.'));
         }
-        let (own, theirs) = (&pod.metadata, &mut changed.metadata);
+        let own = &pod.metadata;
+        let theirs = &mut changed.metadata;
         let differs = |new: &Option<String>, old: &Option<String>| new.is_some() && new != old;
         if differs(&theirs.name, &own.name) || differs(&theirs.namespace, &own.namespace) {
             return Err("the name and the namespace cannot be changed; remove them from `metadata`".into());

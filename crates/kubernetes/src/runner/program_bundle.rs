@@ -59,7 +59,8 @@ pub fn own_program() -> io::Result<ProgramBundle> {
 }
 
 fn bundle(program: &Path, libraries: &BTreeSet<PathBuf>) -> io::Result<ProgramBundle> {
-    let (mut files, mut loader) = (vec![("program".to_owned(), fs::read(program)?)], None);
+    let mut files = vec![("program".to_owned(), fs::read(program)?)];
+    let mut loader = None;
     for library in libraries {
         let content = fs::read(library)?;
         let name = soname(&content).map_or_else(|| file_name(library), str::to_owned);

@@ -123,7 +123,8 @@ impl Lane {
         draw: u64,
         due_at: Instant,
     ) -> Option<OperationResult> {
-        let (limit, deadline) = (self.limits.get(node), self.work.deadline());
+        let limit = self.limits.get(node);
+        let deadline = self.work.deadline();
         if let Some(limit) = limit
             && let Err(cut_off) = limit.enter(due_at + deadline).await
         {
@@ -225,7 +226,8 @@ impl LoadEngine {
     /// requests were not acknowledged.
     pub async fn seed_ciphertexts_and_certs(&self, plan: &LoadPlan, leader: usize) -> usize {
         let works = self.works(plan);
-        let (mut missing, client) = (0, self.clients[leader].waiting_for_quotas());
+        let mut missing = 0;
+        let client = self.clients[leader].waiting_for_quotas();
         if let Some(programs) = &plan.programs
             && plan.loads.iter().any(|load| load.program.is_some())
         {
@@ -249,7 +251,8 @@ impl LoadEngine {
     }
 
     fn works(&self, plan: &LoadPlan) -> WorkloadFactory {
-        let (ciphertexts, certificates) = (self.ciphertexts.clone(), self.certificates.clone());
+        let ciphertexts = self.ciphertexts.clone();
+        let certificates = self.certificates.clone();
         let versions = self.written.lock().unwrap();
         WorkloadFactory::new(
             self.keys.clone(),
@@ -264,7 +267,8 @@ impl LoadEngine {
     /// Writes one key without a load. The operation is recorded without a load, too.
     pub async fn write_directly(&self, node: usize, key: u32, deadline: Duration) -> Operation {
         let due = Instant::now();
-        let (keys, client) = (&self.keys, &self.clients[node]);
+        let keys = &self.keys;
+        let client = &self.clients[node];
         let (op, done) = match keys.keeps_versions() {
             true => (Workload::Kv2Write, kv2_write::write(keys, client, key, None, deadline).await),
             false => (Workload::Kv1Write, kv1_write::write(keys, client, key, deadline).await),

@@ -64,7 +64,8 @@ async fn keys_that_an_old_leader_rejects_are_written_to_the_next_one() {
         Some(if taken <= 20 { (200, json!({ "data": { "version": 1 } })) } else { (500, json!({})) })
     });
     let next = Scripted::start(|_, _| Some((200, json!({ "data": { "version": 2 } }))));
-    let (deposed, next) = (deposed.await, next.await);
+    let deposed = deposed.await;
+    let next = next.await;
     let plan = KeyspacePlan { shared: 50, cas: 50 };
     let (engine, history, _folder) = engine_at(&[&deposed.endpoint, &next.endpoint], plan);
     engine.view.saw(0, Role::Active);
@@ -145,7 +146,8 @@ async fn only_a_load_with_fresh_connections_opens_one_for_each_request() {
         tokio::time::sleep(Duration::from_millis(500)).await;
         running.stop();
         drained(&engine).await;
-        let (asked, opened) = (history.try_iter().count(), server.connections());
+        let asked = history.try_iter().count();
+        let opened = server.connections();
         assert!(asked > 10, "only {asked}");
         match connections {
             Connections::Fresh => assert_eq!(opened, asked),
@@ -162,7 +164,8 @@ async fn a_fast_load_records_every_response_between_its_request_and_its_reading(
     tokio::time::sleep(Duration::from_millis(300)).await;
     running.stop();
     drained(&engine).await;
-    let (operations, end_us) = (Vec::from_iter(history.try_iter()), engine.us(Instant::now()));
+    let operations = Vec::from_iter(history.try_iter());
+    let end_us = engine.us(Instant::now());
     assert!(operations.len() > 10, "only {}", operations.len());
     for op in operations {
         let is_in_order = op.due_us <= op.sent_us && op.sent_us < op.done_us && op.done_us <= end_us;
@@ -188,7 +191,8 @@ async fn remote(
     id: &str,
     server: &Endpoint,
 ) -> (Result<RemoteRunner, String>, tokio::task::JoinHandle<Result<(), String>>) {
-    let ((orders, heard), (sent, news)) = (tokio::io::duplex(1 << 16), tokio::io::duplex(1 << 16));
+    let (orders, heard) = tokio::io::duplex(1 << 16);
+    let (sent, news) = tokio::io::duplex(1 << 16);
     let nodes = [vaultquake_cluster::backend::Node { id: NodeId::new(id), endpoint: server.clone() }];
     let serving = tokio::spawn(async move { serve_run(&nodes, &[], Box::pin(heard), Box::pin(sent)).await });
     (RemoteRunner::join(2, engine.clone(), plan, Box::pin(news), Box::pin(orders)).await, serving)

@@ -143,7 +143,8 @@ impl DatabaseWork {
 
     /// Tries the credentials in the background, because the time of the login is not the server's latency.
     fn try_login(&self, subject: String, Credentials { username, password }: Credentials) {
-        let (database, journal) = (self.plan.database.clone(), self.journal.clone());
+        let database = self.plan.database.clone();
+        let journal = self.journal.clone();
         tokio::spawn(async move {
             let sent_ms = journal.now_ms();
             let (worked, said) = match database.log_in(&username, &password).await {

@@ -98,11 +98,13 @@ impl WorkloadFactory {
             Workload::TransitRewrap => Arc::new(TransitRewrap(self.transit.clone())),
             Workload::TransitRotate => Arc::new(TransitRotate(self.transit.clone())),
             Workload::PkiIssue => {
-                let (kept, mount) = (self.certificates.clone(), self.mounts.pki.clone());
+                let kept = self.certificates.clone();
+                let mount = self.mounts.pki.clone();
                 Arc::new(PkiIssue { keys, kept, mount })
             }
             Workload::PkiRevoke => {
-                let (kept, mount) = (self.certificates.clone(), self.mounts.pki.clone());
+                let kept = self.certificates.clone();
+                let mount = self.mounts.pki.clone();
                 Arc::new(PkiRevoke { keys, kept, mount })
             }
             Workload::Program => unreachable!("the scenario's rules let no such load be without its program"),

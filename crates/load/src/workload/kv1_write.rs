@@ -26,7 +26,8 @@ impl Kv1Write {
 pub async fn write(keys: &Keyspace, client: &LoadClient, key: u32, deadline: Duration) -> OperationResult {
     let value = keys.fresh_value_for(key);
     let body = json!({ "api_key": api_key(key), "api_secret": value });
-    let (path, token) = (keys.data_path(key), keys.writer_token(key));
+    let path = keys.data_path(key);
+    let token = keys.writer_token(key);
     let done = concluded(client.post(&path, Some(token), &body.to_string(), deadline).await);
     OperationResult { digest: Some(keys.digest(&value)), ..done.with_key(key) }
 }

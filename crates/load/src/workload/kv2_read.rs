@@ -94,7 +94,8 @@ mod tests {
     #[test]
     fn a_404_means_a_deleted_version_no_secret_or_something_else() {
         let conclude = |body: Json| {
-            let (headers, body) = (Default::default(), body.to_string().into());
+            let headers = Default::default();
+            let body = body.to_string().into();
             let response = RawResponse { status: 404, headers, body };
             missing(&response, of_status(&response))
         };

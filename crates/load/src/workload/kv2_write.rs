@@ -45,7 +45,8 @@ pub async fn write(
     if let Some(version) = cas {
         body["options"] = json!({ "cas": version });
     }
-    let (path, token) = (keys.data_path(key), keys.writer_token(key));
+    let path = keys.data_path(key);
+    let token = keys.writer_token(key);
     let sent = client.post(&path, Some(token), &body.to_string(), deadline).await;
     let done = concluded_with(sent, |response, done| {
         match (done.error, serde_json::from_slice::<Body>(&response.body)) {

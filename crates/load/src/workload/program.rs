@@ -67,16 +67,15 @@ impl ProgramPlan {
         let path = private.join("programs.log");
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path)?;
         let log = Arc::new(Mutex::new(ProgramOutput { file, left: KEPT_BYTES_TOTAL }));
-        let (more, proxies, unstartable) = Default::default();
         Ok(Self {
             urls,
             ca: None,
             identity: None,
-            more,
-            proxies,
+            more: Default::default(),
+            proxies: Default::default(),
             log,
             home,
-            unstartable,
+            unstartable: Default::default(),
             values: Arc::default(),
         })
     }

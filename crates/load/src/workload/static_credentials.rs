@@ -44,13 +44,14 @@ impl StaticCredentials {
 #[async_trait]
 impl WorkloadDriver for StaticCredentials {
     async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
-        let (path, read_ms) =
-            (format!("{}/static-creds/{STATIC_ROLE}", self.plan.mount), self.journal.now_ms());
+        let path = format!("{}/static-creds/{STATIC_ROLE}", self.plan.mount);
+        let read_ms = self.journal.now_ms();
         let (done, response) =
             read::<StaticResponse>(client.get(&path, Some(&self.plan.operator_token), deadline).await);
         if let Some(StaticResponse { data: Password { password } }) = response {
-            let (number, database, journal) =
-                (self.number_of(&password), self.plan.database.clone(), self.journal.clone());
+            let number = self.number_of(&password);
+            let database = self.plan.database.clone();
+            let journal = self.journal.clone();
             // In the background, because the time of the login is not the server's latency.
             tokio::spawn(async move {
                 let worked = match database.log_in(STATIC_ROLE, &password).await {

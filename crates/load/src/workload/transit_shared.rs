@@ -58,7 +58,8 @@ impl Transit {
     pub fn keep(&self, done: OperationResult, sealed: &Sealed, digest: &str) -> OperationResult {
         self.kept.saw_key_version(sealed.key_version);
         let number = self.kept.keep(&sealed.ciphertext, digest);
-        let (subject, version) = (Some(number.to_string().into()), Some(sealed.key_version));
+        let subject = Some(number.to_string().into());
+        let version = Some(sealed.key_version);
         OperationResult { subject, version, ..done }
     }
 }

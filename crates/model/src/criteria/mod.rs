@@ -24,7 +24,8 @@ use crate::{
 /// The ids and meanings of the first entries of an enum.
 macro_rules! first_of {
     ($ids:ident, $count:literal) => {{
-        let (mut table, mut index) = ([("", ""); $count], 0);
+        let mut table = [("", ""); $count];
+        let mut index = 0;
         while index < $count {
             let criterion = $ids::ALL[index].criterion();
             table[index] = (criterion.id, criterion.meaning);

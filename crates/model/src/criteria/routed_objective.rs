@@ -51,7 +51,8 @@ mod tests {
 
     #[test]
     fn a_route_follows_the_id_of_an_objective_that_is_measured_by_route() {
-        let (objective, route) = (ObjectiveId::FailoverMttr, Route::Service("lb.example".into()));
+        let objective = ObjectiveId::FailoverMttr;
+        let route = Route::Service("lb.example".into());
         assert_eq!(
             RoutedObjective::from_id("failover.mttr.service:lb.example"),
             Some(RoutedObjective { objective, route })

@@ -42,7 +42,8 @@ impl Certificate {
     /// Whether a TLS client that trusts only `authority` would accept the certificate from a server named
     /// `name` at `at_s`, in seconds since 1970.
     pub fn verify(der: &[u8], authority: &[u8], name: &str, at_s: u64) -> Result<(), String> {
-        let (der, authority) = (CertificateDer::from(der), CertificateDer::from(authority));
+        let der = CertificateDer::from(der);
+        let authority = CertificateDer::from(authority);
         let text = |error: webpki::Error| format!("{error:?}");
         let anchor = anchor_from_trusted_cert(&authority).map_err(text)?;
         let certificate = EndEntityCert::try_from(&der).map_err(text)?;

@@ -103,7 +103,8 @@ impl Server {
         fn plain(version: &str) -> &str {
             version.strip_prefix('v').unwrap_or(version)
         }
-        let (version, named) = (plain(&self.version), plain(named));
+        let version = plain(&self.version);
+        let named = plain(named);
         let version =
             if named.contains('+') { version } else { version.split('+').next().unwrap_or(version) };
         let is_series = named.matches('.').count() == 1;

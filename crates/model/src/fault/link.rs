@@ -120,7 +120,8 @@ mod tests {
         let [n1, n2] = ["n1", "n2"].map(NodeId::new);
         let grudge = Grudge::from([(n1.clone(), BTreeSet::from([n2.clone()]))]);
         let map = LinkMap::of_grudge(&grudge, Cut::Reject);
-        let (n1, n2) = (Party::Node(n1), Party::Node(n2));
+        let n1 = Party::Node(n1);
+        let n2 = Party::Node(n2);
         assert_eq!(map.between(&n2, &n1).cut, Some(Cut::Reject));
         assert!(map.between(&n1, &n2).is_none());
         assert!(map.between(&Party::Clients, &n1).is_none());

@@ -234,7 +234,8 @@ mod tests {
 
     #[test]
     fn clients_are_cut_off_only_where_the_fault_says_so() {
-        let (all, hit) = (nodes(3), vec![NodeId::new("n2")]);
+        let all = nodes(3);
+        let hit = vec![NodeId::new("n2")];
         let n2 = Party::Node(hit[0].clone());
         let map = cut(Shape::Group, Between::Peers).map(&all, &hit);
         assert!(map.between(&Party::Clients, &n2).is_none());
@@ -252,7 +253,8 @@ mod tests {
 
     #[test]
     fn a_slow_link_takes_nobody_out() {
-        let (all, hit) = (nodes(3), vec![NodeId::new("n1")]);
+        let all = nodes(3);
+        let hit = vec![NodeId::new("n1")];
         let impairment = Impairment { delay: Span::from_ms(50), ..Impairment::default() };
         let fault = LinkFault { shape: Shape::Every, between: Between::Peers, impairment, flap: None };
         assert!(fault.unavailable_nodes(&all, &hit).is_empty());
@@ -283,7 +285,8 @@ mod tests {
                 }
             }
             // `Deaf` and `Mute` are mirror images of each other, and each cuts one direction only.
-            let (deaf, mute) = (grudge(Shape::Deaf, &one), grudge(Shape::Mute, &one));
+            let deaf = grudge(Shape::Deaf, &one);
+            let mute = grudge(Shape::Mute, &one);
             for other in all.iter().filter(|other| **other != one[0]) {
                 prop_assert!(!hears(&deaf, &one[0], other) && hears(&deaf, other, &one[0]));
                 prop_assert!(hears(&mute, &one[0], other) && !hears(&mute, other, &one[0]));

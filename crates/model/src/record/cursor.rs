@@ -89,7 +89,8 @@ impl<'l> Cursor<'l> {
         let (value, count) = match non_digits(first) {
             // A long number has the same length for many lines, so the processor can go on to the next field meanwhile.
             0 => {
-                let (mut value, mut count) = (of_digits(first), 8);
+                let mut value = of_digits(first);
+                let mut count = 8;
                 while let digit @ ..10 = u64::from(*next.get(count)? ^ b'0') {
                     (value, count) = (10 * value + digit, count + 1);
                 }
@@ -116,7 +117,8 @@ impl<'l> Cursor<'l> {
     /// Up to 15 digits with a point among them. So the division is exact to the last bit.
     #[inline(always)]
     pub fn decimal(&mut self) -> Option<f64> {
-        let (mut digits, mut divisor): (u64, u64) = (self.number()?, 1);
+        let mut digits: u64 = self.number()?;
+        let mut divisor: u64 = 1;
         self.skip(b".").then_some(())?;
         while let [digit @ b'0'..=b'9', rest @ ..] = self.0
             && digits.max(divisor) < 10u64.pow(14)
@@ -129,7 +131,8 @@ impl<'l> Cursor<'l> {
     /// Text of ASCII characters, none of them escaped or a control character, and its closing quote.
     #[inline(always)]
     pub fn text(&mut self) -> Option<&'l [u8]> {
-        let (all, mut rest) = (self.0, self.0);
+        let all = self.0;
+        let mut rest = self.0;
         loop {
             let (bytes, later) = rest.split_first_chunk()?;
             let word = u64::from_le_bytes(*bytes);

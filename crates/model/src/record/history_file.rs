@@ -87,7 +87,8 @@ impl HistoryFile {
         let found = match known {
             Some(found) => found,
             None => {
-                let (file, mut text) = (file.text.as_mut().map_err(|_| changed())?, vec![0; block.length]);
+                let file = file.text.as_mut().map_err(|_| changed())?;
+                let mut text = vec![0; block.length];
                 file.seek(block.start, block.in_text)?;
                 file.read_exact(&mut text)?;
                 let after_ends = memchr::memchr_iter(b'\n', &text).map(|end| end + 1);
@@ -121,7 +122,8 @@ mod tests {
             [("a", text.clone()), ("a.zst", in_frames(30_000)), ("b.zst", in_frames(1 << 30))]
         {
             std::fs::write(folder.path().join(name), content).unwrap();
-            let (mut file, mut found) = (HistoryFile::open(&folder.path().join(name)), Vec::new());
+            let mut file = HistoryFile::open(&folder.path().join(name));
+            let mut found = Vec::new();
             let damage = file.scan(
                 |lines: &mut Vec<u32>, line, _| lines.push(line),
                 |lines, before, _| found.extend(lines.drain(..).map(|line| before + u64::from(line))),

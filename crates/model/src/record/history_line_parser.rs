@@ -138,7 +138,8 @@ mod tests {
             assert_eq!(as_written(line.as_bytes()), is_plain.then(|| operation.clone()));
             assert_eq!(OperationRef::with(&operation, |it| it.to_operation()), operation);
 
-            let (mut lines, twice) = (Lines::default(), format!("{line}\n{line}\n"));
+            let mut lines = Lines::default();
+            let twice = format!("{line}\n{line}\n");
             let text = &mut twice.as_bytes();
             for _ in 0..2 {
                 let read = with_next_operation(&mut lines, text, |it| it.to_operation());

@@ -19,7 +19,8 @@ fn poll(rest: &mut Cursor) -> Option<Entry> {
             latency_ms: field!(rest, br#","latency_ms":"#, decimal),
         },
         b"indices" => {
-            let (node, mut samples) = (node(field!(rest, br#","node":""#, text))?, Vec::new());
+            let node = node(field!(rest, br#","node":""#, text))?;
+            let mut samples = Vec::new();
             let mut has_more = rest.skip(br#","samples":[["#);
             while has_more {
                 samples.push((rest.decimal()?, field!(rest, b",", number), field!(rest, b",", number)));
@@ -38,7 +39,8 @@ mod tests {
     use crate::record::cursor::damaged;
 
     fn lines(us: u64, index: u64) -> [Vec<u8>; 2] {
-        let (node, t_ms) = (NodeId::new("n1"), us as f64 / 1e3);
+        let node = NodeId::new("n1");
+        let t_ms = us as f64 / 1e3;
         let health = Event::Health { node: node.clone(), status: 429, latency_ms: t_ms };
         let indices = Event::Indices { node, samples: vec![(t_ms, index, 0), (0.5, 1, index)] };
         [health, indices].map(|event| serde_json::to_vec(&Entry { t_ms, event }).unwrap())

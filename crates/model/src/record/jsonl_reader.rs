@@ -128,7 +128,8 @@ impl LineFile {
         let unread = Mutex::new(Unread { text, number: 0, rest: Default::default(), error: None });
         let parse_next = |mut values: W, buffer: &mut Vec<u8>, thread: usize| {
             let (number, block) = unread.lock().unwrap().next(buffer)?;
-            let (mut lines, mut text) = (Lines::default(), &buffer[..block.length]);
+            let mut lines = Lines::default();
+            let mut text = &buffer[..block.length];
             while !text.is_empty() {
                 parse(&mut values, &mut lines, &mut text);
             }
@@ -141,7 +142,8 @@ impl LineFile {
             let (give_back, mut empty): (Vec<_>, Vec<_>) = (0..threads).map(|_| mpsc::channel()).unzip();
             give_back.iter().for_each(|to| (0..BLOCKS_AHEAD).for_each(|_| drop(to.send(W::default()))));
             for (thread, empty) in (1..).zip(empty.split_off(1)) {
-                let (finish, parse_next) = (finish.clone(), &parse_next);
+                let finish = finish.clone();
+                let parse_next = &parse_next;
                 scope.spawn(move || {
                     // Nobody waits for a block that never comes.
                     let _gives_up = OnPanic(|| drop(finish.send(None)));
@@ -151,7 +153,8 @@ impl LineFile {
                 });
             }
             drop(finish);
-            let (mut waiting, mut buffer) = (BTreeMap::new(), Vec::new());
+            let mut waiting = BTreeMap::new();
+            let mut buffer = Vec::new();
             // This thread parses whenever it has nothing to take.
             let mut own = || parse_next(empty[0].try_recv().ok()?, &mut buffer, 0);
             while let Some((number, parsed)) =
@@ -191,9 +194,11 @@ impl<F: Fn()> Drop for OnPanic<F> {
 impl Unread<'_> {
     /// Puts the next lines at the beginning of `buffer`, all of them complete.
     fn next(&mut self, buffer: &mut Vec<u8>) -> Option<(usize, Block)> {
-        let (rest, start) = (&mut self.rest.0, self.rest.1);
-        let (in_text, mut filled, mut length) =
-            (self.text.position.in_text - rest.len() as u64, rest.len(), 0);
+        let rest = &mut self.rest.0;
+        let start = self.rest.1;
+        let in_text = self.text.position.in_text - rest.len() as u64;
+        let mut filled = rest.len();
+        let mut length = 0;
         buffer.resize(filled + BLOCK_BYTES, 0);
         buffer[..filled].copy_from_slice(rest);
         while self.error.is_none() && (length == 0 || filled < BLOCK_BYTES / 2) {

@@ -198,7 +198,8 @@ mod tests {
     #[test]
     fn a_compressed_history_can_be_read_while_it_is_written() {
         let place = tempfile::tempdir().unwrap();
-        let (folder, run) = (RunFolder::at(place.path()), kill_run().build());
+        let folder = RunFolder::at(place.path());
+        let run = kill_run().build();
         folder.write_whole("run.json", &serde_json::to_vec(&run.info).unwrap()).unwrap();
         let writer = HistoryWriter::create(&folder.compressed_history()).unwrap();
         let (early, late) = run.history.split_at(10);

@@ -20,7 +20,8 @@ pub fn find_past_runs(path: &Path) -> (Vec<PastRun>, Vec<String>) {
     let itself = RunFolder::at(path);
     let folders = if itself.run_json().is_file() { vec![itself] } else { find_run_folders(path) };
     let judged = folders.into_iter().filter(|folder| folder.result_json().is_file());
-    let (mut runs, mut unread) = (Vec::new(), Vec::new());
+    let mut runs = Vec::new();
+    let mut unread = Vec::new();
     for folder in judged {
         match read(&folder) {
             Ok(run) => runs.push(run),

@@ -49,7 +49,8 @@ pub enum ReadError {
 /// Reads all of a run into memory, which takes about 300 bytes for each operation. [`RunSource`] is for runs of any length.
 pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> {
     let info = read_info(folder)?;
-    let (mut journal, mut history) = (Vec::new(), Vec::new());
+    let mut journal = Vec::new();
+    let mut history = Vec::new();
     let mut history_file = LineFile::open(&folder.history());
     let mut damage = LineFile::open(&folder.journal()).values(next_entry, |entry| journal.push(entry));
     damage.extend(history_file.values(
@@ -87,7 +88,8 @@ impl RunSource {
     pub fn log_lines(&self, texts: &[&str]) -> Vec<(NodeId, String)> {
         let texts = AhoCorasick::new(texts).expect("a few texts can be searched for");
         read_logs(&self.folder, &self.info, |path| {
-            let (mut file, mut found) = (LineFile::open(path), String::new());
+            let mut file = LineFile::open(path);
+            let mut found = String::new();
             file.text.as_ref().ok()?;
             file.values(|_, text| next_line_with(&texts, text), |line| found += &line);
             Some(found)

@@ -62,7 +62,8 @@ impl Scratch {
         match self.file.as_ref().filter(|_| place.start < self.in_file) {
             Some(file) => file.read_exact_at(bytes, place.start).expect("the temporary file can be read"),
             None => {
-                let (start, length) = ((place.start - self.in_file) as usize, bytes.len());
+                let start = (place.start - self.in_file) as usize;
+                let length = bytes.len();
                 bytes.copy_from_slice(&self.rest[start..start + length]);
             }
         }

@@ -63,7 +63,8 @@ impl Search {
     /// `controls` are words that are not secret and must be in the file. A search that does not find them
     /// proves nothing.
     pub fn new(secrets: &[Secret], controls: &[String]) -> io::Result<Self> {
-        let (mut patterns, mut bytes) = (Vec::new(), Vec::new());
+        let mut patterns = Vec::new();
+        let mut bytes = Vec::new();
         for (number, secret) in secrets.iter().enumerate() {
             for spelling in spellings(&secret.bytes) {
                 patterns.push(Pattern::Secret { secret: number, form: spelling.form });
@@ -116,7 +117,8 @@ impl Search {
             if read == 0 || is_cancelled() {
                 return Ok(found);
             }
-            let (begin, filled) = (found.bytes - kept as u64, kept + read);
+            let begin = found.bytes - kept as u64;
+            let filled = kept + read;
             let searched = if skips_zeros && block[..filled] == zeros[..filled] { 0 } else { filled };
             for hit in self.automaton.find_overlapping_iter(&block[..searched]) {
                 let pattern = &self.patterns[hit.pattern().as_usize()];
@@ -138,7 +140,8 @@ impl Search {
                     Pattern::Control(number) => found.controls[number] = true,
                     Pattern::Secret { secret, form } => {
                         let known = *hit_of.entry(hit.pattern()).or_insert_with(|| {
-                            let (secret, offset) = (self.names[secret].clone(), begin + hit.start() as u64);
+                            let secret = self.names[secret].clone();
+                            let offset = begin + hit.start() as u64;
                             found.hits.push(Hit { secret, form, offset, times: 0 });
                             found.hits.len() - 1
                         });

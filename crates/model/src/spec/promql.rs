@@ -24,7 +24,8 @@ pub struct Selector {
 /// # Errors
 /// The text is no duration.
 pub fn prometheus_duration(text: &str) -> Result<Span, QuantityError> {
-    let (mut rest, mut days) = (text.trim(), 0u64);
+    let mut rest = text.trim();
+    let mut days = 0u64;
     for (unit, length) in [('y', 365), ('w', 7)] {
         if let Some((count, after)) = rest.split_once(unit)
             && let Ok(count) = count.parse::<u16>()
@@ -42,7 +43,8 @@ pub fn prometheus_duration(text: &str) -> Result<Span, QuantityError> {
 /// # Errors
 /// The expression has a syntax error.
 pub fn scaled_expression(expr: &str, scale: f64, shortest: Span) -> Result<String, String> {
-    let (mut scaled, mut copied) = (String::new(), 0);
+    let mut scaled = String::new();
+    let mut copied = 0;
     for Time { place, length, is_window } in parse(expr)?.times {
         let least = if is_window { shortest } else { STEP_MIN };
         scaled += &format!("{}{}", &expr[copied..place.start], Span(length.0.mul_f64(scale)).max(least));

@@ -38,7 +38,9 @@ impl Group {
     /// consecutive items, so that all items run within as few nights as possible.
     pub fn turn_in(&self, place: usize, count: usize, night: u64) -> u64 {
         let Some(a_night) = self.a_night.filter(|a_night| usize::from(*a_night) < count) else { return 0 };
-        let (count, a_night, place) = (count as u128, u128::from(a_night), place as u128);
+        let count = count as u128;
+        let a_night = u128::from(a_night);
+        let place = place as u128;
         let is_in = |night: u128| (place + count - night * a_night % count) % count < a_night;
         (0..count as u64).find(|later| is_in(u128::from(night) + u128::from(*later))).unwrap_or(0)
     }

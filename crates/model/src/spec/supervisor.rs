@@ -77,7 +77,8 @@ impl RestartPolicy {
         let doubled = self.delay.0.saturating_mul(1 << starts.len().saturating_sub(1).min(20));
         let delay = self.max_delay.map_or(self.delay.0, |longest| doubled.min(longest.0));
         // As in systemd, a period begins with the first start after the end of the last one.
-        let (mut began, mut count) = (Duration::ZERO, 0);
+        let mut began = Duration::ZERO;
+        let mut count = 0;
         for start in starts.iter().copied().chain([now + delay]) {
             if count == 0 || self.within.is_some_and(|period| start > began + period.0) {
                 (began, count) = (start, 0);

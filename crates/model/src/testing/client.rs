@@ -6,7 +6,9 @@ use crate::{ClientKind, ClientRole, ClientSeen, Entry, Event, Program, Route, Ru
 /// An Agent without a file of its own.
 pub fn running_client(id: &str) -> RunningClient {
     let command = ["{server}", "agent"].map(String::from).to_vec();
-    let (folder, failed, timeout) = (String::new(), Vec::new(), Span::default());
+    let folder = String::new();
+    let failed = Vec::new();
+    let timeout = Span::default();
     RunningClient {
         id: id.to_owned(),
         kind: ClientKind::Agent,

@@ -111,7 +111,8 @@ fn group(level: LogLevel, logger: &str, message: &str, example: &str, times: u64
 /// An upgrade of OpenBao after which everything works.
 pub fn copy_facts() -> CopyFacts {
     let server = |version: &str| CopyServer { product: "OpenBao".into(), version: version.into() };
-    let (from, to) = (server("2.6.1"), server("2.7.2"));
+    let from = server("2.6.1");
+    let to = server("2.7.2");
     let nodes = [("n2", false), ("n3", false), ("n1", true)];
     let control = nodes.map(|(node, led)| step(CopyStage::Control, node, led, &from, &from));
     let upgrade = nodes.map(|(node, led)| step(CopyStage::Upgrade, node, led, &from, &to));

@@ -191,8 +191,10 @@ impl RunBuilder {
     }
 
     pub fn links_set(self, t_ms: f64, fault: &str, disturbed: bool) -> Self {
-        let (way, evidence) = ("a test".into(), "as asked".into());
-        let (fault, requested_ms) = (fault.into(), t_ms - 10.0);
+        let way = "a test".into();
+        let evidence = "as asked".into();
+        let fault = fault.into();
+        let requested_ms = t_ms - 10.0;
         self.event(t_ms, Event::LinksSet { fault, disturbed, requested_ms, way, evidence })
     }
 
@@ -349,7 +351,9 @@ impl RunBuilder {
         for (key, versions) in std::mem::take(&mut self.stored) {
             let current = versions.last().map(|(number, _)| *number);
             let trimmed = versions.len().saturating_sub(10);
-            let (node, versions, others) = (node("n2"), versions[trimmed..].to_vec(), vec![]);
+            let node = node("n2");
+            let versions = versions[trimmed..].to_vec();
+            let others = vec![];
             let event = Event::ReadBack { key, node, current, versions, others };
             self.run.journal.push(Entry { t_ms: collect_ms + 500.0, event });
         }
@@ -453,7 +457,8 @@ pub fn isolated_run() -> RunBuilder {
 }
 
 fn objective(id: &str, target: &str) -> Objective {
-    let (id, target) = (id.into(), target.parse().unwrap());
+    let id = id.into();
+    let target = target.parse().unwrap();
     Objective { id, target, source: "a-document.txt".into(), words: None }
 }
 

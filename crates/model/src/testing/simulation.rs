@@ -75,7 +75,8 @@ impl Simulation {
     /// The loads have 3, 2, 2, 2 and 1 of ten requests.
     pub fn info(&self) -> RunInfo {
         let [read, write] = ["read", "write"].map(|verb| format!("kv{}.{verb}", self.kv_version));
-        let (cas, tenth) = (if self.kv_version == 2 { "kv2.cas" } else { &write }, 1e5 / self.gap_us as f64);
+        let cas = if self.kv_version == 2 { "kv2.cas" } else { &write };
+        let tenth = 1e5 / self.gap_us as f64;
         let mut info = RunBuilder::new()
             .load(&read, "leader", 3.0 * tenth)
             .load(&read, "any", 2.0 * tenth)
@@ -91,7 +92,8 @@ impl Simulation {
 
     /// Calls `take` with the lines of each file in their order.
     pub fn record(&self, take: impl FnMut(Record)) {
-        let (loads, stored) = (self.info().scenario.load, vec![VecDeque::new(); self.keys as usize]);
+        let loads = self.info().scenario.load;
+        let stored = vec![VecDeque::new(); self.keys as usize];
         let mut cluster = Cluster {
             plan: *self,
             loads,
@@ -158,7 +160,8 @@ impl<F: FnMut(Record)> Cluster<F> {
 
     /// The polls of the second that ends at `us`, and all events of a fault that begins then.
     fn observe(&mut self, us: u64) {
-        let (t_ms, (faults, since_us)) = (ms(us), self.plan.faults_at(us));
+        let t_ms = ms(us);
+        let (faults, since_us) = self.plan.faults_at(us);
         for name in NODES {
             let samples =
                 (0..50).rev().map(|poll| (ms(us - poll * 20_000), us / 2_000 - poll, us / 2_000 - poll));
@@ -183,13 +186,16 @@ impl<F: FnMut(Record)> Cluster<F> {
     }
 
     fn fault(&mut self, number: usize, t_ms: f64) {
-        let (fault, evidence) = (|| format!("f{number}"), || "as asked".to_owned());
-        let (led_ms, back_ms) = (t_ms + ms(LEADERLESS_US), t_ms + ms(DOWN_US));
+        let fault = || format!("f{number}");
+        let evidence = || "as asked".to_owned();
+        let led_ms = t_ms + ms(LEADERLESS_US);
+        let back_ms = t_ms + ms(DOWN_US);
         if number == 1 {
             self.write(t_ms, Event::Phase { phase: Phase::Fault });
         }
-        let (kind, target, nodes) =
-            (FaultKind::Kill, Target::from("leader"), vec![node(NODES[(number - 1) % 3])]);
+        let kind = FaultKind::Kill;
+        let target = Target::from("leader");
+        let nodes = vec![node(NODES[(number - 1) % 3])];
         self.write(
             t_ms,
             Event::FaultRequested { fault: fault(), kind, target, nodes, link: None, strain: None },
@@ -214,7 +220,8 @@ impl<F: FnMut(Record)> Cluster<F> {
     /// It takes effect at `moment_us`, if at all.
     fn operation(&mut self, id: u64, moment_us: u64) -> Operation {
         let load = [0, 0, 0, 1, 1, 2, 2, 3, 3, 4][self.below(10) as usize];
-        let (op, route) = (self.loads[load].workload, self.loads[load].route.clone());
+        let op = self.loads[load].workload;
+        let route = self.loads[load].route.clone();
         let (faults, since_us) = self.plan.faults_at(moment_us);
         let place = if route == Route::Leader { faults % 3 } else { self.below(3) as usize };
         let spread_us = 1 + self.below(4 * self.plan.gap_us);
@@ -264,7 +271,8 @@ impl<F: FnMut(Record)> Cluster<F> {
     }
 
     fn store(&mut self, op: &mut Operation, key: usize, moment_us: u64) {
-        let (value, newest) = (self.below(u64::MAX), self.stored[key].back().map_or(0, |newest| newest.0));
+        let value = self.below(u64::MAX);
+        let newest = self.stored[key].back().map_or(0, |newest| newest.0);
         op.digest = Some(digest(value));
         op.expected =
             (op.op == Workload::Kv2Cas).then(|| newest.saturating_sub(self.below(4).saturating_sub(1)));
@@ -295,7 +303,8 @@ impl<F: FnMut(Record)> Cluster<F> {
     fn end(&mut self, t_ms: f64) {
         self.write(ms(self.plan.end_us()), Event::Phase { phase: Phase::Collect });
         for (key, stored) in (0..).zip(std::mem::take(&mut self.stored)) {
-            let (node, newest) = (node(NODES[self.plan.faults() as usize % 3]), stored.back());
+            let node = node(NODES[self.plan.faults() as usize % 3]);
+            let newest = stored.back();
             let versions = stored.iter().map(|(version, value, _)| (*version, digest(*value))).collect();
             let event = match self.plan.kv_version {
                 2 => Event::ReadBack { key, node, current: newest.map(|it| it.0), versions, others: vec![] },
@@ -305,7 +314,8 @@ impl<F: FnMut(Record)> Cluster<F> {
         }
         self.write(t_ms, Event::ReadBackDone { keys: self.plan.keys });
         if self.plan.is_audited {
-            let (acknowledged, audited) = (self.acknowledged, self.acknowledged);
+            let acknowledged = self.acknowledged;
+            let audited = self.acknowledged;
             let files = vec![AuditFileRead {
                 node: node("n1"),
                 file: "audit.log".into(),

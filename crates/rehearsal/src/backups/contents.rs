@@ -84,7 +84,9 @@ pub(crate) fn for_each_entry(
         if file.path()? != Path::new(STATE) {
             continue;
         }
-        let (mut state, mut value, mut position) = (BufReader::new(file), Vec::new(), 0u64);
+        let mut state = BufReader::new(file);
+        let mut value = Vec::new();
+        let mut position = 0u64;
         while !state.fill_buf()?.is_empty() {
             position += 1;
             let key = read_entry(&mut state, &mut value)
@@ -105,7 +107,8 @@ fn read_entry(state: &mut impl BufRead, value: &mut Vec<u8>) -> io::Result<Vec<u
     value.clear();
     // An empty value has no field.
     if entry.limit() > 0 {
-        let (_tag, _length) = (number(&mut entry)?, number(&mut entry)?);
+        let _tag = number(&mut entry)?;
+        let _length = number(&mut entry)?;
         entry.read_to_end(value)?;
     }
     if entry.limit() > 0 { Err(io::ErrorKind::UnexpectedEof.into()) } else { Ok(key) }

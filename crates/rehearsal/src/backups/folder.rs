@@ -69,7 +69,8 @@ pub(super) fn list(path: &Path) -> Result<Listing> {
 fn choose(files: Vec<(SnapshotFile, bool)>) -> Option<Listing> {
     let patterns: HashSet<_> =
         files.iter().filter(|(_, begins)| *begins).map(|(it, _)| pattern(it)).collect();
-    let (mut snapshots, mut others) = (Vec::new(), Vec::new());
+    let mut snapshots = Vec::new();
+    let mut others = Vec::new();
     for (file, begins_like_one) in files {
         if begins_like_one
             || has_extension(&file, &["snap", "snapshot"])
@@ -139,8 +140,8 @@ mod tests {
     /// Each file has a name, a time and whether it begins like a snapshot. Returns the names, the newest first.
     fn chosen(files: &[(&str, i64, bool)]) -> (Vec<String>, Option<PathBuf>) {
         let files = files.iter().map(|(name, second, begins)| {
-            let (taken_at, taken_at_source) =
-                (Timestamp::from_second(*second).unwrap(), SnapshotTimeSource::Content);
+            let taken_at = Timestamp::from_second(*second).unwrap();
+            let taken_at_source = SnapshotTimeSource::Content;
             (SnapshotFile { path: name.into(), bytes: 1, taken_at, taken_at_source, index: None }, *begins)
         });
         let Listing { newest, older, newer_file } = choose(files.collect()).unwrap();

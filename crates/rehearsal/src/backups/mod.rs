@@ -39,7 +39,8 @@ impl Backups {
     pub fn read(path: &Path, progress: &dyn Fn(&str)) -> Result<Self> {
         let folder::Listing { newest, older, newer_file } = folder::list(path)?;
         let condition = condition_of(&newest, progress)?;
-        let (mut previous, mut broken) = (None, Vec::new());
+        let mut previous = None;
+        let mut broken = Vec::new();
         for file in older {
             // An older file that cannot be opened must not keep the newest from being tested.
             if let Ok(Condition::Whole(contents)) = condition_of(&file, progress) {

@@ -112,7 +112,8 @@ mod tests {
             not_after: unix_time(end),
             ..Certificate::default()
         };
-        let (leaf, mut issuers) = (new("leaf", "middle", 30), vec![new("middle", "root", 40)]);
+        let leaf = new("leaf", "middle", 30);
+        let mut issuers = vec![new("middle", "root", 40)];
         assert_eq!(leaf.missing_root(&issuers), Some("root"));
         issuers.push(new("root", "root", 20));
         assert_eq!(leaf.end(&issuers), (unix_time(20), EndingCause::Chain { subject: "root".into() }));

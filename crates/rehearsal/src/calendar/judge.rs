@@ -27,7 +27,9 @@ pub fn judge_calendar(
     accepted: &[AcceptedEnding],
 ) -> Calendar {
     let mut acceptances = Acceptances { entries: accepted, used: BTreeSet::new() };
-    let (mut entries, mut routine, mut names) = (Vec::new(), Vec::new(), HashMap::new());
+    let mut entries = Vec::new();
+    let mut routine = Vec::new();
+    let mut names = HashMap::new();
     let mut observations = Vec::new();
     if !scope.examined.is_empty() {
         observations.push(Observation::judged("what was examined", Verdict::Pass));
@@ -45,7 +47,8 @@ pub fn judge_calendar(
     let mut due_by_issuer = HashMap::new();
     let endings = endings.into_iter().map(|ending| (acceptances.for_ending(&ending), ending));
     for (accepted, ending) in merge_crowds(endings) {
-        let (date, is_routine) = (utc_date(ending.at), ending.usage.is_routine());
+        let date = utc_date(ending.at);
+        let is_routine = ending.usage.is_routine();
         let name = format!("{} {} {} {date} {is_routine}", scope.cluster_id, ending.kind.name(), ending.path);
         let number = *names.entry(name.clone()).and_modify(|number| *number += 1).or_insert(1);
         // A new issuer has to reach the trust stores first.
@@ -199,9 +202,14 @@ mod tests {
 
     #[test]
     fn what_is_unknown_unread_or_contradicted_is_neither_go_nor_no_go() {
-        let (mut unread, mut contradicted) = (facts(EndingUsage::Renewed), facts(InUse));
-        let (path, why, accepted) = Default::default();
-        unread.gaps.push(CalendarGap { verdict: Verdict::Inconclusive, path, why, accepted });
+        let mut unread = facts(EndingUsage::Renewed);
+        let mut contradicted = facts(InUse);
+        unread.gaps.push(CalendarGap {
+            verdict: Verdict::Inconclusive,
+            path: Default::default(),
+            why: Default::default(),
+            accepted: Default::default(),
+        });
         contradicted.endings[0].proof = EndingProof::Contradicted { how: String::new() };
         for facts in [facts(Unknown), unread, contradicted] {
             assert_eq!(judge_calendar(facts, &[]).verdict, Verdict::Inconclusive);
@@ -225,7 +233,8 @@ mod tests {
 
     #[test]
     fn a_date_keeps_its_id_from_night_to_night() {
-        let (first, mut later) = (judge_calendar(facts(InUse), &[]), facts(Unknown));
+        let first = judge_calendar(facts(InUse), &[]);
+        let mut later = facts(Unknown);
         later.scope.began_at += DAY;
         assert_eq!(first.entries[0].id, judge_calendar(later, &[]).entries[0].id);
         assert_eq!(serde_json::from_str::<Calendar>(&serde_json::to_string(&first).unwrap()).unwrap(), first);

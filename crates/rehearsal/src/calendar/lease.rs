@@ -69,7 +69,8 @@ impl Lease {
             return Renewal::Regular;
         }
         let Some(last) = self.last_renewal.filter(|_| !self.has_lost_role) else { return Renewal::Absent };
-        let (granted, since) = (self.expires.duration_since(last), snapshot.duration_since(last));
+        let granted = self.expires.duration_since(last);
+        let since = snapshot.duration_since(last);
         // The client libraries renew at once, and then after two thirds of the TTL or a little later.
         let age = last.duration_since(self.issued);
         let fits_a_library = age > granted / 2 || age <= MINUTE && logged.count > 0;
@@ -110,7 +111,8 @@ impl Life {
     pub fn of_all(leases: Vec<Lease>, snapshot: Timestamp, log_end: Timestamp) -> Vec<Rc<Self>> {
         let tokens: HashSet<_> =
             leases.iter().filter_map(|lease| Some(lease.token.as_ref()?.id.clone())).collect();
-        let (mut open, mut children) = (Vec::new(), HashMap::<String, Vec<Lease>>::new());
+        let mut open = Vec::new();
+        let mut children = HashMap::<String, Vec<Lease>>::new();
         for lease in leases {
             match lease.parent.as_ref().filter(|parent| tokens.contains(&parent.id)) {
                 Some(parent) => children.entry(parent.id.clone()).or_default().push(lease),
@@ -157,7 +159,9 @@ mod tests {
     fn periodic(id: &str, parent: &str, renewed_on: i32) -> Lease {
         let token =
             |id: &str| Some(Rc::new(Token { id: id.into(), client_name: id.into(), ..Token::default() }));
-        let (issued, last_renewal, expires) = (day(1), Some(day(renewed_on)), day(renewed_on + 10));
+        let issued = day(1);
+        let last_renewal = Some(day(renewed_on));
+        let expires = day(renewed_on + 10);
         Lease { token: token(id), parent: token(parent), issued, last_renewal, expires, ..Lease::default() }
     }
 

@@ -35,7 +35,8 @@ pub async fn look_ahead(
     plan: &LookAhead,
     progress: &dyn Progress,
 ) -> Result<CalendarFacts> {
-    let (began, job) = (Instant::now(), &sandbox.job);
+    let began = Instant::now();
+    let job = &sandbox.job;
     let snapshot_taken_at = job.facts.taken_at.unwrap_or(job.started_at);
     let copy = MovingCopy::restore(sandbox, plan, snapshot_taken_at, progress).await?;
     let mut scope = CalendarScope {

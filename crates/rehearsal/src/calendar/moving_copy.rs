@@ -33,7 +33,8 @@ impl<'c> MovingCopy<'c> {
         taken_at: Timestamp,
         progress: &dyn Progress,
     ) -> Result<Self> {
-        let (began, Sandbox { job, copied, .. }) = (Instant::now(), sandbox);
+        let began = Instant::now();
+        let Sandbox { job, copied, .. } = sandbox;
         // Its log stays private, because it names leases.
         let place = sandbox.place("ahead")?;
         let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
@@ -71,7 +72,8 @@ impl<'c> MovingCopy<'c> {
     }
 
     async fn seal_and_unseal(&self, time: Timestamp) -> Result<()> {
-        let (cluster, access) = (&self.node.cluster, self.copied.access());
+        let cluster = &self.node.cluster;
+        let access = self.copied.access();
         // A node unseals itself only when it starts, which takes much longer.
         if access.opens_itself() || self.operator.post("sys/seal", json!({})).await.is_err() {
             cluster.signal(&self.node.store.node, Signal::Kill).await?;

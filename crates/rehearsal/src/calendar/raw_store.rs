@@ -17,7 +17,8 @@ pub async fn write(server: &Server, key: &str, entry: &Value) -> Option<()> {
 
 /// All keys in a folder and below it.
 pub async fn keys_below(server: &Server, folder: String) -> Option<Vec<String>> {
-    let (mut keys, mut folders) = (Vec::new(), vec![folder]);
+    let mut keys = Vec::new();
+    let mut folders = vec![folder];
     while let Some(folder) = folders.pop() {
         for name in server.list(&format!("sys/raw/{folder}")).await? {
             if name.ends_with('/') { &mut folders } else { &mut keys }.push(format!("{folder}{name}"));

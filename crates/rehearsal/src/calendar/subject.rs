@@ -86,7 +86,8 @@ impl Found {
         usage: EndingUsage,
     ) -> Self {
         let proof = EndingProof::Computed { why: "it needs no action".to_owned() };
-        let (path, clients) = (path.to_owned(), BTreeSet::new());
+        let path = path.to_owned();
+        let clients = BTreeSet::new();
         Self {
             ending: Ending { kind, path, clients, count: 1, created_at: None, at, cause, usage, proof },
             subject: None,

@@ -25,8 +25,8 @@ pub fn headline(scope: &CalendarScope, entries: &[CalendarEntry], gaps: &[Calend
     for entry in with(Verdict::Fail).filter(|entry| entry.ending.clients.is_empty()) {
         others.entry(entry.ending.kind).or_default().insert(&entry.ending.path);
     }
-    let (undecided, unread) =
-        (with(Verdict::Inconclusive).count(), gaps.iter().filter(|it| it.verdict != Verdict::Pass).count());
+    let undecided = with(Verdict::Inconclusive).count();
+    let unread = gaps.iter().filter(|it| it.verdict != Verdict::Pass).count();
     let some = |number: usize, noun| (number > 0).then(|| counted(number as u64, noun));
     let mut text = match with(Verdict::Fail).next() {
         Some(first) => {

@@ -32,7 +32,8 @@ pub struct Reading {
 
 impl Reading {
     pub fn start(cluster: Arc<dyn Cluster>, token: &str, options: &Options, known: &Inventory) -> Self {
-        let (secrets, options) = (chosen(known), options.clone());
+        let secrets = chosen(known);
+        let options = options.clone();
         let seen = Arc::new(Mutex::new(ReadSoFar { secrets: secrets.len(), ..ReadSoFar::default() }));
         let clients = cluster.nodes().iter().filter_map(|node| Client::new(&node.endpoint).ok());
         let clients: Vec<_> = clients.map(|client| client.with_token(token)).collect();

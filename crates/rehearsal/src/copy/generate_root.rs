@@ -24,7 +24,8 @@ pub async fn make_root_token(client: &Client, unseal_keys: &[String]) -> Result<
     let _ = client.call(Method::DELETE, ATTEMPT, None).await;
     let started = client.call(Method::PUT, ATTEMPT, Some(&json!({}))).await?.expect_success(ATTEMPT)?;
     let text = |name: &str| started.body[name].as_str().unwrap_or_default().to_owned();
-    let (nonce, one_time_password) = (text("nonce"), text("otp"));
+    let nonce = text("nonce");
+    let one_time_password = text("otp");
     for key in unseal_keys {
         let body = json!({ "nonce": nonce, "key": key });
         let response = client.call(Method::PUT, UPDATE, Some(&body)).await?;

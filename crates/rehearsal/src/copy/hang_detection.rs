@@ -76,7 +76,8 @@ mod tests {
     #[test]
     fn the_kernel_reports_the_work_of_this_process() {
         let cpu = || Activity::sample(std::process::id(), None).unwrap().cpu;
-        let (before, began) = (cpu(), std::time::Instant::now());
+        let before = cpu();
+        let began = std::time::Instant::now();
         while cpu() == before {
             assert!(began.elapsed() < Duration::from_secs(30));
         }

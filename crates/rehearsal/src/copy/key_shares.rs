@@ -53,7 +53,8 @@ pub async fn open_with_others(
     client: &Client,
     mut access: Credentials,
 ) -> Result<Option<Credentials>, BootstrapError> {
-    let (given, [needed, _]) = (keys_of(&mut access).clone(), counts(client).await?);
+    let given = keys_of(&mut access).clone();
+    let [needed, _] = counts(client).await?;
     for keys in other_orders(&given, needed) {
         keys_of(&mut access).clone_from(&keys);
         let opening = async {
@@ -77,7 +78,8 @@ pub async fn try_each_share(
     mut access: Credentials,
     given: &[String],
 ) -> Result<KeyShares, BootstrapError> {
-    let ([needed, issued], are_for_recovery) = (counts(client).await?, access.opens_itself());
+    let [needed, issued] = counts(client).await?;
+    let are_for_recovery = access.opens_itself();
     let mut wrong = Vec::new();
     for (position, share) in (1..).zip(given) {
         let others = keys_of(&mut access).iter().filter(|other| *other != share).take(needed - 1);

@@ -37,7 +37,8 @@ impl StagedLogs {
 
     /// Reads and groups all logs. A log that cannot be read is missing in the result.
     pub fn read(&self) -> (Vec<StageLogs>, Vec<EgressAttempt>) {
-        let (mut logs, mut tried) = (Vec::new(), Vec::new());
+        let mut logs = Vec::new();
+        let mut tried = Vec::new();
         for part in &self.0 {
             let Ok(text) = read_part(&part.log, part.from, part.to) else { continue };
             let groups = group(&text);

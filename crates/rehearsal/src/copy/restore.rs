@@ -58,7 +58,8 @@ pub async fn restore(
 ) -> Result<(), BootstrapError> {
     let mut retries = 0;
     loop {
-        let (stage, began) = (Arc::new(Mutex::new(Stage::Prepare)), Instant::now());
+        let stage = Arc::new(Mutex::new(Stage::Prepare));
+        let began = Instant::now();
         tokio::select! {
             biased;
             restored = restore_once(cluster, node, snapshot, access, &stage, progress) => return restored,
@@ -83,9 +84,11 @@ pub async fn restore(
 
 /// Reports progress meanwhile.
 async fn until_it_hangs(cluster: &dyn Cluster, node: &Node, stage: &Mutex<Stage>, progress: &dyn Progress) {
-    let (log, began) = (cluster.files(&node.id).log, Instant::now());
+    let log = cluster.files(&node.id).log;
+    let began = Instant::now();
     let look = || Activity::sample(cluster.pid(&node.id)?, log.as_deref());
-    let (mut before, mut idle) = (look(), Duration::ZERO);
+    let mut before = look();
+    let mut idle = Duration::ZERO;
     while idle < IDLE_MAX {
         tokio::time::sleep(PROGRESS_EVERY).await;
         let now = look();
@@ -177,7 +180,8 @@ fn unreadable(path: &Path, error: &std::io::Error) -> BootstrapError {
 /// For example `upload the snapshot: 512 of 2048 MiB, about 30 s left`.
 fn so_far(sent: u64, bytes: u64, took: Duration) -> String {
     let left = took.as_secs_f64() * (bytes.saturating_sub(sent)) as f64 / (sent.max(1)) as f64;
-    let (sent, bytes) = (sent as f64 / MIB, bytes as f64 / MIB);
+    let sent = sent as f64 / MIB;
+    let bytes = bytes as f64 / MIB;
     format!("upload the snapshot: {sent:.0} of {bytes:.0} MiB, about {left:.0} s left")
 }
 

@@ -41,7 +41,8 @@ pub async fn keeps_failing(seal: &CopySeal) -> String {
         let rows = seal.opening().into_iter().flat_map(|opening| opening.requests);
         rows.filter(|row| row.outcome == KmsOutcome::Failed).map(|row| row.count).sum::<u64>()
     };
-    let (before, mut since) = (failed(), Duration::ZERO);
+    let before = failed();
+    let mut since = Duration::ZERO;
     loop {
         tokio::time::sleep(LOOK_EVERY).await;
         match seal.failure().filter(|_| failed() > before) {

@@ -39,7 +39,8 @@ fn files_of(devices: &Value) -> Vec<PathBuf> {
 /// Servers append to the file, so they go on at its new end. Touches only what is in the memory of the sandbox, never a
 /// file of the machine.
 fn shorten(file: &Path) -> io::Result<()> {
-    let (about, root) = (fs::symlink_metadata(file)?, fs::metadata("/")?);
+    let about = fs::symlink_metadata(file)?;
+    let root = fs::metadata("/")?;
     if about.is_file() && about.dev() == root.dev() && about.len() > BYTES_MAX {
         OpenOptions::new().write(true).open(file)?.set_len(0)?;
     }

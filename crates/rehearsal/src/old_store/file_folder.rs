@@ -21,7 +21,8 @@ pub(super) fn read(root: &Path) -> Result<Entries> {
     while let Some(folder) = folders.pop() {
         for file in fs::read_dir(root.join(&folder)).context(&format!("cannot list ./{folder}"))? {
             let file = file?;
-            let (path, name) = (file.path(), file.file_name().to_string_lossy().into_owned());
+            let path = file.path();
+            let name = file.file_name().to_string_lossy().into_owned();
             let unreadable = format!("cannot read ./{folder}{name}");
             let about = fs::metadata(&path).context(&unreadable)?;
             if about.is_dir() {
@@ -46,7 +47,8 @@ fn value_of(file: &[u8]) -> Option<Vec<u8>> {
 /// The key must come from [`read`], so that it stays below `root`.
 pub(crate) fn write_entry(root: &Path, key: &str, value: &[u8]) -> Result<()> {
     let (folder, name) = key.rsplit_once('/').unwrap_or(("", key));
-    let (folder, stored) = (root.join(folder), Stored { value: Some(STANDARD.encode(value)) });
+    let folder = root.join(folder);
+    let stored = Stored { value: Some(STANDARD.encode(value)) };
     fs::create_dir_all(&folder)?;
     Ok(fs::write(folder.join(format!("_{name}")), serde_json::to_vec(&stored)?)?)
 }

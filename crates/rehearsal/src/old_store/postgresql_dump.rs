@@ -8,7 +8,9 @@ use vaultquake_model::error::Result;
 const COLUMNS: &str = " (parent_path, path, key, value) FROM stdin;";
 
 pub(super) fn read(text: impl BufRead) -> Result<Entries> {
-    let (mut entries, mut is_in_table, mut has_store) = (Entries::new(), false, false);
+    let mut entries = Entries::new();
+    let mut is_in_table = false;
+    let mut has_store = false;
     for (number, line) in (1_u64..).zip(text.split(b'\n')) {
         let line = line?;
         let line = String::from_utf8_lossy(line.strip_suffix(b"\r").unwrap_or(&line));

@@ -75,7 +75,8 @@ impl WayBack<'_> {
 
     /// With `leader`, the nodes are empty and join it.
     fn start(&self, nodes: &[PlannedNode], leader: Option<&PlannedNode>) -> PlanStep {
-        let (cli, mut commands) = (Cli::of(self.from), Vec::new());
+        let cli = Cli::of(self.from);
+        let mut commands = Vec::new();
         commands.extend(self.machines.are_pods().then(|| Machines::scale(self.nodes.len())));
         for node in nodes {
             commands.extend((!self.machines.are_pods()).then(|| Machines::service(node, "start", self.from)));
@@ -106,7 +107,8 @@ impl WayBack<'_> {
     }
 
     fn write(&self, step: RollbackStep) -> Vec<PlanStep> {
-        let (cli, first) = (Cli::of(self.from), &self.nodes[0]);
+        let cli = Cli::of(self.from);
+        let first = &self.nodes[0];
         let are_pods = self.machines.are_pods();
         match step {
             RollbackStep::StopAndDowngrade if are_pods => vec![PlanStep {

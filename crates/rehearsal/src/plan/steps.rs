@@ -53,7 +53,8 @@ pub(super) fn instructions(
     steps.push(writer.snapshot());
     let snapshot_step = steps.len();
     steps.extend(writer.machines.are_pods().then(|| writer.set_image(to)));
-    let (mut leaving, mut joining) = (old.iter(), new.iter());
+    let mut leaving = old.iter();
+    let mut joining = new.iter();
     steps.extend(procedure.turns.iter().filter_map(|turn| {
         Some(match turn.kind {
             TurnKind::Restart => writer.restart(turn, leaving.next()?, [from, to]),
@@ -95,7 +96,8 @@ impl Writer<'_> {
     fn check_cluster(&self, from: &CopyServer) -> PlanStep {
         let address =
             if self.machines.are_pods() { "ADDRESS_OF_THE_ACTIVE_SERVICE" } else { &self.leader.address };
-        let (cli, voters) = (self.cli, counted(self.machines.0.nodes.len() as u64, "voter"));
+        let cli = self.cli;
+        let voters = counted(self.machines.0.nodes.len() as u64, "voter");
         PlanStep {
             title: "Check the cluster".into(),
             text: format!(

@@ -33,7 +33,8 @@ pub(crate) fn add_what_ran(plan: &mut UpgradePlan, result: &RunResult, run: &Sav
     if procedure.key_threshold > 0 {
         procedure.unseal_takes = run.info.scenario.unseal_takes();
     }
-    let (cpu_s, seconds) = (&result.control.cpu_s, result.control.windows as f64);
+    let cpu_s = &result.control.cpu_s;
+    let seconds = result.control.windows as f64;
     procedure.was_machine_busy =
         cpu_s.other + cpu_s.steal > BUSY_SHARE * f64::from(run.info.machine.cores) * seconds;
     procedure.snapshot_ms = result.rehearsal.as_ref().and_then(|it| Some(it.snapshot.as_ref()?.took_ms));

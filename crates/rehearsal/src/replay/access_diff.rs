@@ -221,7 +221,8 @@ mod tests {
                 .filter(|effect| *effect != Same)
                 .collect()
         };
-        let (a, b) = (token("a"), token("b"));
+        let a = token("a");
+        let b = token("b");
         assert_eq!(changes(&a, &b), []);
         assert_eq!(changes(&a, &mfa), [Lost]);
         assert_eq!(changes(&mfa, &b), [Gained]);

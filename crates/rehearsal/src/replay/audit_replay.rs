@@ -145,7 +145,8 @@ pub async fn read<T: Send + 'static>(
 ) -> Result<T> {
     let bytes: u64 = files.iter().filter_map(|file| Some(file.metadata().ok()?.len())).sum();
     let counter = Counter::new("read the audit logs, in MB", (bytes >> 20) as usize, progress);
-    let (files, done) = (files.to_owned(), Arc::new(AtomicU64::new(0)));
+    let files = files.to_owned();
+    let done = Arc::new(AtomicU64::new(0));
     let bytes_read = done.clone();
     let mut reading = tokio::task::spawn_blocking(move || {
         reader(&files, &known, &mut |bytes, _| bytes_read.store(bytes, Ordering::Relaxed))
@@ -171,7 +172,8 @@ pub fn assign(traffic: Traffic, survey: &Survey, clients: &mut Vec<Client>) -> (
         .values()
         .map(|role| ((role.mount.path.as_str(), role.name.to_lowercase()), &role.path))
         .collect();
-    let (mut finder, mut logged) = (Finder::new(survey, clients), Vec::new());
+    let mut finder = Finder::new(survey, clients);
+    let mut logged = Vec::new();
     for (number, request) in traffic.requests.into_iter().enumerate() {
         let identity = request.identity.map(|number| &traffic.identities[number]);
         let path = format!("{}{}", request.namespace, request.path);
@@ -259,8 +261,8 @@ pub fn to_send(
         };
         replaced(&logged.data, "", logged.longest_array, &replacement)
     };
-    let (whole, mut without) =
-        (filled(&bodies, Some(MADE_UP))?, filled(&bodies[..bodies.len().min(1)], None)?);
+    let whole = filled(&bodies, Some(MADE_UP))?;
+    let mut without = filled(&bodies[..bodies.len().min(1)], None)?;
     if is_of_secret && let Some(data) = whole.get("data") {
         without["data"] = data.clone();
     }

@@ -14,7 +14,9 @@ pub struct Reach {
 /// `arrivals` are in their order.
 pub fn busiest(arrivals: &[Arrival], reach: Reach) -> &[Arrival] {
     let Some(last) = arrivals.last() else { return arrivals };
-    let (mut best, mut most, mut end) = (0, 0, 0);
+    let mut best = 0;
+    let mut most = 0;
+    let mut end = 0;
     for (start, first) in arrivals.iter().enumerate() {
         if first.at + reach.usual > last.at {
             break;

@@ -82,10 +82,13 @@ impl Clients {
         disable_audit(old).await;
         let mut survey = Survey::take(old).await?;
         let objects = Objects::find(old, &mut survey).await;
-        let (policies, roles, entities) = (survey.policies.len(), survey.roles.len(), survey.entities.len());
+        let policies = survey.policies.len();
+        let roles = survey.roles.len();
+        let entities = survey.entities.len();
         let step = format!("read {policies} policies, {roles} roles and {entities} entities");
         progress.step(&step, began.elapsed());
-        let (mut traffic, mut sighted) = (None, None);
+        let mut traffic = None;
+        let mut sighted = None;
         if !audit_logs.is_empty() {
             let known = audit_replay::hashes(old, &survey, &objects).await;
             traffic = Some(if change.is_some() {
@@ -175,7 +178,8 @@ impl Clients {
         }
 
         let rules = Rules::new(&survey, &after, &objects);
-        let (has_log, (log, mut share)) = (log.is_some(), log.unwrap_or_default());
+        let has_log = log.is_some();
+        let (log, mut share) = log.unwrap_or_default();
         let mut plan = Plan::default();
         // What really happened comes first, on the state as the snapshot has it.
         plan.add_logins_and_log(&clients, &rules, &logins, log, &mut share);

@@ -162,7 +162,8 @@ fn candidate(
     rules: &Rules,
     logins: &Logins,
 ) -> Result<Candidate, Omission> {
-    let (number, times) = (logged.number, logged.request.times);
+    let number = logged.number;
+    let times = logged.request.times;
     let client = match &logged.sender {
         Sender::Client(client) => *client,
         Sender::Role(path) => {
@@ -240,7 +241,8 @@ fn tracks(
     arrivals: &[Arrival],
     clients: &[Client],
 ) -> BTreeMap<Workload, Track> {
-    let (mut tracks, mut places) = (BTreeMap::<Workload, Track>::new(), BTreeMap::new());
+    let mut tracks = BTreeMap::<Workload, Track>::new();
+    let mut places = BTreeMap::new();
     for Candidate { number, request, client, .. } in kept {
         let workload = match request.operation {
             Operation::Login => Workload::RequestLogin,

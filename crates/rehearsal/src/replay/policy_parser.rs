@@ -90,7 +90,8 @@ impl Rule {
 
 /// The text with its templates replaced; `None` if one has no value, in which case servers skip the rule.
 pub fn resolved(text: &str, values: &TemplateValues) -> Option<String> {
-    let (mut resolved, mut rest) = (String::new(), text);
+    let mut resolved = String::new();
+    let mut rest = text;
     while let Some((before, after)) = rest.split_once("{{") {
         let (name, after) = after.split_once("}}")?;
         resolved.extend([before, values.get(name.trim())?]);
@@ -110,7 +111,8 @@ pub fn literal_prefix(pattern: &str) -> &str {
 /// Whether a rule's path covers this path: `+` is one segment, and `*` at the end is anything.
 pub fn covers(pattern: &str, path: &str) -> bool {
     let (pattern, is_prefix) = pattern.strip_suffix('*').map_or((pattern, false), |prefix| (prefix, true));
-    let (mut wanted, mut segments) = (pattern.split('/').peekable(), path.split('/'));
+    let mut wanted = pattern.split('/').peekable();
+    let mut segments = path.split('/');
     while let Some(want) = wanted.next() {
         let Some(segment) = segments.next() else { return false };
         if is_prefix && wanted.peek().is_none() {

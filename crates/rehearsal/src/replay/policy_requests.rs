@@ -83,7 +83,8 @@ impl<'s> Rules<'s> {
     }
 
     pub fn held_by(&self, client: &Client) -> Vec<ClientRule<'s>> {
-        let (none, mut held) = (TemplateValues::new(), Vec::new());
+        let none = TemplateValues::new();
+        let mut held = Vec::new();
         let values =
             [self.old, self.new].map(|side| client.entity_in(side).map_or(&none, |entity| &entity.values));
         for name in client.policies_in(self.old).union(&client.policies_in(self.new)) {
@@ -309,7 +310,8 @@ mod tests {
 
     fn sent(text: &str) -> Vec<String> {
         let (survey, objects) = with_policy(text, &["b"]);
-        let (rules, client) = (Rules::new(&survey, &survey, &objects), &all_clients(&survey)[2]);
+        let rules = Rules::new(&survey, &survey, &objects);
+        let client = &all_clients(&survey)[2];
         let requests = rules.requests(2, client, &rules.held_by(client)[0]);
         requests.iter().map(|request| format!("{} {}", request.operation.words(), request.path)).collect()
     }
@@ -340,7 +342,8 @@ mod tests {
             r#"path "sys/seal" { capabilities = ["update"], required_parameters = ["a"] }"#,
             &["b"],
         );
-        let (rules, client) = (Rules::new(&survey, &survey, &objects), &all_clients(&survey)[2]);
+        let rules = Rules::new(&survey, &survey, &objects);
+        let client = &all_clients(&survey)[2];
         assert!(
             rules
                 .requests(2, client, &rules.held_by(client)[0])

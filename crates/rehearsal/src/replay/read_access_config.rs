@@ -157,7 +157,8 @@ pub fn namespace_path(namespace: &str) -> String {
 impl Survey {
     /// Fails only if the server does not list its mounts.
     pub async fn take(server: &Server) -> Result<Self> {
-        let (mut survey, mut groups) = (Self::default(), BTreeMap::new());
+        let mut survey = Self::default();
+        let mut groups = BTreeMap::new();
         let mut namespaces = vec![String::new()];
         while let Some(namespace) = namespaces.pop() {
             if survey.read_mounts(server, &namespace).await.is_none() {
@@ -180,7 +181,8 @@ impl Survey {
                     .as_str()
                     .map(|name| (text(&data["alias"]["mount_accessor"]), name.to_owned()));
                 let policies = policies.iter().map(|name| name.to_lowercase()).collect();
-                let (namespace, name) = (namespace.clone(), text(&data["name"]));
+                let namespace = namespace.clone();
+                let name = text(&data["name"]);
                 survey
                     .groups
                     .insert(id.clone(), Group { namespace, name, policies, members, parents, alias });
@@ -204,7 +206,8 @@ impl Survey {
 
     /// A group and all that it is in, however deep.
     pub fn group_and_parents<'s>(&'s self, id: &'s str) -> BTreeSet<&'s str> {
-        let (mut found, mut open) = (BTreeSet::new(), vec![id]);
+        let mut found = BTreeSet::new();
+        let mut open = vec![id];
         while let Some(id) = open.pop() {
             if let Some(group) = self.groups.get(id)
                 && found.insert(id)
@@ -271,7 +274,8 @@ impl Survey {
         for (name, text) in
             self.read_all(server, &folder, |data| data["policy"].as_str().map(str::to_owned)).await
         {
-            let (name, text) = (format!("{namespace}{name}"), text.unwrap_or_default());
+            let name = format!("{namespace}{name}");
+            let text = text.unwrap_or_default();
             let rules = policy_parser::rules(&text).unwrap_or_else(|| {
                 self.note(Gap::NotParsed, &name);
                 Vec::new()

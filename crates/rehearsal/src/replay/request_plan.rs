@@ -69,12 +69,14 @@ impl<'s> Plan<'s> {
     }
 
     pub fn add_rules(&mut self, clients: &[Client], rules: &Rules<'s>) {
-        let (mut places, mut known) = (BTreeMap::new(), HashMap::new());
+        let mut places = BTreeMap::new();
+        let mut known = HashMap::new();
         let mut unusual = vec![0; clients.len()];
         let with_token =
             clients.iter().enumerate().skip(ANONYMOUS + 1).filter(|(_, client)| client.token.is_some());
         for (number, client) in with_token {
-            let (held, class) = (rules.held_by(client), rules.class_of(client));
+            let held = rules.held_by(client);
+            let class = rules.class_of(client);
             unusual[number] = class.unusual.len();
             // One request shows whether its token works as a whole.
             let mut is_checked = held.iter().any(ClientRule::is_personal);
@@ -156,7 +158,8 @@ impl<'s> Plan<'s> {
         for (number, client) in clients.iter().enumerate() {
             client.stands_for.iter().for_each(|other| stand_ins.entry(*other).or_default().push(number));
         }
-        let (mut of_login, mut first_of_role) = (BTreeMap::new(), BTreeMap::new());
+        let mut of_login = BTreeMap::new();
+        let mut first_of_role = BTreeMap::new();
         for (number, client) in clients.iter().enumerate().rev() {
             of_login.insert((client.role.clone(), client.entity.clone()), number);
             first_of_role.extend(client.role.as_ref().map(|role| (role, number)));

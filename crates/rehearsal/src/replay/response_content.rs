@@ -29,7 +29,8 @@ pub struct Content {
 
 impl Content {
     pub fn new(request: &Request, is_of_kv: bool, body: &Value) -> Self {
-        let (mut content, data) = (Self::default(), &body["data"]);
+        let mut content = Self::default();
+        let data = &body["data"];
         match request.operation {
             Operation::Capabilities => content.grants = capabilities(data),
             Operation::Exists | Operation::ReadRole => {}

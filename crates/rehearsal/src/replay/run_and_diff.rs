@@ -229,14 +229,17 @@ impl<'c> Comparison<'c> {
         (before, after): (&Response, &Response),
         (effect, detail): (Effect, String),
     ) {
-        let (client, request) = (&self.clients[probe.client], &probe.request);
+        let client = &self.clients[probe.client];
+        let request = &probe.request;
         let is_login = self.place(request).0 == Phase::Logins;
         if self.causes.as_ref().is_some_and(|causes| causes.is_repetition(client, request, [before, after])) {
             return;
         }
         let cause =
             self.causes.as_ref().and_then(|causes| causes.behind(client, request, [before, after], is_login));
-        let (mut concerned, mut times, mut tried) = (std::slice::from_ref(&probe.client), 0, None);
+        let mut concerned = std::slice::from_ref(&probe.client);
+        let mut times = 0;
+        let mut tried = None;
         match probe.source {
             Source::Rule(place) => {
                 tried = Some(self.groups[place].rule.clone());

@@ -24,11 +24,13 @@ pub(super) fn interval_ms(backups: &Backups) -> Option<f64> {
 /// The largest first.
 pub(super) fn mounts(backups: &Backups, facts: &DrillFacts) -> Vec<MountContent> {
     let names = &facts.former_names.clone().into_iter().chain(facts.names.clone()).collect();
-    let (now, before) = (backups.contents(), comparable(backups).map(|(_, contents)| contents));
+    let now = backups.contents();
+    let before = comparable(backups).map(|(_, contents)| contents);
     let folders: BTreeSet<_> = now.iter().chain(&before).flat_map(|it| it.folders.keys()).collect();
     let mut mounts = Vec::from_iter(folders.into_iter().map(|folder| {
         let size = |contents: &Contents| contents.folders.get(folder).copied().unwrap_or_default();
-        let (now, before) = (now.map(size).unwrap_or_default(), before.map(size));
+        let now = now.map(size).unwrap_or_default();
+        let before = before.map(size);
         MountContent { name: name_of(folder, names), folder: folder.clone(), now, before }
     }));
     mounts
@@ -71,7 +73,8 @@ pub(super) fn checks(
 }
 
 fn index_advanced(now: u64, then: u64, before: &str) -> RestoreCheck {
-    let (from, to) = (thousands(then), thousands(now));
+    let from = thousands(then);
+    let to = thousands(now);
     let (verdict, text) = match now.cmp(&then) {
         std::cmp::Ordering::Greater => {
             (Verdict::Pass, format!("The Raft index advanced from {from} to {to}."))
@@ -116,7 +119,8 @@ fn mounts_kept(mounts: &[MountContent], names: &BTreeMap<String, String>, before
 }
 
 fn loss(MountContent { name, folder, now, before }: &MountContent, is_mounted: bool) -> Option<String> {
-    let (before, is_mount) = ((*before)?, is_mount(folder));
+    let before = (*before)?;
+    let is_mount = is_mount(folder);
     // Tokens, leases and cubbyholes come and go.
     if !(is_mount || folder.ends_with("sys/policy/")) || name.ends_with("cubbyhole/") {
         return None;

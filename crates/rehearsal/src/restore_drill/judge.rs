@@ -22,8 +22,11 @@ pub fn judge_restore(
     server: CopyServer,
     took_ms: f64,
 ) -> RestoreReport {
-    let (backups, read, loss) = (&plan.backups, &facts.read, Loss::estimate(plan));
-    let (problems, is_whole) = (problems(facts), backups.contents().is_some());
+    let backups = &plan.backups;
+    let read = &facts.read;
+    let loss = Loss::estimate(plan);
+    let problems = problems(facts);
+    let is_whole = backups.contents().is_some();
     let entries = backups.contents().map_or(0, |contents| contents.entries());
     let unreadable = problems.iter().filter(|it| it.verdict == Verdict::Fail).map(|it| it.count).sum();
     let previous = backups.previous.as_ref().map(|(file, _)| file.path.clone());
@@ -85,7 +88,8 @@ pub(crate) fn verdict_of_checks(checks: &[RestoreCheck]) -> Verdict {
 fn headline(report: &RestoreReport, loss: &Loss) -> String {
     match (report.findings.first(), report.restore_ms) {
         (None, Some(ms)) => {
-            let (took, loss) = (time(ms), loss.in_short().unwrap_or_default());
+            let took = time(ms);
+            let loss = loss.in_short().unwrap_or_default();
             format!("The snapshot restores to {VOTERS} voters in {took}, and no entry is unreadable. {loss}")
         }
         (first, _) => first_sentence(first.map_or("", String::as_str)),
@@ -203,7 +207,8 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
     let keys = format!("The run folder lists them in private/{UNREAD_KEYS}.");
     let undecided = format!("{} of {all} could not be checked", thousands(report.undecided));
     let (verdict, text) = if report.unreadable > 0 {
-        let (count, places) = (thousands(report.unreadable), places(Verdict::Fail));
+        let count = thousands(report.unreadable);
+        let places = places(Verdict::Fail);
         let rest = if report.undecided > 0 { format!(" Another {undecided}.") } else { String::new() };
         let text = format!(
             "{count} of {all} cannot be decrypted: {places}. The checksums are valid, so the node that made \
@@ -218,7 +223,8 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
                 " The server deletes what has expired, and this machine cannot set its clock back: {why}."
             )
         });
-        let (places, clock) = (places(Verdict::Inconclusive), clock.unwrap_or_default());
+        let places = places(Verdict::Inconclusive);
+        let clock = clock.unwrap_or_default();
         let why = &report.problems[0].why;
         (Verdict::Inconclusive, format!("{undecided}. They are {places}. The first: {why} {keys}{clock}"))
     } else {

@@ -88,7 +88,8 @@ impl Loss {
                 "To estimate the lost writes, give {log}, or a folder with two different snapshots."
             );
         };
-        let (writes, over) = (about(writes), time(rate.over_ms));
+        let writes = about(writes);
+        let over = time(rate.over_ms);
         let per_second = if rate.per_second < 1.0 {
             format!("{:.3}", rate.per_second)
         } else {

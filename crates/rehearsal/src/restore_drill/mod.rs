@@ -79,7 +79,8 @@ async fn read_on_one_node(
     facts: &mut DrillFacts,
     progress: &dyn Progress,
 ) -> Result<()> {
-    let (Sandbox { job, folder, copied }, place) = (sandbox, sandbox.place("read")?);
+    let Sandbox { job, folder, copied } = sandbox;
+    let place = sandbox.place("read")?;
     let contents = plan.backups.contents().ok_or("the snapshot is not whole")?;
     let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
     node.allow_raw_access()?;
@@ -115,7 +116,8 @@ async fn names_in(
     snapshot: &Path,
     progress: &dyn Progress,
 ) -> Result<BTreeMap<String, String>> {
-    let (Sandbox { job, copied, .. }, place) = (sandbox, sandbox.place("previous")?);
+    let Sandbox { job, copied, .. } = sandbox;
+    let place = sandbox.place("previous")?;
     let SingleNode { cluster, .. } =
         &SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
     progress.step("restore the snapshot before, to name the mounts that have vanished", Duration::ZERO);
@@ -133,7 +135,8 @@ async fn names_in(
 }
 
 async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Served> {
-    let (Sandbox { job, copied, .. }, place) = (sandbox, sandbox.place("voters")?);
+    let Sandbox { job, copied, .. } = sandbox;
+    let place = sandbox.place("voters")?;
     let mut scenario = job.run.scenario.clone();
     scenario.blueprint.nodes = VOTERS;
     let (cluster, _ports) = prepare_nodes(copied, job.run.from.program(), None, &scenario, &place)?;

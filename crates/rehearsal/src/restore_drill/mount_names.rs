@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 /// The path by the folder. What cannot be read keeps the name of its folder.
 pub(super) async fn read(server: &Server) -> BTreeMap<String, String> {
-    let (mut names, mut namespaces) = (BTreeMap::new(), vec![(String::new(), String::new())]);
+    let mut names = BTreeMap::new();
+    let mut namespaces = vec![(String::new(), String::new())];
     while let Some((namespace, prefix)) = namespaces.pop() {
         for (table, folder, parent) in [("mounts", "logical", ""), ("auth", "auth", "auth/")] {
             let mounts = server.read(&format!("{namespace}sys/{table}")).await.unwrap_or_default();
@@ -18,7 +19,8 @@ pub(super) async fn read(server: &Server) -> BTreeMap<String, String> {
             let name = name.trim_end_matches('/');
             let read = server.read(&format!("{namespace}sys/namespaces/{name}")).await.unwrap_or_default();
             if let Some(id) = read["uuid"].as_str().or(read["id"].as_str()) {
-                let (path, folder) = (format!("{namespace}{name}/"), format!("namespaces/{id}/"));
+                let path = format!("{namespace}{name}/");
+                let folder = format!("namespaces/{id}/");
                 names.insert(folder.clone(), path.clone());
                 namespaces.push((path, folder));
             }

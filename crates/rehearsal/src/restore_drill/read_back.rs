@@ -75,7 +75,8 @@ pub(super) async fn read_all(
         let mut position = 0;
         for_each_entry(file, |key, value| {
             position += 1;
-            let (is_utf8, key) = (str::from_utf8(key).is_ok(), String::from_utf8_lossy(key).into_owned());
+            let is_utf8 = str::from_utf8(key).is_ok();
+            let key = String::from_utf8_lossy(key).into_owned();
             let entry = Entry { position, key, is_utf8, looks_encrypted: value.first() == Some(&0) };
             if sender.blocking_send(entry).is_ok() {
                 ControlFlow::Continue(())
@@ -91,7 +92,8 @@ pub(super) async fn read_all(
         let mut findings = entries
             .map(async |entry| (ask(server, &entry, contents, &silent).await, entry))
             .buffered(AT_ONCE);
-        let (mut read, mut keys) = (ReadBack::default(), Vec::new());
+        let mut read = ReadBack::default();
+        let mut keys = Vec::new();
         while let Some((finding, entry)) = findings.next().await {
             counter.add(1);
             if let Finding::Not(why) = &finding
@@ -137,7 +139,8 @@ fn is_clean(key: &str) -> bool {
 
 fn interpret(entry: &Entry, response: &Response, contents: &Contents) -> Finding {
     let (namespace, key) = split_namespace(&entry.key);
-    let (is_own, is_sealed) = (key.starts_with("core/"), response.error().contains(SEALED));
+    let is_own = key.starts_with("core/");
+    let is_sealed = response.error().contains(SEALED);
     // The store does not show which namespaces are below a sealed one.
     let may_be_sealed = !namespace.is_empty() && !contents.sealed_namespaces.is_empty();
     Finding::Not(match response.outcome() {

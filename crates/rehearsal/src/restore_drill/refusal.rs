@@ -79,7 +79,8 @@ pub(crate) async fn unless_refused<T>(
 
 /// The line with which the server gives up. Vault logs the cause of some failures on an earlier line, which is added.
 fn refusal_in(log: &str) -> Option<String> {
-    let (mut damage, mut failures) = (None, 0);
+    let mut damage = None;
+    let mut failures = 0;
     for line in log.lines().filter(|line| !line.contains("context canceled")) {
         let Some(start) = GIVES_UP.iter().find_map(|words| line.find(words)) else {
             if line.contains("post-unseal setup") {
@@ -130,8 +131,8 @@ mod tests {
     #[test]
     fn an_earlier_line_is_the_cause_only_within_the_same_unseal() {
         let cause = "[ERROR] core: failed to read mount table: message authentication failed\n";
-        let (starts, fails) =
-            ("[INFO] core: post-unseal setup starting\n", format!("{FAILED}\"no table\"\n"));
+        let starts = "[INFO] core: post-unseal setup starting\n";
+        let fails = format!("{FAILED}\"no table\"\n");
         assert!(classify(&refusal_in(&format!("{starts}{cause}{fails}")).unwrap()).is_damaged);
         assert_eq!(refusal_in(&format!("{cause}{starts}{fails}")), None);
     }

@@ -11,7 +11,8 @@ pub const RUNBOOK: &str = "runbook.md";
 
 /// `None` unless the voters have served.
 pub fn runbook(report: &RestoreReport, facts: &DrillFacts) -> Option<String> {
-    let (shares, product) = (facts.shares.as_ref()?, Product::from_title(&report.server.product)?);
+    let shares = facts.shares.as_ref()?;
+    let product = Product::from_title(&report.server.product)?;
     let mut text = format!(
         "# Restore this cluster from a snapshot\n\nOn {} these steps restored a snapshot to {} voters of {} \
          {}. The servers needed {} for them.\n\nYou need the snapshot as `backup.snap`, your servers' \
@@ -59,7 +60,8 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<PlanStep> {
             "write -field=token sys/decode-token encoded_token=ENCODED otp=OTP",
         ),
     };
-    let (cli, keys) = (Cli(product), (!shares.are_for_recovery).then(|| needed(shares)));
+    let cli = Cli(product);
+    let keys = (!shares.are_for_recovery).then(|| needed(shares));
     let [init, load, restart] = restore_steps(cli, "backup.snap", keys.as_deref());
     let start = PlanStep {
         title: "Start one empty node".into(),

@@ -17,7 +17,8 @@ fn at_hour(hour: i64) -> Timestamp {
 }
 
 fn file(hour: i64, index: u64) -> SnapshotFile {
-    let (path, taken_at_source) = (format!("backups/{hour}.snap").into(), SnapshotTimeSource::Content);
+    let path = format!("backups/{hour}.snap").into();
+    let taken_at_source = SnapshotTimeSource::Content;
     SnapshotFile { path, bytes: 1000, taken_at: at_hour(hour), taken_at_source, index: Some(index) }
 }
 

@@ -54,8 +54,17 @@ pub struct RunPlan {
 
 impl RunPlan {
     pub fn new(from: Installed, scenario: Scenario) -> Self {
-        let (to, known_findings, seed, overrides, command, postgres, prometheus) = Default::default();
-        Self { from, to, scenario, known_findings, seed, overrides, command, postgres, prometheus }
+        Self {
+            from,
+            to: Default::default(),
+            scenario,
+            known_findings: Default::default(),
+            seed: Default::default(),
+            overrides: Default::default(),
+            command: Default::default(),
+            postgres: Default::default(),
+            prometheus: Default::default(),
+        }
     }
 
     pub fn last_server(&self) -> &Installed {

@@ -68,7 +68,8 @@ impl Sandbox {
             Task::Run => CopiedCluster::for_scenario(plan, seal),
             _ => CopiedCluster::with_seal(plan, seal),
         };
-        let (rewrapped, namespaces) = (job.rewrapped.clone(), job.namespace_keys.clone());
+        let rewrapped = job.rewrapped.clone();
+        let namespaces = job.namespace_keys.clone();
         copied.add_keys(MoreKeys { rewrapped, namespaces, private: folder.private() });
         copied.prove_isolation("everything else")?;
         Ok(Self { job, folder, copied })

@@ -160,7 +160,8 @@ impl<'s> Side<'s> {
     }
 
     async fn fill(&self, from: &DataDir) -> Result<(), Aborted> {
-        let (from, to) = (from.data.clone(), self.node.store.data.clone());
+        let from = from.data.clone();
+        let to = self.node.store.data.clone();
         let filled = self.node.store.wipe().await.and(blocking(move || copy_below(&from, &to)).await);
         filled.map_err(|error| ours(format!("cannot copy the store: {error}")))
     }
@@ -202,7 +203,8 @@ impl<'s> Sides<'s> {
                 .map(|()| side)
                 .map_err(|error| ours(format!("cannot write {}: {error}", config.display())))
         };
-        let (old, new) = (side(&job.run.from, "before")?, side(job.run.last_server(), AFTER)?);
+        let old = side(&job.run.from, "before")?;
+        let new = side(job.run.last_server(), AFTER)?;
         Ok(Self { copied, plan, progress, note, restored: first.node.store, quotas, within, old, new })
     }
 
@@ -234,7 +236,8 @@ impl<'s> Sides<'s> {
     }
 
     async fn run(&self, side: &Side<'_>, what: &str, command: &str) -> Result<Option<i32>, Aborted> {
-        let (began, access) = (Instant::now(), self.copied.access());
+        let began = Instant::now();
+        let access = self.copied.access();
         let url = &side.node.cluster.nodes()[0].endpoint.url;
         let script =
             Script { url, ca_file: side.ca_file()?, access: &access, program: side.program, side: side.name };
@@ -275,9 +278,11 @@ impl<'s> Sides<'s> {
         let (old, new) = self.start_both().await?;
         let mut change = None;
         if let Some(command) = &self.plan.change {
-            let (touched, began) = (self.touch(command, &old, &new).await?, Instant::now());
+            let touched = self.touch(command, &old, &new).await?;
+            let began = Instant::now();
             let step = format!("read the entries that the change wrote: {}", touched.entries.len());
-            let (old, new) = (self.server(&self.old)?, self.server(&self.new)?);
+            let old = self.server(&self.old)?;
+            let new = self.server(&self.new)?;
             change = Some(Change::read(&old, &new, touched).await.map_err(ours)?);
             self.progress.step(&step, began.elapsed());
         }

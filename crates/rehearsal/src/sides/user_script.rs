@@ -37,7 +37,8 @@ pub struct Ended {
 
 impl Script<'_> {
     pub async fn run(&self, command: &str) -> io::Result<Ended> {
-        let (home, mut errors) = (tempfile::tempdir()?, tempfile::tempfile()?);
+        let home = tempfile::tempdir()?;
+        let mut errors = tempfile::tempfile()?;
         for name in ["vault", "bao"] {
             symlink(self.program, home.path().join(name))?;
         }

@@ -86,8 +86,8 @@ pub(super) fn arrival(mut old: Entries, new: Entries) -> RestoreCheck {
     if old.is_empty() {
         return check("entries-arrive", Verdict::Pass, format!("All {all} are in Raft, byte for byte."));
     }
-    let (count, folders) =
-        (thousands(old.len() as u64), some_of(old.keys().map(|key| folder_of(key).to_owned())));
+    let count = thousands(old.len() as u64);
+    let folders = some_of(old.keys().map(|key| folder_of(key).to_owned()));
     let text = format!(
         "{count} of {all} did not arrive unchanged, although `operator migrate` reported success. Look in \
          {folders} of the old storage."

@@ -33,7 +33,8 @@ pub async fn rehearse_migration(
     plan: &StorageMigration,
     progress: &dyn Progress,
 ) -> Result<MigrationReport> {
-    let (job, place) = (&sandbox.job, sandbox.folder.private().join(SIDES));
+    let job = &sandbox.job;
+    let place = sandbox.folder.private().join(SIDES);
     let mut store = OldStore::read(Path::new(OLD_STORE)).context("cannot read the store in the sandbox")?;
     if let Some(rewrapped) = &job.rewrapped {
         rewrapped.apply(&mut store.entries)?;
@@ -136,7 +137,8 @@ async fn without_the_old_version(
     storage: &OldStorage,
     control: &Inventory,
 ) -> String {
-    let (from, to) = (node.server(UpgradeSide::From), node.server(UpgradeSide::To));
+    let from = node.server(UpgradeSide::From);
+    let to = node.server(UpgradeSide::To);
     if let Err(Setback { why, .. }) = node.migrate(storage).await {
         return format!("{to} was not tried, because a second migration did not finish: {why}.");
     }

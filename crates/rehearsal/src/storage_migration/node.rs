@@ -57,7 +57,8 @@ pub(super) struct Served {
 
 impl<'m> MigratedNode<'m> {
     pub fn prepare(sandbox: &'m Sandbox, place: &Path, progress: &'m dyn Progress) -> Result<Self> {
-        let (run, place) = (&sandbox.job.run, RunFolder::make(place)?);
+        let run = &sandbox.job.run;
+        let place = RunFolder::make(place)?;
         let mut scenario = run.scenario.clone();
         scenario.blueprint.nodes = 1;
         let to = run.to.as_ref().map(|to| to.binary.as_path());
@@ -89,7 +90,8 @@ impl<'m> MigratedNode<'m> {
 
     /// Starts the server, reads what it holds, and stops it.
     pub async fn serve(&self, side: UpgradeSide, step: &str) -> Result<Served> {
-        let (cluster, id) = (&self.cluster, &self.store.node);
+        let cluster = &self.cluster;
+        let id = &self.store.node;
         if side == UpgradeSide::To {
             cluster.replace(id, side).await?;
         }
@@ -116,8 +118,10 @@ impl<'m> MigratedNode<'m> {
     }
 
     async fn start_and_read(&self, step: &str) -> Result<(Inventory, Duration)> {
-        let (copied, within) = (&self.sandbox.copied, self.sandbox.job.run.scenario.recovery.within.0);
-        let (client, began) = (Client::new(&self.cluster.nodes()[0].endpoint)?, Instant::now());
+        let copied = &self.sandbox.copied;
+        let within = self.sandbox.job.run.scenario.recovery.within.0;
+        let client = Client::new(&self.cluster.nodes()[0].endpoint)?;
+        let began = Instant::now();
         let opened = copied.with_kms(async {
             self.cluster.start(&self.store.node).await?;
             unseal(&client, &copied.access(), within).await?;
@@ -159,12 +163,15 @@ impl<'m> MigratedNode<'m> {
         self.root_token.take();
         self.store.wipe().await?;
         let [config, log] = ["migrate.hcl", "migrate.log"].map(|name| self.store.data.with_file_name(name));
-        let (from, to, address) = (&source.stanza, &self.raft_stanza, &self.store.raft_addr);
+        let from = &source.stanza;
+        let to = &self.raft_stanza;
+        let address = &self.store.raft_addr;
         let text = format!(
             "storage_source {from}\nstorage_destination {to}\ncluster_addr = \"https://{address}\"\n"
         );
         fs::write(&config, text)?;
-        let (mut command, output) = (Command::new(&self.sandbox.job.run.from.binary), File::create(&log)?);
+        let mut command = Command::new(&self.sandbox.job.run.from.binary);
+        let output = File::create(&log)?;
         command
             .args(["operator", "migrate", "-config"])
             .arg(config)
@@ -172,7 +179,8 @@ impl<'m> MigratedNode<'m> {
             .stderr(output);
         command.env_clear().env("HOME", "/tmp").envs(NO_CALLS_OUT);
         self.sandbox.copied.prove_isolation(STEP)?;
-        let (began, mut process) = (Instant::now(), ChildProcess::spawn(command, Posix::KILL)?);
+        let began = Instant::now();
+        let mut process = ChildProcess::spawn(command, Posix::KILL)?;
         while !poll_until(PROGRESS_EVERY, || process.ended().is_some()).await
             && began.elapsed() < MIGRATES_WITHIN
         {
@@ -191,7 +199,8 @@ impl<'m> MigratedNode<'m> {
 
     /// The entries in the Raft store of the stopped node.
     pub fn stored(&self) -> Result<Entries> {
-        let (database, mut entries) = (Database::open(&self.store.data.join("vault.db"))?, Entries::new());
+        let database = Database::open(&self.store.data.join("vault.db"))?;
+        let mut entries = Entries::new();
         let mut cursor = database.seek("data", &[])?.ok_or_else(|| malformed("it has no bucket of data"))?;
         while let Some(entry) = cursor.entry() {
             entries.insert(String::from_utf8_lossy(entry.key).into_owned(), entry.value.to_vec());

@@ -23,7 +23,8 @@ impl OldStorage {
         folder: &Path,
         progress: &dyn Progress,
     ) -> Result<Self> {
-        let (began, what) = (Instant::now(), format!("put the entries into a new storage `{}`", kind.name()));
+        let began = Instant::now();
+        let what = format!("put the entries into a new storage `{}`", kind.name());
         std::fs::create_dir_all(folder)?;
         let server = match kind {
             StoreKind::File => {

@@ -6,12 +6,13 @@ use vaultquake_model::{Inventory, MountSecrets, ResourceKind, ThingState, Verdic
 
 /// Also returns the end of a sentence about the start.
 pub(super) fn compare(before: &Inventory, after: &Inventory) -> (Verdict, String) {
-    let (mut lost, mut unread) = (Vec::new(), Vec::new());
+    let mut lost = Vec::new();
+    let mut unread = Vec::new();
     let states =
         BTreeMap::from_iter(after.things.iter().map(|new| ((new.kind, new.full_path()), &new.state)));
     for old in &before.things {
-        let (path, is_mount) =
-            (old.full_path(), matches!(old.kind, ResourceKind::Mount | ResourceKind::Auth));
+        let path = old.full_path();
+        let is_mount = matches!(old.kind, ResourceKind::Mount | ResourceKind::Auth);
         let name = format!("the {} {path}", old.kind.words());
         let may_exist = after.unread.has_namespace_of(&path) || (after.unread.some_settings && !is_mount);
         match (&old.state, states.get(&(old.kind, path))) {

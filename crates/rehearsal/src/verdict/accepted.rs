@@ -160,7 +160,8 @@ impl<'a> Acceptances<'a> {
     }
 
     pub fn report(&self, names: &Names, found: &mut Findings) {
-        let (mut unused, mut reasons) = (Vec::new(), Vec::new());
+        let mut unused = Vec::new();
+        let mut reasons = Vec::new();
         for (at, Acceptance { reason, .. }) in self.entries.iter().enumerate() {
             let reason = if names.are_hidden() { "a hidden reason".into() } else { format!("\"{reason}\"") };
             if !self.is_used[at] {

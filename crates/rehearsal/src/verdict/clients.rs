@@ -84,7 +84,9 @@ pub(super) fn judge<'f>(
     found: &mut Findings,
 ) -> ClientReport {
     let mut explained = BTreeSet::new();
-    let (mut deciding, mut allowed, mut others) = (Vec::new(), Vec::new(), Vec::new());
+    let mut deciding = Vec::new();
+    let mut allowed = Vec::new();
+    let mut others = Vec::new();
     for difference in &facts.differences {
         if difference.effect == Effect::Same {
             others.push(difference);
@@ -140,7 +142,8 @@ pub(super) fn judge<'f>(
     // Where access differs, other differences follow from that.
     others.retain(|found| !explained.contains(&(&found.client, &found.path)));
     let (probes, others) = others.into_iter().partition(|found| found.is_only_a_probe());
-    let (probes, mut others) = (merged(probes, names), merged(others, names));
+    let probes = merged(probes, names);
+    let mut others = merged(others, names);
     if facts.change.is_none() {
         add_undecided(&others, found);
         found.undecided.extend(probes.iter().map(|row| {
@@ -244,7 +247,8 @@ pub(super) fn summary(cause: &[&Difference], names: &Names) -> String {
 }
 
 fn add_finding(cause: &[&Difference], names: &Names, found: &mut Findings) {
-    let (first, what) = (row(cause[0], None, names), summary(cause, names));
+    let first = row(cause[0], None, names);
+    let what = summary(cause, names);
     let mut advice = match (&cause[0].client, first.rule.as_str()) {
         (ClientName::Anonymous, _) => "Find out who sends it.".to_owned(),
         (_, "") => "Look at the role or key.".to_owned(),

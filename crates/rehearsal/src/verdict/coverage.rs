@@ -133,7 +133,8 @@ fn judge_log(log: &LogShare, found: &mut Findings) {
     let compared = log.count(LogFate::Replayed) + log.count(LogFate::PermissionOnly);
     let foreign = log.count(LogFate::NotAsInProduction) + log.count(LogFate::UnknownClient);
     if compared == 0 || compared < foreign {
-        let (fitting, all) = (thousands(compared), counted(log.requests, "request"));
+        let fitting = thousands(compared);
+        let all = counted(log.requests, "request");
         let what = format!("Only {fitting} of {all} in the audit logs fit the copy.");
         found.add(Inconclusive, what, "Pass logs of the same cluster, from the time before the snapshot.");
     }

@@ -37,7 +37,8 @@ pub(super) fn judge(
     found: &mut Findings,
 ) -> Option<ChangeReport> {
     let change = facts.change.as_ref()?;
-    let (unused, log_doubt) = (unused_edits(facts), log_doubt(facts, change.logged_days, taken_at));
+    let unused = unused_edits(facts);
+    let log_doubt = log_doubt(facts, change.logged_days, taken_at);
     let unknown = Impact::new(Undecided, "Vaultquake cannot tell whom that concerns");
     let mut of_edit = vec![(Vec::new(), false, false); change.edits.len()];
     open.iter().for_each(|found| found.cause.iter().for_each(|at| of_edit[*at].0.push(*found)));
@@ -209,7 +210,8 @@ fn row(edit: &Edit, grounds: &[Grounds], is_unused: bool, names: &Names) -> Edit
 }
 
 fn sentences(impacts: &[&Impact], names: &Names) -> String {
-    let (shown, mut all) = (|name: &str| names.path(name), Vec::new());
+    let shown = |name: &str| names.path(name);
+    let mut all = Vec::new();
     for impact in impacts {
         let named = impact.clients.iter().map(|(name, times)| match times {
             0 => client(name, &shown),

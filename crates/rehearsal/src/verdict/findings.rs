@@ -106,7 +106,8 @@ pub(super) fn findings(
     old: Option<&Inventory>,
     names: &Names,
 ) -> Findings {
-    let (mut found, rehearsed) = (Findings::default(), seen.rehearsed);
+    let mut found = Findings::default();
+    let rehearsed = seen.rehearsed;
     // A known cause explains the findings after it.
     known_causes(facts, report, &mut found);
     finished(facts, seen.lacks_snapshot, names, &mut found);
@@ -269,7 +270,8 @@ fn held(
         }
     }
     if report.answers_changed > 0 {
-        let (changed, compared) = (report.answers_changed, report.answers_compared);
+        let changed = report.answers_changed;
+        let compared = report.answers_compared;
         let what = format!("Settings that are answered differently: {changed} of {compared}.");
         found.add(Pass, what, "Check that no script of yours reads them.");
     }

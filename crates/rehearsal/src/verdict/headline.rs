@@ -104,7 +104,8 @@ fn passed(report: &RehearsalReport, step: &str) -> String {
                 .to_owned();
         }
         Some(edits) => {
-            let (edits, all) = (counted(edits, "edit"), counted(clients.clients, "client"));
+            let edits = counted(edits, "edit");
+            let all = counted(clients.clients, "client");
             return format!("The change makes {edits}. No harm to any of {all} was found{but}.");
         }
         None => {}

@@ -25,7 +25,8 @@ pub(super) fn settings([first, old, new]: [&Inventory; 3], names: &Names, report
         if is_restless(path) || broken.iter().any(|mount| path.starts_with(mount)) {
             continue;
         }
-        let (before, after) = (old.answers.get(path), new.answers.get(path));
+        let before = old.answers.get(path);
+        let after = new.answers.get(path);
         // Among many names, a new one can take the place of the last.
         if before.is_none() && was_not_asked(old, path) || after.is_none() && was_not_asked(new, path) {
             continue;
@@ -151,7 +152,9 @@ impl Loss {
 
 /// Policies, roles, keys and quotas that are gone or cannot be read any more, and policies with another text.
 pub(super) fn lost(old: &Inventory, new: &Inventory, names: &Names) -> BTreeMap<Loss, Vec<String>> {
-    let (before, after, broken) = (by_key(old), by_key(new), broken(old, new));
+    let before = by_key(old);
+    let after = by_key(new);
+    let broken = broken(old, new);
     let mut lost: BTreeMap<Loss, Vec<String>> = BTreeMap::new();
     for (key, resource) in before {
         let is_broken = broken.iter().any(|mount| resource.full_path().starts_with(mount));

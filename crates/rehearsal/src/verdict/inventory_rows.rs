@@ -27,10 +27,12 @@ pub(super) fn by_key(inventory: &Inventory) -> BTreeMap<Key<'_>, &Resource> {
 }
 
 pub(super) fn rows(facts: &CopyFacts, old: &Inventory, new: &Inventory, names: &Names) -> Vec<ThingRow> {
-    let (before, after) = (by_key(old), by_key(new));
+    let before = by_key(old);
+    let after = by_key(new);
     let keys = BTreeSet::from_iter(before.keys().chain(after.keys()));
     let rows = keys.into_iter().filter(|(kind, ..)| SHOWN.contains(kind)).filter_map(|key| {
-        let (was, is) = (before.get(key).copied(), after.get(key).copied());
+        let was = before.get(key).copied();
+        let is = after.get(key).copied();
         let now = if is.is_none() && new.unread.has_namespace_of(key.1) { Seen::Unknown } else { seen(is) };
         Some(row(facts, is.or(was)?, seen(was), now, names))
     });

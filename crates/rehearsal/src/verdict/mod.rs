@@ -133,7 +133,8 @@ fn conclude(report: &mut RehearsalReport, excused: Vec<Observation>) {
 /// The upgrade report without its verdict and headline, and the findings that are not in it yet because they can be accepted.
 fn of_contents(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names) -> (RehearsalReport, Findings) {
     let old = facts.control.as_ref().or(facts.before.as_ref());
-    let (new, rehearsed) = (facts.after.as_ref(), seen.rehearsed);
+    let new = facts.after.as_ref();
+    let rehearsed = seen.rehearsed;
     let (logs, logs_usual) = new_log_messages::new(facts, names);
     let mut report = UpgradeReport {
         version: COPY_SHEET_VERSION,

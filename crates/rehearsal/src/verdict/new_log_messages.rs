@@ -19,7 +19,8 @@ pub(super) fn new(facts: &CopyFacts, names: &Names) -> (Vec<LogRow>, u64) {
     let is_old = |stage| matches!(stage, CopyStage::Restore | CopyStage::Control);
     let old = facts.logs.iter().filter(|logs| is_old(logs.stage)).flat_map(|logs| &logs.groups);
     let old: BTreeSet<Key> = old.map(key).collect();
-    let (mut rows, mut usual) = (BTreeMap::<Key, LogRow>::new(), 0);
+    let mut rows = BTreeMap::<Key, LogRow>::new();
+    let mut usual = 0;
     for logs in facts.logs.iter().filter(|logs| logs.stage == CopyStage::Upgrade) {
         for group in logs.groups.iter().filter(|group| !old.contains(&key(group))) {
             let cause = group.cause.as_ref();

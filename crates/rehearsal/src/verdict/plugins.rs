@@ -11,7 +11,8 @@ const EXTERNAL: [(ResourceKind, &[&str]); 3] = [
 
 /// Why a thing without its plugin does not work, and what to do.
 pub(super) fn missing(resource: &Resource, from: &CopyServer, to: &CopyServer) -> (String, String) {
-    let (plugin, kind) = (&resource.plugin, resource.kind.words());
+    let plugin = &resource.plugin;
+    let kind = resource.kind.words();
     let why = format!(
         "{} {} does not contain the plugin `{plugin}` that this {kind} needs.",
         to.product, to.version

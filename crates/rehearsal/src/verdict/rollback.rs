@@ -6,7 +6,8 @@ use super::redact::Names;
 use vaultquake_model::{CopyFacts, Inventory, ResourceKind, RollbackResult, ThingState, WayBackRow};
 
 pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names) -> WayBackRow {
-    let (from, to) = (&facts.from, &facts.to);
+    let from = &facts.from;
+    let to = &facts.to;
     let only_snapshot = format!(
         "The only way back is the snapshot from before the upgrade, and it lacks everything written since. \
          Take one right before you start, and keep the programs of {} {}.",

@@ -58,7 +58,8 @@ pub fn of_transit(ciphertext: &str) -> Vec<u8> {
 fn fields(mut message: &[u8]) -> Option<BTreeMap<u64, &[u8]>> {
     let mut found = BTreeMap::new();
     while !message.is_empty() {
-        let (tag, value) = (number(&mut message).ok()?, number(&mut message).ok()?);
+        let tag = number(&mut message).ok()?;
+        let value = number(&mut message).ok()?;
         match tag & 7 {
             OF_A_NUMBER => {}
             OF_BYTES => drop(found.insert(tag >> 3, message.split_off(..usize::try_from(value).ok()?)?)),

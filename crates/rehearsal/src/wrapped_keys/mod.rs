@@ -105,8 +105,8 @@ fn is_key(path: &str, text: &[u8]) -> bool {
 }
 
 fn read_entries(snapshot: File) -> io::Result<BTreeMap<String, Vec<u8>>> {
-    let (mut archive, mut found) =
-        (tar::Archive::new(GzDecoder::new(BufReader::new(snapshot))), BTreeMap::new());
+    let mut archive = tar::Archive::new(GzDecoder::new(BufReader::new(snapshot)));
+    let mut found = BTreeMap::new();
     let mut files = archive.entries()?.map_while(io::Result::ok);
     let state =
         files.find(|file| *file.path_bytes() == *STATE.as_bytes()).ok_or(io::ErrorKind::InvalidData)?;

@@ -51,7 +51,8 @@ impl Rewrapped {
     /// Returns the snapshot's description, and the size of the new store.
     fn copy_state(&self, snapshot: &Path, out: &mut impl Write) -> io::Result<(Value, u64)> {
         let mut archive = tar::Archive::new(GzDecoder::new(BufReader::new(File::open(snapshot)?)));
-        let (mut meta, mut size) = (serde_json::Map::new(), 0);
+        let mut meta = serde_json::Map::new();
+        let mut size = 0;
         for file in archive.entries()? {
             let file = file?;
             if *file.path_bytes() == *META.as_bytes() {

@@ -50,7 +50,8 @@ fn rewrap(snapshot: &Path, command: &str) -> Result<Rewrapped> {
 
 #[test]
 fn the_copy_is_an_intact_snapshot_with_a_transit_seal() {
-    let (original, mut copy) = (of_azure(), tempfile::NamedTempFile::new().unwrap());
+    let original = of_azure();
+    let mut copy = tempfile::NamedTempFile::new().unwrap();
     assert_eq!(WrappedKeys::read(original.path()).unwrap().key_id(), Some("0123abcd"));
     rewrap(original.path(), UNWRAP).unwrap().rewrite(original.path(), &mut copy).unwrap();
     assert_eq!(look_into(copy.reopen().unwrap()).unwrap().seal.unwrap().kind, "transit");

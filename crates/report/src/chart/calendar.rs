@@ -11,7 +11,9 @@ const TICK_WIDTH: f64 = 56.0;
 
 pub fn calendar(scope: &CalendarScope, entries: &[&CalendarEntry], size: Size) -> String {
     // A narrow chart has each label above its bar.
-    let (left, right, row) = (size.pick(380.0, MARGIN), size.width() - MARGIN, size.pick(20.0, 32.0));
+    let left = size.pick(380.0, MARGIN);
+    let right = size.width() - MARGIN;
+    let row = size.pick(20.0, 32.0);
     let height = TOP + row * entries.len() as f64;
     let description = "The time that is left until each date";
     let mut svg = Svg::new(&size.id("calendar"), size.width(), height, "Time line", description);
@@ -36,7 +38,8 @@ pub fn calendar(scope: &CalendarScope, entries: &[&CalendarEntry], size: Size) -
 
     for (place, entry) in entries.iter().enumerate() {
         let ending = &entry.ending;
-        let (end, y) = (x((entry.date - today).get_days()), TOP + row * (place + 1) as f64 - 10.0);
+        let end = x((entry.date - today).get_days());
+        let y = TOP + row * (place + 1) as f64 - 10.0;
         let (ink, doubt) = match entry.verdict {
             Verdict::Fail => (ColourRole::Fail, ""),
             _ => (ColourRole::Inconclusive, "undecided · "),

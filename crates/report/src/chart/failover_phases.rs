@@ -93,7 +93,8 @@ fn steps(failover: &Failover) -> Vec<Step> {
 
 /// When redundancy was full again, if that is too late for the common scale.
 fn redundant_beyond_ms(failover: &Failover) -> Option<f64> {
-    let (write_ms, redundant_ms) = (failover.phases_ms.first_write?, failover.phases_ms.redundant?);
+    let write_ms = failover.phases_ms.first_write?;
+    let redundant_ms = failover.phases_ms.redundant?;
     (write_ms > 0.0 && redundant_ms.is_finite() && redundant_ms > write_ms * FAR).then_some(redundant_ms)
 }
 
@@ -146,7 +147,8 @@ fn segments(svg: &mut Svg, failover: &Failover, x: &Linear, end_ms: f64, beyond_
         _ => {}
     }
     for (from_ms, to_ms, look, words, label) in parts {
-        let (start, end) = (x.at(from_ms), x.at(to_ms));
+        let start = x.at(from_ms);
+        let end = x.at(to_ms);
         svg.rect(start, TOP, (end - start).max(1.5), BAR, &look);
         let short = words.split(',').next().unwrap_or_default();
         if let Some(text) = [words.as_str(), short].iter().find(|text| text_width(text) + 10.0 < end - start)

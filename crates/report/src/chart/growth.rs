@@ -50,7 +50,8 @@ pub fn growth(id: &str, series: &[&GrowthSeries], step_ms: f64) -> String {
         series.iter().map(|it| it.node.as_ref().map_or("active node", |node| node.as_str())).collect();
     for (index, (series, name)) in series.iter().zip(fitting_names(&names, room - 26.0)).enumerate() {
         let (ink, dash) = LOOKS[index % LOOKS.len()];
-        let (look, left) = (Style::stroke(ink, 1.6).dashed(dash), PLOT.left + room * index as f64);
+        let look = Style::stroke(ink, 1.6).dashed(dash);
+        let left = PLOT.left + room * index as f64;
         svg.line((left, 10.0), (left + 18.0, 10.0), &look);
         svg.text(left + 22.0, 14.0, Label::new(Anchor::Start, ink), &name);
         let points = series.points.iter().enumerate().filter_map(|(step, value)| {

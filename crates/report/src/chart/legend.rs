@@ -24,7 +24,8 @@ pub fn draw(svg: &mut Svg, entries: &[Entry], left: f64, top: f64, width: f64) {
 }
 
 fn places(entries: &[Entry], width: f64) -> Vec<(f64, f64)> {
-    let (mut x, mut y) = (0.0, 0.0);
+    let mut x = 0.0;
+    let mut y = 0.0;
     let mut places = vec![];
     for entry in entries {
         let needed = SWATCH + 5.0 + text_width(entry.words);

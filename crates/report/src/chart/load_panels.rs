@@ -83,7 +83,8 @@ fn steps(points: &[Bucket], x: &Linear, y: &Linear, value: impl Fn(&Bucket) -> f
     let mut open: Option<f64> = None;
     for (i, point) in points.iter().enumerate() {
         let height = value(point);
-        let (start, end) = (x.clamped(point.start_ms), x.clamped(point.end_ms));
+        let start = x.clamped(point.start_ms);
+        let end = x.clamped(point.end_ms);
         if height <= 0.0 {
             close(&mut path, &mut open, y);
             continue;
@@ -115,7 +116,8 @@ fn outages<'a>(result: &'a RunResult, load: &str) -> Vec<&'a Outage> {
 
 /// Marks an outage, and writes its length into the gap if there is room.
 fn gap(svg: &mut Svg, area: Area, x: &Linear, outage: &Outage) {
-    let (start, end) = (x.clamped(outage.start_ms), x.clamped(outage.end_ms));
+    let start = x.clamped(outage.start_ms);
+    let end = x.clamped(outage.end_ms);
     let at = area.top + 8.0;
     let line = Style::stroke(ColourRole::Text, 1.0);
     let length = number_format::duration(notable::length_ms(outage));
@@ -124,7 +126,8 @@ fn gap(svg: &mut Svg, area: Area, x: &Linear, outage: &Outage) {
     svg.line((start, at), (end, at), &line);
     svg.line((start, at - 3.0), (start, at + 3.0), &line);
     svg.line((end, at - 3.0), (end, at + 3.0), &line);
-    let (middle, width) = ((start + end) / 2.0, bold_width(words) + 6.0);
+    let middle = (start + end) / 2.0;
+    let width = bold_width(words) + 6.0;
     svg.rect(
         middle - width / 2.0,
         at + 4.0,
@@ -189,7 +192,8 @@ fn line(points: &[Bucket], x: &Linear, y: &Log, value: impl Fn(&Bucket) -> f64) 
             previous_end = None;
             continue;
         }
-        let (at, height) = (x.clamped((point.start_ms + point.end_ms) / 2.0), y.at(value(point)));
+        let at = x.clamped((point.start_ms + point.end_ms) / 2.0);
+        let height = y.at(value(point));
         match previous_end {
             Some(end) if point.start_ms <= end + 1.0 => path.line_to(at, height),
             _ => path.move_to(at, height),

@@ -94,7 +94,8 @@ fn segments(lane: &Lane, x: &Linear) -> Vec<(f64, f64, Role)> {
     let mut segments: Vec<(f64, f64, Role)> = vec![];
     for (i, (start_ms, role)) in lane.segments.iter().enumerate() {
         let end_ms = lane.segments.get(i + 1).map_or(x.to, |(next_ms, _)| *next_ms);
-        let (start, end) = (x.clamped(*start_ms), x.clamped(end_ms));
+        let start = x.clamped(*start_ms);
+        let end = x.clamped(end_ms);
         if end <= start {
             continue;
         }
@@ -109,7 +110,8 @@ fn segments(lane: &Lane, x: &Linear) -> Vec<(f64, f64, Role)> {
 /// Each column gets the role that lasts longest in it.
 fn in_columns(segments: &[(f64, f64, Role)]) -> Vec<(f64, f64, Role)> {
     let mut columns: Vec<(f64, f64, Role)> = vec![];
-    let (mut start, last) = (segments[0].0, segments[segments.len() - 1].1);
+    let mut start = segments[0].0;
+    let last = segments[segments.len() - 1].1;
     while start < last {
         let end = (start + COLUMN).min(last);
         let inside = &segments

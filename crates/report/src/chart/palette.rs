@@ -76,7 +76,8 @@ pub fn style_sheet() -> String {
     let variables = |pick: fn(&(ColourRole, &str, &'static str, &'static str)) -> &'static str| {
         PALETTE.iter().map(|entry| format!("--{}:{};", entry.1, pick(entry))).collect::<String>()
     };
-    let (light, dark) = (variables(|entry| entry.2), variables(|entry| entry.3));
+    let light = variables(|entry| entry.2);
+    let dark = variables(|entry| entry.3);
     let mut css = format!(":root{{color-scheme:light dark;{light}}}\n");
     css.push_str(&format!("@media screen and (prefers-color-scheme:dark){{:root{{{dark}}}}}\n"));
     for (_, name, ..) in PALETTE {
@@ -99,7 +100,8 @@ mod tests {
     }
 
     fn contrast(a: &str, b: &str) -> f64 {
-        let (a, b) = (luminance(a), luminance(b));
+        let a = luminance(a);
+        let b = luminance(b);
         (a.max(b) + 0.05) / (a.min(b) + 0.05)
     }
 

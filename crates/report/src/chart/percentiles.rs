@@ -58,7 +58,8 @@ fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, si
         ends.push(end);
     }
     if let Some((us, words)) = promised {
-        let (at, height) = (x.at(2.0), y.at(us));
+        let at = x.at(2.0);
+        let height = y.at(us);
         svg.line((area.left, height), (at, height), &Style::stroke(ColourRole::Tail, 1.0).dashed("6 4"));
         svg.circle(at, height, 3.5, &Style::fill(ColourRole::Surface).outlined(ColourRole::Tail, 1.6));
         svg.text(area.left + 4.0, height - 5.0, Label::of_promise(), &words);

@@ -34,7 +34,8 @@ impl Log {
     pub fn covering(low: f64, high: f64, start_px: f64, end_px: f64) -> Self {
         let low = if low > 0.0 && low.is_finite() { low } else { 1.0 };
         let high = if high.is_finite() { high.max(low) } else { low };
-        let (from, mut to) = (round_down(low), round_up(high));
+        let from = round_down(low);
+        let mut to = round_up(high);
         if to <= from {
             to = from * 10.0;
         }
@@ -47,7 +48,8 @@ impl Log {
 
     /// The powers of ten in the domain. If there are fewer than two, also 2 and 5 times a power of ten.
     pub fn ticks(&self) -> Vec<f64> {
-        let (from, to) = (self.scale.from, self.scale.to);
+        let from = self.scale.from;
+        let to = self.scale.to;
         let factors: &[f64] = if to - from < 2.0 { &[1.0, 2.0, 5.0] } else { &[1.0] };
         let mut ticks = vec![];
         for exponent in (from.floor() as i32)..=(to.ceil() as i32) {

@@ -177,7 +177,8 @@ pub fn fitting(text: &str, width: f64) -> String {
 impl Svg {
     /// `id` must be unique within the page, because patterns are referenced by it.
     pub fn new(id: &str, width: f64, height: f64, title: &str, description: &str) -> Self {
-        let (title, description) = (escape(title), escape(description));
+        let title = escape(title);
+        let description = escape(description);
         Self { id: id.to_owned(), width, height, title, description, ..Self::default() }
     }
 
@@ -265,7 +266,9 @@ impl Svg {
     }
 
     pub fn finish(self) -> String {
-        let (id, width, height) = (&self.id, number(self.width), number(self.height));
+        let id = &self.id;
+        let width = number(self.width);
+        let height = number(self.height);
         let definitions = match self.definitions.as_str() {
             "" => String::new(),
             definitions => format!("<defs>{definitions}</defs>\n"),

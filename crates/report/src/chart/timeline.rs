@@ -28,7 +28,8 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
         return None;
     }
     let width = size.width();
-    let (left, right) = (size.pick(62.0, 46.0), width - size.pick(32.0, 28.0));
+    let left = size.pick(62.0, 46.0);
+    let right = width - size.pick(32.0, 28.0);
     let x = Linear { from: from_ms, to: to_ms, start_px: left, end_px: right };
     let labelled = if is_crowded(result) { &[] } else { &result.faults[..] };
     let placed = place_labels(labelled, &x, right);
@@ -116,7 +117,8 @@ fn span_ms(result: &RunResult, picture: &ChartData) -> Option<(f64, f64)> {
 
 fn phases(svg: &mut Svg, result: &RunResult, x: &Linear, bottom: f64) {
     for phase in &result.phases {
-        let (start, end) = (x.clamped(phase.start_ms), x.clamped(phase.end_ms));
+        let start = x.clamped(phase.start_ms);
+        let end = x.clamped(phase.end_ms);
         if end - start < 1.0 {
             continue;
         }
@@ -181,7 +183,8 @@ fn band(svg: &mut Svg, fault: &FaultRow, x: &Linear, top: f64, bottom: f64) {
     if fault.kind.is_one_shot() {
         return;
     }
-    let (start, end) = (x.clamped(applied_ms), x.clamped(fault.healed_ms.unwrap_or(x.to)));
+    let start = x.clamped(applied_ms);
+    let end = x.clamped(fault.healed_ms.unwrap_or(x.to));
     svg.rect(start, top, end - start, bottom - top, &Style::fill(ColourRole::Fault).opacity(0.13));
 }
 

@@ -26,7 +26,8 @@ pub fn trend_line(id: &str, trend: &FigureTrend) -> String {
         _ => HEIGHT / 2.0,
     };
     if let Some(band) = band {
-        let (top, bottom) = (y(band.high), y(band.low));
+        let top = y(band.high);
+        let bottom = y(band.low);
         svg.rect(0.0, top, WIDTH, (bottom - top).max(1.0), &Style::fill(ColourRole::Standby).opacity(0.6));
     }
     let path = Path::through(points.iter().enumerate().map(|(place, point)| (x(place), y(point.value))));

@@ -22,7 +22,8 @@ pub fn junit(result: &ConformanceResult) -> String {
 }
 
 fn test_case(server: &str, case: &CaseResult) -> TestCase {
-    let (standing, detail) = (case.standing(), detail(case));
+    let standing = case.standing();
+    let detail = detail(case);
     let mut status = match standing {
         CaseStatus::Conforms | CaseStatus::KnownDivergence => TestCaseStatus::success(),
         CaseStatus::Unexpected | CaseStatus::Vanished => TestCaseStatus::non_success(NonSuccessKind::Failure),

@@ -65,7 +65,8 @@ pub fn html(result: &ConformanceResult) -> String {
         let inheritance = Strong.text(inheritance(server).unwrap_or_default());
         group![Normal.text(counts(server, " ")), Normal.text(inheritance)]
     });
-    let (started, seconds) = (result.started_at.strftime("%Y-%m-%d %H:%M UTC"), result.duration_ms / 1e3);
+    let started = result.started_at.strftime("%Y-%m-%d %H:%M UTC");
+    let seconds = result.duration_ms / 1e3;
     let about = Normal.text(Plain.text(format!("{started}, {seconds:.1} s. ")) + Code.text(&result.command));
     let word = verdict_word(result.verdict);
     let page = group![

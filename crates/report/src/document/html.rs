@@ -5,7 +5,9 @@ use crate::{chart, sanitize};
 use vaultquake_model::Verdict;
 
 pub fn render(title: &str, document: &Block) -> String {
-    let (title, colours, style) = (escape(title), chart::style_sheet(), include_str!("style.css"));
+    let title = escape(title);
+    let colours = chart::style_sheet();
+    let style = include_str!("style.css");
     sanitize::visible_lines(&format!(
         "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>{title}</title>\n\
@@ -29,7 +31,8 @@ fn block(part: &Block, label: &str) -> String {
             tag("header", &format!("verdict {}", verdict.name()), &(icon(*verdict) + &content))
         }
         Block::Section(kind, title, body) => {
-            let (title, body) = (text(title), block(body, &escape(&title.unstyled())));
+            let body = block(body, &escape(&title.unstyled()));
+            let title = text(title);
             match kind {
                 SectionKind::Main => format!("<section>\n<h2>{title}</h2>\n{body}</section>"),
                 SectionKind::Sub => format!("<h3>{title}</h3>\n{body}"),

@@ -93,7 +93,8 @@ impl Writer {
     /// Wraps between words, all in the style of the first. `first` and `rest` begin the lines.
     fn wrap(&mut self, text: &Text, indent: usize, first: &str, rest: &str) {
         let Some((style, _)) = text.pieces().next() else { return };
-        let (mut start, mut line) = (first, String::new());
+        let mut start = first;
+        let mut line = String::new();
         for word in visible(&text.unstyled()).split_whitespace() {
             let word = fit(word, COLUMNS - indent - rest.len());
             if !line.is_empty() && indent + start.len() + line.width() + 1 + word.width() > COLUMNS {
@@ -131,7 +132,8 @@ impl Writer {
 
     fn cells(&self, row: &Row, widths_max: &[usize]) -> Vec<Cell> {
         let most = |column: usize| widths_max.get(column).copied().unwrap_or(COLUMNS);
-        let (mut cells, mut first) = (Vec::new(), 0);
+        let mut cells = Vec::new();
+        let mut first = 0;
         while let Some(cell) = row.cells.get(first) {
             let next_is_empty = row.cells.get(first + 1).is_some_and(|next| next.0.is_empty());
             let spills = next_is_empty && cell.unstyled().width() > most(first);
@@ -145,7 +147,8 @@ impl Writer {
 
     /// The coloured text in at most so many columns, and its width.
     fn cut(&self, text: &Text, columns: usize) -> (String, usize) {
-        let (mut line, mut width) = (String::new(), 0);
+        let mut line = String::new();
+        let mut width = 0;
         for (style, piece) in text.pieces() {
             if width < columns {
                 let piece = fit(piece, columns - width);

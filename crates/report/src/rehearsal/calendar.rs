@@ -16,14 +16,16 @@ const DRAWN_MAX: usize = 40;
 const TERMINAL_ROWS_MAX: usize = 40;
 
 pub fn calendar_html(calendar: &Calendar) -> String {
-    let (word, title) = (word(calendar.verdict), title(&calendar.scope));
+    let word = word(calendar.verdict);
+    let title = title(&calendar.scope);
     let head = banner(calendar.verdict, word, (&title).into(), Lead.text(&calendar.headline));
     let page = group![head, about(&calendar.scope), time_line(calendar), body(calendar, Format::Html)];
     document::html::render(&format!("{word}: {title}"), &page)
 }
 
 pub fn calendar_markdown(calendar: &Calendar) -> String {
-    let (word, headline) = (format!("{}:", word(calendar.verdict)), Strong.text(&calendar.headline));
+    let word = format!("{}:", word(calendar.verdict));
+    let headline = Strong.text(&calendar.headline);
     let head = banner(calendar.verdict, &word, title(&calendar.scope).into(), Lead.text(headline));
     let text = group![head, body(calendar, Format::Markdown), about(&calendar.scope)];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
@@ -144,7 +146,8 @@ fn date_row(entry: &CalendarEntry, format: Format) -> document::Row {
         EndingProof::Proven { .. } => "Proven.".to_owned(),
         ref other => proof(other),
     };
-    let (date, basis) = (Strong.text(entry.date.to_string()), format!("{basis} {}", entry.evidence));
+    let date = Strong.text(entry.date.to_string());
+    let basis = format!("{basis} {}", entry.evidence);
     match format {
         Format::Terminal => row![date, &entry.what, Muted.text(format!("{} {basis}", action(entry)))],
         Format::Markdown => row![date, Text::from(&entry.what) + Span::Break + basis, action(entry)],

@@ -141,8 +141,8 @@ fn counts(report: &UpgradeReport) -> Topic {
 }
 
 fn changes(report: &UpgradeReport) -> Topic {
-    let (changed, compared) =
-        (number_format::count(report.answers_changed), number_format::count(report.answers_compared));
+    let changed = number_format::count(report.answers_changed);
+    let compared = number_format::count(report.answers_compared);
     let intro = format!("{changed} of {compared} answers about settings differ afterwards.");
     let row = |change: &SettingsChange| {
         let further = match change.further {

@@ -47,7 +47,8 @@ fn escaped(text: &str) -> String {
 
 /// With its line ends.
 fn folded(line: &str) -> String {
-    let (mut text, mut bytes) = (String::new(), 0);
+    let mut text = String::new();
+    let mut bytes = 0;
     for letter in line.chars() {
         if bytes + letter.len_utf8() > LINE_BYTES_MAX {
             text += "\r\n ";

@@ -104,7 +104,8 @@ pub fn copy_terminal(report: &UpgradeReport, colour: bool) -> String {
 }
 
 fn title(report: &RehearsalReport) -> String {
-    let (from, to) = (&report.copy.from, &report.copy.to);
+    let from = &report.copy.from;
+    let to = &report.copy.to;
     let name = report
         .plan
         .as_ref()

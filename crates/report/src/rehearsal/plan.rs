@@ -24,7 +24,8 @@ fn total(steps: &[PlanStep]) -> String {
 
 /// The lines below the verdict.
 pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
-    let (report, instructions) = (&whole.copy, &plan.instructions);
+    let report = &whole.copy;
+    let instructions = &plan.instructions;
     let against = report
         .findings
         .iter()
@@ -201,7 +202,8 @@ fn numbered(prefix: &str, steps: &[PlanStep], format: Format) -> Block {
 }
 
 fn way_back(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
-    let (instructions, leader_step) = (&plan.instructions, plan.instructions.leader_step());
+    let instructions = &plan.instructions;
+    let leader_step = plan.instructions.leader_step();
     let undo = instructions.undo.as_ref().map(|step| {
         let is_replaced = plan.cluster.method == vaultquake_model::UpgradeMethod::Replacement;
         let text = format!(

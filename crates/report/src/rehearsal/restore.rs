@@ -18,7 +18,8 @@ const NOT_TIMED: &str = "Not included: noticing the loss, getting machines, fetc
                          looks at them more often than by default.";
 
 pub fn restore_html(report: &RestoreReport) -> String {
-    let (word, title) = (verdict_word(report.verdict), title(report));
+    let word = verdict_word(report.verdict);
+    let title = title(report);
     let head = banner(report.verdict, word, (&title).into(), Lead.text(&report.headline));
     document::html::render(
         &format!("{word}: {title}"),
@@ -27,7 +28,8 @@ pub fn restore_html(report: &RestoreReport) -> String {
 }
 
 pub fn restore_markdown(report: &RestoreReport) -> String {
-    let (word, headline) = (format!("{}:", verdict_word(report.verdict)), Strong.text(&report.headline));
+    let word = format!("{}:", verdict_word(report.verdict));
+    let headline = Strong.text(&report.headline);
     let head = banner(report.verdict, &word, title(report).into(), Lead.text(headline));
     let text = group![head, body(report, Format::Markdown), about(report)];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
@@ -109,7 +111,8 @@ fn mounts(report: &RestoreReport) -> Table {
         ("Size before", Number),
     ];
     let rows = report.mounts.iter().map(|mount| {
-        let (entries, size) = (count(mount.now.entries), bytes(mount.now.bytes));
+        let entries = count(mount.now.entries);
+        let size = bytes(mount.now.bytes);
         match mount.before {
             Some(before) => row![&mount.name, entries, size, count(before.entries), bytes(before.bytes)],
             None => row![&mount.name, entries, size],

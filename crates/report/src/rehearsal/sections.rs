@@ -12,7 +12,8 @@ use vaultquake_model::{
 
 /// All but [`against`].
 pub(super) fn details(whole: &RehearsalReport) -> Vec<Topic> {
-    let (report, is_upgrade) = (&whole.copy, whole.rehearsed == Rehearsed::Upgrade);
+    let report = &whole.copy;
+    let is_upgrade = whole.rehearsed == Rehearsed::Upgrade;
     let mut sections = Vec::new();
     sections.extend(whole.change.iter().flat_map(lists));
     sections.extend(clients::log(whole).map(|log| log.ranked(Rank::Summary)));

@@ -40,7 +40,8 @@ fn timeline_note(result: &RunResult, picture: &ChartData, drawn: &ChartData) -> 
          change too quickly to be drawn, the longest is shown."
             .to_owned()
     });
-    let (shown, loads) = (drawn.series.len(), picture.series.len());
+    let shown = drawn.series.len();
+    let loads = picture.series.len();
     let left_out = (shown < loads).then(|| format!("Only the first {shown} of {loads} loads are drawn."));
     Vec::from_iter(joined.into_iter().chain(crowded).chain(left_out)).join(" ")
 }
@@ -129,7 +130,8 @@ pub fn budget(result: &RunResult) -> Option<Block> {
     let budget = result.budget.as_ref()?;
     let objective = |id: &str| result.objectives.iter().find(|row| row.id == id);
     let availability = objective(ObjectiveId::Availability.name()).and_then(|row| row.measured);
-    let (burned, share) = (duration(budget.burned_ms), percent(budget.burned_share_percent));
+    let burned = duration(budget.burned_ms);
+    let share = percent(budget.burned_share_percent);
     let cost = if let Some(undecided) = objective(ERROR_BUDGET_ROW) {
         Strong.text("This run does not show that the promise is kept:")
             + format!(
@@ -157,7 +159,8 @@ pub fn budget(result: &RunResult) -> Option<Block> {
             .text(percent(budget.projected_month_percent))
             .between(before, &format!(", which {keeps} the promise."))
     };
-    let (target, month) = (percent(budget.target_percent), duration(budget.month_budget_ms));
+    let target = percent(budget.target_percent);
+    let month = duration(budget.month_budget_ms);
     let text = Plain.text(format!("{target} of a 30-day month leaves {month} without service. ")) + cost;
     let chart = both(|size| Some(chart::budget(budget, size)));
     Some(Main.titled("Error budget", group![chart, Normal.text(text)]))

@@ -67,8 +67,8 @@ fn environment(result: &RunResult, picture: &ChartData) -> Vec<(&'static str, St
     if control.windows > 0 {
         let share =
             number_format::percent(control.contaminated_windows as f64 / control.windows as f64 * 100.0);
-        let (disturbed, windows) =
-            (number_format::count(control.contaminated_windows), number_format::count(control.windows));
+        let disturbed = number_format::count(control.contaminated_windows);
+        let windows = number_format::count(control.windows);
         facts.push((
             "Disturbed seconds",
             format!(

@@ -80,7 +80,8 @@ fn invariants(result: &RunResult) -> Option<Block> {
 
 fn failovers(result: &RunResult) -> Option<Block> {
     let rows = notable::failovers(result, ROWS_MAX).into_iter().map(|failover| {
-        let (ms, ready_ms) = (&failover.phases_ms, failover.log_ready_ms);
+        let ms = &failover.phases_ms;
+        let ready_ms = failover.log_ready_ms;
         let times =
             [ms.first_error, ms.elected, ms.active, ms.first_read, ms.first_write, ms.redundant, ready_ms];
         Vec::from_iter([failover.fault.clone()].into_iter().chain(times.map(sections::elapsed)))

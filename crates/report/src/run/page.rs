@@ -217,7 +217,8 @@ fn errors(picture: &ChartData) -> Option<Block> {
 
 fn load(result: &RunResult) -> Option<Block> {
     let rows = result.load.iter().map(|row| {
-        let (mut cells, us) = (vec![row.name.clone(), row.phase.clone()], &row.latency_us);
+        let mut cells = vec![row.name.clone(), row.phase.clone()];
+        let us = &row.latency_us;
         cells.extend([row.planned, row.sent, row.ok, row.failed, row.unknown].map(count));
         cells.extend([us.p50, us.p90, us.p99, us.p999, us.max, row.send_lag_p99_us].map(latency));
         let style = if row.phase == "all" { Strong } else { Plain };

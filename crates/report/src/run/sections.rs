@@ -77,7 +77,8 @@ pub fn outages(result: &RunResult, most: usize) -> Option<Block> {
 }
 
 pub fn network(result: &RunResult, most: usize, links_max: usize) -> Option<Block> {
-    let (sentences, links) = (network::sentences(result), network::links(result));
+    let sentences = network::sentences(result);
+    let links = network::links(result);
     let method = "Measured with probe packets that Vaultquake sends in one direction between two nodes, not \
                   through the servers: how many arrived, and their median delay.";
     let method = (!links.is_empty()).then(|| Small.text(method));

@@ -138,7 +138,8 @@ pub fn terminal_many(results: &[RunResult], colour: bool) -> String {
     let mut table = Table::new(&[("", Short), ("", Short), ("", Number), ("", Prose)], rows);
     let widest =
         |column: usize| table.rows.iter().map(|row| row.cells[column].unstyled().width()).fold(0, usize::max);
-    let (name, took) = (widest(1).min(28), widest(2));
+    let name = widest(1).min(28);
+    let took = widest(2);
     table.widths_max = vec![12, name, took, COLUMNS.saturating_sub(12 + name + took + 6)];
     let [passed, failed, open] = [Verdict::Pass, Verdict::Fail, Verdict::Inconclusive]
         .map(|verdict| results.iter().filter(|result| result.verdict == verdict).count());

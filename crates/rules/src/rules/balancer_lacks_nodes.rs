@@ -13,8 +13,9 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let balancer = context.balancer().filter(|balancer| balancer.failure.is_none())?;
-    let (name, listed, nodes) =
-        (Wording::of(balancer).name, balancer.listed_nodes?, usize::from(context.nodes()));
+    let name = Wording::of(balancer).name;
+    let listed = balancer.listed_nodes?;
+    let nodes = usize::from(context.nodes());
     let what =
         format!("{name} lists {listed} of the {nodes} nodes, so it has no way to a leader among the others.");
     (listed < nodes)

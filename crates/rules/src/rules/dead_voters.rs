@@ -22,7 +22,8 @@ fn check(context: &Context) -> Option<Finding> {
             (Harm::LessReserve, format!("The cluster can lose only {}", counted(left as u64, "more node")))
         }
     };
-    let (voters, count) = (record.voters().count(), counted(dead.len() as u64, "dead one"));
+    let voters = record.voters().count();
+    let count = counted(dead.len() as u64, "dead one");
     let what = format!("{consequence}. Its {voters} voters include {count}: {}.", dead.join(", "));
     Some(
         context

@@ -22,7 +22,8 @@ const SHORT_LIFE: SignedDuration = SignedDuration::from_hours(7 * 24);
 fn check(context: &Context) -> Vec<Finding> {
     let Some(record) = context.record else { return Vec::new() };
     Vec::from_iter(record.certificates.iter().filter_map(|Certificate { of, issued, expires }| {
-        let (left, life) = (expires.duration_since(record.collected_at), expires.duration_since(*issued));
+        let left = expires.duration_since(record.collected_at);
+        let life = expires.duration_since(*issued);
         let is_overdue = left < life / 4;
         // Nobody has missed a CA that expired days ago.
         let harm = if is_overdue && left > -SHORT_LIFE { Harm::NeedsPerson } else { Harm::LessReserve };

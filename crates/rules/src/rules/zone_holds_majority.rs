@@ -12,7 +12,8 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let (nodes, in_one_zone) = (context.nodes(), context.nodes_in_largest_zone()?);
+    let nodes = context.nodes();
+    let in_one_zone = context.nodes_in_largest_zone()?;
     let needed = if context.storage() == "raft" { nodes / 2 + 1 } else { 1 };
     let what = format!(
         "One zone holds {in_one_zone} of the {nodes} servers, so the cluster stops while that zone is down."

@@ -118,7 +118,8 @@ pub fn creations(actions: &[Action], names: &Names) -> Vec<CreatedResource> {
         match &action.deed {
             ActionKind::Policy { name, .. } => made.push(policy(&names.fill(name))),
             ActionKind::Write { path, data } => {
-                let (path, data) = (names.fill(path), names.fill_in(data));
+                let path = names.fill(path);
+                let data = names.fill_in(data);
                 if path == REMOUNT {
                     made.extend(ends_of(&data).into_iter().flatten().map(mount));
                 }
@@ -168,7 +169,9 @@ mod tests {
     }
 
     fn action(deed: ActionKind) -> Action {
-        let (at, node, actor) = (Span::default(), NodeSelector::Leader, Actor::Operator);
+        let at = Span::default();
+        let node = NodeSelector::Leader;
+        let actor = Actor::Operator;
         Action { at, deed, node, actor, status: None, within: None }
     }
 
@@ -208,7 +211,8 @@ mod tests {
     fn a_load_stays_inside_the_mounts_of_the_run() {
         let is_refused = |method, path: &str, setup: &str| {
             let setup = vec![SetupWrite { write: setup.into(), data: json!({}) }];
-            let (path, bearer) = (path.into(), Bearer::Operator);
+            let path = path.into();
+            let bearer = Bearer::Operator;
             let request = RequestSpec { method, path, bearer, setup, ..RequestSpec::default() };
             request_refusal(&request, &names()).is_some()
         };

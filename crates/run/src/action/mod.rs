@@ -59,7 +59,8 @@ impl ActionContext {
         folder: RunFolder,
     ) -> Self {
         let unsecret = Redactor::new(&context.access);
-        let (snapshots, settings) = (Mutex::default(), tokio::sync::Mutex::default());
+        let snapshots = Mutex::default();
+        let settings = tokio::sync::Mutex::default();
         Self { context, names, programs, folder, unsecret, snapshots, settings }
     }
 

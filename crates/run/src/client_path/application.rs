@@ -94,7 +94,8 @@ impl RunningApplication {
             Recorder::start(&spec.id, upstream(&spec.route, setting, services)?, setting, trust, None)
                 .await?;
         let files = [(ROLE_ID_FILE, &*access.role_id), (SECRET_ID_FILE, &access.secret_id)];
-        let (folder, port) = (setting.folder(&spec.id, Some(trust), &files)?, ports::reserve(1)?.remove(0));
+        let folder = setting.folder(&spec.id, Some(trust), &files)?;
+        let port = ports::reserve(1)?.remove(0);
 
         let image = spec.program.image().zip(setting.docker);
         let mut command = if image.is_some() { Command::new("") } else { local_command(spec)? };
@@ -138,7 +139,8 @@ impl RunningApplication {
             .timeout(CHECK_WITHIN)
             .tls_backend_preconfigured(tls)
             .build()?;
-        let (ledger, token) = (recorder.ledger.clone(), (access.token, token_ttl(spec, setting)));
+        let ledger = recorder.ledger.clone();
+        let token = (access.token, token_ttl(spec, setting));
         let application = Arc::new(Self {
             spec: spec.clone(),
             ledger,
@@ -200,9 +202,11 @@ impl RunningApplication {
     }
 
     pub async fn wait_until_it_works(&self) -> Result<()> {
-        let (began, mut rejected) = (Instant::now(), None);
+        let began = Instant::now();
+        let mut rejected = None;
         loop {
-            let (missing, why_ended) = (self.ledger.missing(), self.life.lock().unwrap().why_ended.clone());
+            let missing = self.ledger.missing();
+            let why_ended = self.life.lock().unwrap().why_ended.clone();
             rejected = rejected.or(missing.as_ref().map(|_| Instant::now()));
             let is_late = began.elapsed() > STARTS_WITHIN
                 || !self.ledger.is_served() && rejected.is_some_and(|at| at.elapsed() > REJECTED_FOR_MAX);
@@ -292,7 +296,8 @@ fn token_ttl(spec: &Application, setting: &Setting) -> Duration {
 
 /// The token is periodic, because an application without a login could not replace it.
 async fn create_access(spec: &Application, setting: &Setting<'_>) -> Result<TenantAccess> {
-    let (operator, policy) = (setting.operator()?, format!("{}application-{}", setting.prefix, spec.id));
+    let operator = setting.operator()?;
+    let policy = format!("{}application-{}", setting.prefix, spec.id);
     let rules = provide_secrets(spec.secrets.as_ref(), setting, &operator)
         .await
         .context("its secrets cannot be created")?;

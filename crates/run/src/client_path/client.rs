@@ -90,7 +90,8 @@ pub(super) async fn start(
         let _reserved = &ports;
         Process::start(copy(&command), &folder, (!is_own).then(|| Redactor::new(&secrets)), Vec::new())
     });
-    let (process, restarts) = (Mutex::new(starter()?), client.setup.restart);
+    let process = Mutex::new(starter()?);
+    let restarts = client.setup.restart;
     let subject = Subject::Process { process, token_file, delivery, starter, restarts };
     Ok((Watch::new(&client.id, subject, secret_path, nodes, setting), listener))
 }

@@ -65,7 +65,8 @@ pub struct RunningPath {
 
 impl RunningPath {
     pub async fn start(setting: &Setting<'_>) -> Result<Self> {
-        let (wanted, mut path) = (&setting.scenario.deployment.client_path, Self::default());
+        let wanted = &setting.scenario.deployment.client_path;
+        let mut path = Self::default();
         if wanted.is_empty() {
             return Ok(path);
         }
@@ -78,7 +79,8 @@ impl RunningPath {
         }
         let trust = setting.trust().context("the certificates of the balancers")?;
         for wanted in &wanted.balancers {
-            let (began, name) = (Instant::now(), format!("{} ({})", wanted.id, wanted.program.command[0]));
+            let began = Instant::now();
+            let name = format!("{} ({})", wanted.id, wanted.program.command[0]);
             let started = balancer::start(wanted, setting, &trust).await;
             let (process, service) =
                 started.explain(|why| format!("the balancer {name} did not start: {why}"))?;
@@ -88,7 +90,8 @@ impl RunningPath {
         }
         hosted_client::limit_leases(setting).await?;
         for wanted in &wanted.clients {
-            let (began, name) = (Instant::now(), format!("{} ({})", wanted.id, wanted.kind.name()));
+            let began = Instant::now();
+            let name = format!("{} ({})", wanted.id, wanted.kind.name());
             let failed = |why: &Error| format!("the client {name} did not start: {why}");
             path.start_client(wanted, setting, &trust).await.explain(failed)?;
             setting.step(&format!("client {name} delivers its secret"), began);
@@ -194,7 +197,8 @@ impl RunningPath {
     /// Gives the clients up to `within` to deliver a value that is written from now on, and new pods to get their
     /// secret, unless `stopped` comes first.
     pub async fn finish(&mut self, within: Duration, stopped: impl Future<Output = ()>, journal: &Journal) {
-        let (awaited_ms, began) = (journal.now_ms(), Instant::now());
+        let awaited_ms = journal.now_ms();
+        let began = Instant::now();
         let is_awaited = || {
             self.clients.iter().any(|client| client.is_awaited(awaited_ms))
                 || self.pods.0.iter().any(|pods| pods.are_starting())

@@ -89,7 +89,8 @@ impl Pod {
 
     /// The next look of the application container, if one arrives in time.
     pub async fn next_files(&self, within: Duration) -> Option<Files> {
-        let (began, mut changes) = (Instant::now(), self.state.subscribe());
+        let began = Instant::now();
+        let mut changes = self.state.subscribe();
         let is_new = |state: &PodState| state.files.as_ref().is_some_and(|files| files.arrived > began);
         timeout(within, changes.wait_for(is_new)).await.ok()?.ok()?.files.clone()
     }

@@ -69,7 +69,8 @@ impl PodSetup {
     pub async fn start(setting: &Setting<'_>) -> Result<Self> {
         let (file, program) = setting.attached.ok_or("the cluster is not in Kubernetes")?;
         let command = pod_command(file).ok_or("the cluster is not in Kubernetes")?;
-        let (mut files, mut connection) = (Vec::new(), Vec::new());
+        let mut files = Vec::new();
+        let mut connection = Vec::new();
         let of_tls = [
             ("ca_cert", CA_FILE, &file.ca_cert),
             ("client_cert", "client.pem", &file.client_cert),
@@ -89,7 +90,8 @@ impl PodSetup {
 
     /// The servers review tokens with their own service account, as the charts intend.
     pub async fn enable_auth(&self, setting: &Setting<'_>) -> Result<()> {
-        let (mount, operator) = (&self.mount, &nodes_with_token(setting)?[setting.view.followed()]);
+        let mount = &self.mount;
+        let operator = &nodes_with_token(setting)?[setting.view.followed()];
         (setting.about_to_make)(&CreatedResource::Auth { path: mount.clone() })?;
         let began = Instant::now();
         let enabled = async {
@@ -143,7 +145,8 @@ impl PodSetup {
         };
         let config = agent_config(client, &at).map_err(|error| error.why)?.text;
         let folder = setting.folder(&client.id, None, &[("client.hcl", &config)])?;
-        let (redactor, journal) = (Redactor::new(setting.access), setting.journal.clone());
+        let redactor = Redactor::new(setting.access);
+        let journal = setting.journal.clone();
         let pods =
             Arc::new(ClientPods::start(&client.id, config, folder, self.hook.clone(), redactor, journal));
         Ok((Watch::new(&client.id, Subject::Pod(pods.clone()), secret_path, nodes, setting), pods))
@@ -156,7 +159,8 @@ mod tests {
     use vaultquake_model::testing::{running_client, steady_run};
 
     fn placed(change: impl FnOnce(&mut RunningClient)) -> Result<RunningClient> {
-        let (mut scenario, mut client) = (steady_run().build().info.scenario, running_client("app"));
+        let mut scenario = steady_run().build().info.scenario;
+        let mut client = running_client("app");
         change(&mut client);
         scenario.deployment.client_path.clients.push(client);
         place_clients_in_pods(&mut scenario)?;

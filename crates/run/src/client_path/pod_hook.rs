@@ -54,7 +54,8 @@ impl PodHook {
         shell.process_group(0);
         let mut child = shell.stderr(File::create(&log)?).spawn()?;
         let (input, output) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
-        let ((commands, queued), mut reports) = (unbounded_channel(), BufReader::new(output).lines());
+        let (commands, queued) = unbounded_channel();
+        let mut reports = BufReader::new(output).lines();
         tokio::spawn(write_commands(queued, input));
         let hook = Self { commands, slots: Arc::default(), child: Mutex::new(Some(child)), log };
         hook.send(PodCommand::Prepare { files });

@@ -61,8 +61,7 @@ impl ClientPods {
     ) -> Self {
         let own = Arc::new(Pod::requested(client, 0, None, &journal));
         hook.create(&own, &config);
-        let (places, (started, is_ending)) =
-            (Arc::new(Semaphore::new(STARTING_MAX.into())), Default::default());
+        let places = Arc::new(Semaphore::new(STARTING_MAX.into()));
         Self {
             client: client.to_owned(),
             config,
@@ -71,9 +70,9 @@ impl ClientPods {
             redactor,
             journal,
             own,
-            started,
+            started: Default::default(),
             places,
-            is_ending,
+            is_ending: Default::default(),
         }
     }
 
@@ -125,8 +124,8 @@ impl ClientPods {
     async fn keep_starting(self: Arc<Self>, fault: String) {
         while let Ok(place) = self.places.clone().acquire_owned().await {
             let number = self.started.fetch_add(1, Ordering::Relaxed) + 1;
-            let (pods, pod) =
-                (self.clone(), Pod::requested(&self.client, number, Some(&fault), &self.journal));
+            let pods = self.clone();
+            let pod = Pod::requested(&self.client, number, Some(&fault), &self.journal);
             tokio::spawn(async move {
                 pods.follow(Arc::new(pod)).await;
                 drop(place);

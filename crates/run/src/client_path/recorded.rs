@@ -37,7 +37,8 @@ impl Recorded {
                 return None;
             }
         };
-        let ((trap, mut caught), mut within) = (mpsc::unbounded_channel(), Duration::ZERO);
+        let (trap, mut caught) = mpsc::unbounded_channel();
+        let mut within = Duration::ZERO;
         for ledger in self.ledgers() {
             if let Some((kind, left)) =
                 kinds.into_iter().find_map(|kind| Some((kind, ledger.time_left(kind)?)))

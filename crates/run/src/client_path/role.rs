@@ -21,7 +21,8 @@ pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>> {
 /// The role has the policies of the first tenant. If load goes through the client, it has those of all tenants, because
 /// the client may replace their tokens with its own.
 pub(super) fn role_options(id: &str, own: &ClientRole, setting: &Setting) -> Value {
-    let (scenario, prefix) = (setting.scenario, setting.prefix);
+    let scenario = setting.scenario;
+    let prefix = setting.prefix;
     let approle = &scenario.blueprint.approle;
     let has_load = scenario.load.iter().any(|load| load.route == Route::Service(id.to_owned()));
     let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });

@@ -100,7 +100,9 @@ impl Watch {
         nodes: Vec<Client>,
         setting: &Setting,
     ) -> Self {
-        let (view, keys, journal) = (setting.view.clone(), setting.keys.clone(), setting.journal.clone());
+        let view = setting.view.clone();
+        let keys = setting.keys.clone();
+        let journal = setting.journal.clone();
         Self { id: id.to_owned(), subject, secret_path, nodes, view, keys, journal, seen: Mutex::default() }
     }
 
@@ -204,7 +206,8 @@ impl Watch {
                 sleep(LOOK_EVERY).await;
                 continue;
             };
-            let (secret, sent_ms) = (self.keys.fresh_value(), self.journal.now_ms());
+            let secret = self.keys.fresh_value();
+            let sent_ms = self.journal.now_ms();
             let data = json!({ "api_key": self.id, "api_secret": secret });
             let body = if self.keys.keeps_versions() { json!({ "data": data }) } else { data };
             let value = {
@@ -222,7 +225,8 @@ impl Watch {
     }
 
     async fn keep_looking(&self) {
-        let (mut previous_ms, mut previous) = (self.journal.now_ms(), None);
+        let mut previous_ms = self.journal.now_ms();
+        let mut previous = None;
         loop {
             let began_ms = self.journal.now_ms();
             self.look_at_client();

@@ -97,7 +97,8 @@ impl JointFault for RevokeLogins {
     async fn inject(&self, context: &FaultContext, _: &str, _: &[NodeId]) -> Injected {
         let at_ms = context.journal.now_ms();
         let revoked = async {
-            let (leader, mut count) = (leader(context)?, 0);
+            let leader = leader(context)?;
+            let mut count = 0;
             for ledger in &self.0 {
                 for (number, token) in ledger.logins() {
                     ledger.note_revocation(number);

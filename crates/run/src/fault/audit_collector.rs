@@ -83,7 +83,8 @@ async fn leader_reaction(context: &FaultContext, asked_for: Duration) -> Result<
     };
     let client = context.operator(leader)?;
     let began = Instant::now();
-    let (mut answered, mut refused) = (0, None);
+    let mut answered = 0;
+    let mut refused = None;
     loop {
         let asked_ms = began.elapsed().as_millis();
         match tokio::time::timeout(KEPT_WAITING, client.get(AUDITED)).await {

@@ -47,7 +47,8 @@ impl FaultContext {
         let began = Instant::now();
         self.may_start(node)?;
         let mut seen = RestartObservation::default();
-        let (mut starts, mut exits) = (Vec::new(), 0);
+        let mut starts = Vec::new();
+        let mut exits = 0;
         let started = loop {
             starts.push(began.elapsed());
             let was_away = self.is_key_away();

@@ -30,7 +30,9 @@ impl BehindBalancer {
     }
 
     async fn take_out(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Result<()> {
-        let (api, cluster, handling) = (self.api()?, context.cluster.as_ref(), self.handling);
+        let api = self.api()?;
+        let cluster = context.cluster.as_ref();
+        let handling = self.handling;
         let mut others = Vec::new();
         for other in context.view.running().iter().filter(|other| !nodes.contains(other)) {
             others.extend(api.server_of(cluster, other).await?);

@@ -53,7 +53,8 @@ impl NodeFault for Expire {
         let before = certificate_before(context, node).await?;
         let changed = change(context, node, Validity::Over).await?;
         let at_ms = context.journal.now_ms();
-        let (evidence, why) = (changed.evidence(&before)?, &changed.seen);
+        let evidence = changed.evidence(&before)?;
+        let why = &changed.seen;
         let evidence = format!("{node}: {evidence} (before: {before}); new connections reject it: {why}");
         Ok(Applied { at_ms, evidence })
     }

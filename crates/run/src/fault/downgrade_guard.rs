@@ -42,7 +42,8 @@ impl FaultContext {
         let upgraded = self.upgraded.lock().unwrap();
         let led =
             upgraded.iter().find(|node| self.view.index_of(node).is_some_and(|at| self.view.has_led(at)))?;
-        let (from, to) = (&versions.from.product, &versions.to.product);
+        let from = &versions.from.product;
+        let to = &versions.to.product;
         Some(format!(
             "{led} has led the cluster as {to}, so {from} would find none of its mounts in the store; to go \
              back, restore the snapshot from before the upgrade"
@@ -61,7 +62,8 @@ mod tests {
     #[tokio::test]
     async fn the_first_product_is_not_started_once_the_second_has_led() {
         let node = Scripted::start(|_, _| None).await;
-        let (n1, n2) = (NodeId::new("n1"), NodeId::new("n2"));
+        let n1 = NodeId::new("n1");
+        let n2 = NodeId::new("n2");
         for (to, refuses) in [("openbao", true), ("vault", false)] {
             let (mut context, _folder) = context(&[&node, &node], Some(Ok("started".into())));
             let server = |product: &str| Server { product: product.into(), version: "1".into() };

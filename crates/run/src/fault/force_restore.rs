@@ -67,7 +67,8 @@ impl ForceRestore {
 
     /// Waits until a node has the snapshot. It then seals itself, unless its seal opens the other cluster's root key.
     async fn has_sealed(&self, context: &FaultContext, node: &NodeId) -> Result<bool, FaultError> {
-        let (client, what) = (context.client(node)?, format!("{node} has the snapshot"));
+        let client = context.client(node)?;
+        let what = format!("{node} has the snapshot");
         let taken = wait_until(&what, context.back_within, EVERY, || async {
             let status = client.get("sys/seal-status").await?.body;
             let is_other =
@@ -91,7 +92,8 @@ impl ForceRestore {
             context.signal(node, Signal::Stop).await?;
             context.start(node).await?;
         }
-        let (client, access) = (context.client(node)?, &self.other()?.access);
+        let client = context.client(node)?;
+        let access = &self.other()?.access;
         context
             .or_record_not_back(node, async { Ok(unseal(&client, access, context.back_within).await?) })
             .await?;
@@ -102,7 +104,8 @@ impl ForceRestore {
     async fn set_up_again(&self, context: &FaultContext) -> Result<(), FaultError> {
         let OtherCluster { access, blueprint, .. } = self.other()?;
         let leader = active_node(context.cluster.founders(), context.back_within).await?;
-        let (client, mut access) = (Client::new(&leader.endpoint)?, access.clone());
+        let client = Client::new(&leader.endpoint)?;
+        let mut access = access.clone();
         if access.root_token.is_empty() {
             access.root_token =
                 make_root_token(&client, &[&access.unseal_keys[..], &access.recovery_keys].concat()).await?;

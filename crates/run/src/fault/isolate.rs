@@ -46,7 +46,9 @@ impl JointFault for Isolate {
         let leader = context.leader_id();
         let mut order = nodes.to_vec();
         order.sort_by_key(|node| Some(node) == leader);
-        let (mut hit, mut evidence, mut at_ms) = (Vec::new(), Vec::new(), requested_ms);
+        let mut hit = Vec::new();
+        let mut evidence = Vec::new();
+        let mut at_ms = requested_ms;
         for node in order {
             match hosts.isolate(&node, self.heal_after.0 + SPARE).await {
                 Ok(took) => {
@@ -72,7 +74,9 @@ impl JointFault for Isolate {
         let Some(hosts) = context.cluster.hosts() else { return self.links.heal(context, id, nodes).await };
         let requested_ms = context.journal.now_ms();
         let healed = join_all(nodes.iter().map(|node| rejoin(context, hosts, node))).await;
-        let (mut evidence, mut errors, mut at_ms) = (Vec::new(), Vec::new(), requested_ms);
+        let mut evidence = Vec::new();
+        let mut errors = Vec::new();
+        let mut at_ms = requested_ms;
         for healed in healed {
             match healed {
                 Ok(Applied { at_ms: node_ms, evidence: shown }) => {
@@ -98,7 +102,9 @@ async fn rejoin(context: &FaultContext, hosts: &dyn Hosts, node: &NodeId) -> Res
 }
 
 fn set(id: &str, disturbed: bool, requested_ms: f64, evidence: &str) -> Event {
-    let (fault, way, evidence) = (id.to_owned(), WAY.to_owned(), evidence.to_owned());
+    let fault = id.to_owned();
+    let way = WAY.to_owned();
+    let evidence = evidence.to_owned();
     Event::LinksSet { fault, disturbed, requested_ms, way, evidence }
 }
 

@@ -55,7 +55,8 @@ impl NodeFault for Rekey {
             || FaultError::NotApplicable(format!("{node} does not support the replacement of key shares"));
         let (place, response) = begun.ok_or_else(unknown)?;
         let nonce = part(&response.body, "nonce").as_str().unwrap_or_default().to_owned();
-        let (mut last, mut at_ms) = (Value::Null, context.journal.now_ms());
+        let mut last = Value::Null;
+        let mut at_ms = context.journal.now_ms();
         for key in before.unseal_keys.iter().take(before.threshold) {
             at_ms = context.journal.now_ms();
             let body = json!({ "key": key, "nonce": nonce });
@@ -68,7 +69,8 @@ impl NodeFault for Rekey {
             return Err(FaultError::Failed(format!("{node} returned {} new key shares", keys.len())));
         }
         let took_ms = context.journal.now_ms() - at_ms;
-        let (shares, threshold) = (keys.len(), before.threshold);
+        let shares = keys.len();
+        let threshold = before.threshold;
         let retired = [before.unseal_keys.clone(), before.retired_keys.clone()].concat();
         context.keep(Credentials {
             unseal_keys: keys,
@@ -196,7 +198,9 @@ impl FaultContext {
     }
 
     fn tried(&self, what: &str, node: &NodeId, sent_ms: f64, accepted: Option<bool>, reply: &str) {
-        let (what, node, said) = (what.to_owned(), node.clone(), reply.to_owned());
+        let what = what.to_owned();
+        let node = node.clone();
+        let said = reply.to_owned();
         self.journal.write(Event::RetiredTried { what, node, sent_ms, accepted, said });
     }
 
@@ -210,7 +214,8 @@ impl FaultContext {
         })
         .await?;
         let sent_ms = self.journal.now_ms();
-        let (mut accepted, mut reply) = (None, String::new());
+        let mut accepted = None;
+        let mut reply = String::new();
         for key in keys.retired_keys.iter().take(keys.threshold) {
             let response = client.call(Method::PUT, "sys/unseal", Some(&json!({ "key": key }))).await?;
             accepted = match (response.is_success(), &response.body["sealed"]) {

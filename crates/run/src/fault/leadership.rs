@@ -27,7 +27,8 @@ pub(super) async fn is_leader(node: &Client) -> Result<bool, ClientError> {
 
 /// Returns when one of `wanted` leads.
 pub(super) async fn transfer(context: &FaultContext, wanted: &[NodeId]) -> Result<()> {
-    let (nodes, mut attempts) = (context.view.running(), 0);
+    let nodes = context.view.running();
+    let mut attempts = 0;
     let mut last = Ok(());
     loop {
         let leader = &leader(context).await?.id;
@@ -44,7 +45,8 @@ pub(super) async fn transfer(context: &FaultContext, wanted: &[NodeId]) -> Resul
             bail!("{leader} leads instead, after {ATTEMPTS} step-downs{help}");
         }
         attempts += 1;
-        let (mut paused, minority) = (Vec::new(), (nodes.len() - 1) / 2);
+        let mut paused = Vec::new();
+        let minority = (nodes.len() - 1) / 2;
         for rival in nodes.iter().filter(|node| *node != leader && !wanted.contains(node)).take(minority) {
             // A pause that reports a failure may still have taken effect.
             let signalled = context.cluster.signal(rival, Signal::Pause).await;

@@ -98,11 +98,13 @@ async fn all<F>(count: u32, at_once: u32, job: impl Fn(u32) -> F + Send + Sync +
 where
     F: Future<Output = bool> + Send,
 {
-    let (began, job) = (Instant::now(), Arc::new(job));
+    let began = Instant::now();
+    let job = Arc::new(job);
     let next = Arc::new(AtomicU32::new(0));
     let mut workers = JoinSet::new();
     for _ in 0..at_once.min(count) {
-        let (job, next) = (job.clone(), next.clone());
+        let job = job.clone();
+        let next = next.clone();
         workers.spawn(async move {
             let mut done = Vec::new();
             loop {
@@ -134,7 +136,8 @@ impl LeaseStorm {
         }
         let [storm, kept] = [storm, kept].map(|role| format!("auth/token/create/{role}"));
         let untouched = make(&nodes, &kept, KEPT, || KEPT_TTL.to_owned()).await.len() as u32;
-        let (began, began_ms) = (Instant::now(), context.journal.now_ms());
+        let began = Instant::now();
+        let began_ms = context.journal.now_ms();
         let end = began + self.ttl.map_or(REVOKED_TTL, |ttl| ttl.0);
         // All leases end at the same moment, however long it takes to create them.
         let left = move || format!("{}ms", end.saturating_duration_since(Instant::now()).as_millis().max(1));
@@ -165,7 +168,9 @@ impl LeaseStorm {
             );
             return Err(FaultError::Failed(why));
         }
-        let (journal, fault, revoke) = (context.journal.clone(), id.to_owned(), self.ttl.is_none());
+        let journal = context.journal.clone();
+        let fault = id.to_owned();
+        let revoke = self.ttl.is_none();
         let evidence = format!(
             "{count} leases created in {:.1} s below one prefix, and {untouched} others",
             took.as_secs_f64()
@@ -197,10 +202,14 @@ async fn make(
     count: u32,
     ttl: impl Fn() -> String + Send + Sync + 'static,
 ) -> Vec<Duration> {
-    let (nodes, path, until) = (nodes.clone(), path.to_owned(), Instant::now() + MADE_WITHIN);
+    let nodes = nodes.clone();
+    let path = path.to_owned();
+    let until = Instant::now() + MADE_WITHIN;
     let ttl = Arc::new(ttl);
     all(count, AT_ONCE, move |_| {
-        let (nodes, path, ttl) = (nodes.clone(), path.clone(), ttl.clone());
+        let nodes = nodes.clone();
+        let path = path.clone();
+        let ttl = ttl.clone();
         async move { nodes.retry(&path, || json!({ "ttl": ttl(), "policies": ["default"] }), until).await }
     })
     .await
@@ -216,7 +225,8 @@ async fn revoke_prefix(nodes: &Nodes, prefix: &str, journal: &Journal, fault: &s
     let began = Instant::now();
     let path = format!("sys/leases/revoke-prefix/{prefix}");
     while began.elapsed() < GONE_WITHIN {
-        let (sent_ms, was_led) = (journal.now_ms(), nodes.view.leader().is_some());
+        let sent_ms = journal.now_ms();
+        let was_led = nodes.view.leader().is_some();
         let response = nodes.lead(Method::PUT, &path, Some(&queued())).await;
         let status = response.as_ref().map(|response| response.status);
         // Without a leader no request was sent. A new leader may have been elected in between.
@@ -232,7 +242,8 @@ async fn revoke_prefix(nodes: &Nodes, prefix: &str, journal: &Journal, fault: &s
 
 /// Counts until the storm's leases are gone, or no longer decrease. There is no promise about the speed.
 async fn count_while_fewer(nodes: &Nodes, prefixes: [&str; 2], journal: &Journal, fault: &str) {
-    let (began, mut before) = (Instant::now(), u64::MAX);
+    let began = Instant::now();
+    let mut before = u64::MAX;
     while began.elapsed() < COUNTED_MAX {
         let until = Instant::now() + GONE_WITHIN;
         match count_until(nodes, prefixes, until, journal, fault).await {
@@ -274,13 +285,15 @@ impl LoginStorm {
             return Err(FaultError::NotApplicable("there are no tenants to log in".into()));
         }
         let path = format!("auth/{}/login", context.approle_mount);
-        let (began_ms, until) = (context.journal.now_ms(), Instant::now() + LOGGED_IN_WITHIN);
+        let began_ms = context.journal.now_ms();
+        let until = Instant::now() + LOGGED_IN_WITHIN;
         // Each login is a client of its own. All start at once, and each tries one node after another until
         // it succeeds.
         let served = all(self.count, self.count, move |number| {
             let tenant = &tenants[number as usize % tenants.len()];
             let body = json!({ "role_id": tenant.role_id, "secret_id": tenant.secret_id });
-            let (nodes, path) = (nodes.clone(), path.clone());
+            let nodes = nodes.clone();
+            let path = path.clone();
             async move {
                 for turn in number as usize.. {
                     let client = &nodes.clients[turn % nodes.clients.len()];
@@ -303,7 +316,8 @@ impl LoginStorm {
             let rank = ((served.len() as f64 * share).ceil() as usize).clamp(1, served.len().max(1)) - 1;
             served.get(rank).map(|took| took.as_secs_f64() * 1e3)
         };
-        let (made, took_ms) = (served.len() as u32, at(1.0).unwrap_or_default());
+        let made = served.len() as u32;
+        let took_ms = at(1.0).unwrap_or_default();
         context.journal.write(Event::StormMade {
             fault: id.to_owned(),
             leases: false,

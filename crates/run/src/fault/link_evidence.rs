@@ -39,7 +39,8 @@ pub fn add(total: &mut Sightings, round: Sightings) {
 
 pub fn delay_ms(seen: &LinkSighting) -> Option<DelayMs> {
     let delays = &seen.delays_ms;
-    let (min, max) = (*delays.first()?, *delays.last()?);
+    let min = *delays.first()?;
+    let max = *delays.last()?;
     Some(DelayMs { min, median: delays[delays.len() / 2], max })
 }
 
@@ -51,8 +52,10 @@ pub fn leaks(map: &LinkMap, seen: &Sightings) -> bool {
 /// Whether the network is in the state that `map` describes. `before` holds the results without the fault.
 /// Returns the evidence, or the difference as the error.
 pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<String> {
-    let (mut cut, mut open, mut slow, mut lossy) =
-        (Sum::default(), Sum::default(), Vec::new(), Sum::default());
+    let mut cut = Sum::default();
+    let mut open = Sum::default();
+    let mut slow = Vec::new();
+    let mut lossy = Sum::default();
     let mut loss = 0.0;
     let mut narrow = false;
     for (way, sighting) in seen {
@@ -143,7 +146,9 @@ impl Sum {
 fn is_plausible(sent: u32, lost: u32, share: f64) -> bool {
     // The binomial distribution, computed with logarithms, because thousands of packets would underflow
     // otherwise.
-    let (mut ln_at, mut at_most, mut at_least) = (f64::from(sent) * (1.0 - share).ln(), 0.0, 0.0);
+    let mut ln_at = f64::from(sent) * (1.0 - share).ln();
+    let mut at_most = 0.0;
+    let mut at_least = 0.0;
     for k in 0..=sent {
         if k <= lost {
             at_most += ln_at.exp();
@@ -186,7 +191,8 @@ mod tests {
 
     #[test]
     fn a_cut_is_shown_only_when_nothing_arrives_and_the_rest_does() {
-        let (map, before) = (cut(Shape::Group), seen(|_, _| (100, 0.1)));
+        let map = cut(Shape::Group);
+        let before = seen(|_, _| (100, 0.1));
         let isolated = |from: &str, to: &str| from == "n1" || to == "n1";
         let found = shows(&map, &before, &seen(|a, b| if isolated(a, b) { (0, 0.0) } else { (100, 0.1) }));
         let words = "0 of 400 packets arrived in 4 directions that are cut, all 200 arrived in 2 directions \
@@ -208,7 +214,8 @@ mod tests {
 
     #[test]
     fn a_cut_in_one_direction_needs_the_other_direction_open() {
-        let (map, before) = (cut(Shape::Deaf), seen(|_, _| (100, 0.1)));
+        let map = cut(Shape::Deaf);
+        let before = seen(|_, _| (100, 0.1));
         let during = |back: u32| seen(move |_, to| (if to == "n1" { 0 } else { back }, 0.1));
         let found = shows(&map, &before, &during(100)).unwrap();
         assert!(
@@ -221,7 +228,8 @@ mod tests {
     #[test]
     fn a_delay_is_shown_only_within_its_tolerance() {
         let slow = Impairment { delay: Span::from_ms(50), ..Impairment::default() };
-        let (map, before) = (map(Shape::Every, slow), seen(|_, _| (100, 0.4)));
+        let map = map(Shape::Every, slow);
+        let before = seen(|_, _| (100, 0.4));
         let later = |ms: f64| seen(move |a, b| (100, if a == "n1" || b == "n1" { ms } else { 0.4 }));
         assert!(
             shows(&map, &before, &later(52.0)).unwrap().contains("51.6 to 51.6 ms later in 4 directions")
@@ -234,7 +242,8 @@ mod tests {
     #[test]
     fn a_loss_is_shown_only_when_chance_allows_it() {
         let lossy = Impairment { loss: 0.1, ..Impairment::default() };
-        let (map, before) = (map(Shape::Every, lossy), seen(|_, _| (100, 0.1)));
+        let map = map(Shape::Every, lossy);
+        let before = seen(|_, _| (100, 0.1));
         let arriving =
             |of_each: u32| seen(move |a, b| (if a == "n1" || b == "n1" { of_each } else { 100 }, 0.1));
         assert!(shows(&map, &before, &arriving(91)).unwrap().contains("36 of 400 packets were lost"));
@@ -249,7 +258,8 @@ mod tests {
 
     #[test]
     fn a_network_is_undisturbed_only_when_everything_arrives() {
-        let (whole, before) = (LinkMap::default(), seen(|_, _| (100, 0.1)));
+        let whole = LinkMap::default();
+        let before = seen(|_, _| (100, 0.1));
         assert_eq!(shows(&whole, &before, &before).unwrap(), "all 600 arrived in 6 directions that are open");
         let lame = seen(|from, _| (if from == "n2" { 99 } else { 100 }, 0.1));
         assert!(

@@ -142,7 +142,9 @@ async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, Fault
         let why = format!("after the recovery the cluster's members are {}", names.join(", "));
         return Err(FaultError::Failed(why));
     }
-    let (leader, names, took_ms) = (&leader.id, names.join(" and "), began.elapsed().as_millis());
+    let leader = &leader.id;
+    let names = names.join(" and ");
+    let took_ms = began.elapsed().as_millis();
     Ok(format!("{leader} leads {took_ms} ms after the recovery began; the cluster's members are {names}"))
 }
 

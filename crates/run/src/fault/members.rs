@@ -18,7 +18,9 @@ impl NodeFault for Join {
     }
 
     async fn inject(&self, context: &FaultContext, id: &NodeId) -> Result<Applied, FaultError> {
-        let (index, journal, keys) = (context.index(id)?, &context.journal, context.keys());
+        let index = context.index(id)?;
+        let journal = &context.journal;
+        let keys = context.keys();
         if context.view.presence(index) != Presence::Spare {
             return Err(FaultError::NotApplicable(format!("{id} is no new node")));
         }
@@ -34,7 +36,8 @@ impl NodeFault for Join {
         context.view.set_presence(index, Presence::Joining);
         let leader = leader_among(context, &context.running_nodes()).await?;
         let operator = context.operator(&leader.id)?;
-        let (node, ca) = (&context.cluster.nodes()[index], ca_text(context)?);
+        let node = &context.cluster.nodes()[index];
+        let ca = ca_text(context)?;
         let joining = async {
             Ok(join_within(node, &leader.endpoint.url, ca.as_deref(), &keys, &operator, context.back_within)
                 .await?)
@@ -43,7 +46,8 @@ impl NodeFault for Join {
             Some(_) => context.or_record_not_back(id, joining).await?,
             None => joining.await?,
         };
-        let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
+        let requested_ms = journal.ms_of(asked);
+        let voter_ms = journal.ms_of(voter);
         journal.write(Event::NodeJoined { node: id.clone(), requested_ms, voter_ms });
         let serves = context.serves_again(id).await?;
         if forwards(&context.operator(id)?).await {

@@ -135,7 +135,9 @@ async fn set(journal: &Journal, id: &str, links: &dyn Links, map: &LinkMap) -> R
 
 /// Restores the network half a period after `began`, disturbs it again after the next half, and so on.
 fn flap_on(context: &FaultContext, id: &str, map: LinkMap, half: Duration, began: Instant) -> Flapping {
-    let (cluster, journal, id) = (context.cluster.clone(), context.journal.clone(), id.to_owned());
+    let cluster = context.cluster.clone();
+    let journal = context.journal.clone();
+    let id = id.to_owned();
     let (stop, mut stopped) = oneshot::channel();
     let task = tokio::spawn(async move {
         let whole = LinkMap::default();

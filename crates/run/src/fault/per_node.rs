@@ -40,8 +40,10 @@ impl<F: NodeFault> JointFault for PerNode<F> {
 
     async fn inject(&self, context: &FaultContext, _id: &str, nodes: &[NodeId]) -> Injected {
         let done = join_all(nodes.iter().map(|node| self.0.inject(context, node))).await;
-        let (mut hit, mut evidence, mut error, mut moments_ms) =
-            (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut hit = Vec::new();
+        let mut evidence = Vec::new();
+        let mut error = Vec::new();
+        let mut moments_ms = Vec::new();
         for (node, result) in nodes.iter().zip(done) {
             match result {
                 Ok(applied) => {
@@ -66,7 +68,8 @@ impl<F: NodeFault> JointFault for PerNode<F> {
 
     async fn heal(&self, context: &FaultContext, _id: &str, nodes: &[NodeId]) -> Result<String, FaultError> {
         let healed = join_all(nodes.iter().map(|node| self.0.heal(context, node))).await;
-        let (mut evidence, mut errors) = (Vec::new(), Vec::new());
+        let mut evidence = Vec::new();
+        let mut errors = Vec::new();
         for (node, result) in nodes.iter().zip(healed) {
             match result {
                 Ok(text) => evidence.push(format!("{node}: {text}")),

@@ -24,7 +24,8 @@ impl NodeFault for PowerLoss {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        let (killed, disks) = (context.signal(node, Signal::Kill), failing_disks(context, node));
+        let killed = context.signal(node, Signal::Kill);
+        let disks = failing_disks(context, node);
         let host = context.cluster.host(node);
         if disks.is_empty() && host.is_none() {
             return Err(FaultError::NotApplicable(format!("{node} has no disk of its own")));
@@ -95,7 +96,8 @@ impl NodeFault for DiskErrors {
         if let Some(ended) = context.cluster.ended(node).await {
             return Err(FaultError::NotApplicable(format!("{node} is already down: {ended}")));
         }
-        let (disk, at_ms) = (disk(context, node, Disk::Data)?, context.journal.now_ms());
+        let disk = disk(context, node, Disk::Data)?;
+        let at_ms = context.journal.now_ms();
         let error = blocking(move || disk.fail()).await.context("cannot make the disk fail")?;
         Ok(Applied { at_ms, evidence: format!("a test write to the data disk of {node} fails: {error}") })
     }

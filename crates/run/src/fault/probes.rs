@@ -58,7 +58,9 @@ impl FaultContext {
 
     async fn keep_probing(&self, node: &Node, probed: &mut Probed) {
         let Some(server) = self.cluster.supervised(&node.id) else { return };
-        let (supervisor, id, began) = (&server.supervisor, &node.id, Instant::now());
+        let supervisor = &server.supervisor;
+        let id = &node.id;
+        let began = Instant::now();
         let first = self.cluster.pid(id);
         while supervisor.startup_probe.is_some() || supervisor.liveness_probe.is_some() {
             let pid = self.cluster.pid(id);
@@ -106,7 +108,8 @@ async fn until_failure<'h>(
     is_new: bool,
     probed: &mut Probed,
 ) -> Option<&'h PodProbe> {
-    let (supervisor, started) = (&server.supervisor, Instant::now());
+    let supervisor = &server.supervisor;
+    let started = Instant::now();
     for (is_startup, probe) in [(true, &supervisor.startup_probe), (false, &supervisor.liveness_probe)] {
         let Some(probe) = probe else { continue };
         if is_new {
@@ -137,7 +140,8 @@ async fn until_failure<'h>(
 }
 
 async fn check(node: &Node, server: &Supervised, probe: &PodProbe) -> Result<()> {
-    let (host, at) = (server.host.clone(), SocketAddr::new(server.host.address, probe.port));
+    let host = server.host.clone();
+    let at = SocketAddr::new(server.host.address, probe.port);
     let scheme = match probe.check {
         PodCheck::Http => "http",
         PodCheck::Https => "https",

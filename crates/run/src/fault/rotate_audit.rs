@@ -36,7 +36,8 @@ impl JointFault for RotateAudit {
 
     /// Leaves out standbys that forward every request: they write no entry, so a rotation could show no effect.
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
-        let (mut auditing, mut left_out) = (Vec::new(), Vec::new());
+        let mut auditing = Vec::new();
+        let mut left_out = Vec::new();
         for node in nodes {
             match context.client(node) {
                 _ if own_rotation(context, node) == Some(LogRotation::Stop) => auditing.push(node.clone()),
@@ -121,7 +122,8 @@ async fn rotate_without_reopening(
         context.stays_down(node, "the log rotation stopped it, and its unit does not restart it".to_owned());
         return Ok(stopped);
     }
-    let (at_ms, mut evidence) = (context.journal.now_ms(), format!("{node} got no signal"));
+    let at_ms = context.journal.now_ms();
+    let mut evidence = format!("{node} got no signal");
     for file in files {
         let cannot = |error| FaultError::Failed(format!("cannot rotate {}: {error}", file.display()));
         let done = set_aside(file, rotation).await.map_err(cannot)?;

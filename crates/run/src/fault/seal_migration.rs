@@ -32,7 +32,8 @@ impl NodeFault for MigrateSeal {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        let (seals, index) = (seals(context)?, context.index(node)?);
+        let seals = seals(context)?;
+        let index = context.index(node)?;
         let mut stepped_down = None;
         if context.view.leader() == Some(index) && context.cluster.voters() > 1 {
             stepped_down = Some(StepDown.inject(context, node).await?);
@@ -82,7 +83,8 @@ impl FaultContext {
     }
 
     async fn open_any_seal(&self, node: &NodeId) -> Result<String, FaultError> {
-        let (client, keys) = (self.client(node)?, self.keys());
+        let client = self.client(node)?;
+        let keys = self.keys();
         let status = client.get("sys/seal-status").await?.body;
         let migrate = status["migration"] == true;
         let needs_keys = status["sealed"] == true && (migrate || status["type"] == "shamir");

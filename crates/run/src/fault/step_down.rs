@@ -42,7 +42,8 @@ impl NodeFault for StepDownTo {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        let (Self(successor), at_ms) = (self, context.journal.now_ms());
+        let Self(successor) = self;
+        let at_ms = context.journal.now_ms();
         if context.view.role(context.index(successor)?) != Role::Standby {
             return Err(FaultError::NotApplicable(format!("{successor} is no follower")));
         }

@@ -36,12 +36,15 @@ impl DisturbStorage {
     ) -> Result<Applied, FaultError> {
         let none = || FaultError::NotApplicable("Vaultquake has started no storage for this cluster".into());
         let storage = context.cluster.storage().ok_or_else(none)?;
-        let (fault, requested_ms) = (self.fault(context, hit), context.journal.now_ms());
+        let fault = self.fault(context, hit);
+        let requested_ms = context.journal.now_ms();
         let FaultEvidence { at, evidence } =
             if disturbed { storage.disturb(&fault).await? } else { storage.heal(&fault).await? };
         let at_ms = context.journal.ms_of(at);
         if self.0.link.is_some() {
-            let (fault, way, evidence) = (id.to_owned(), WAY.to_owned(), evidence.clone());
+            let fault = id.to_owned();
+            let way = WAY.to_owned();
+            let evidence = evidence.clone();
             context
                 .journal
                 .write_at(at_ms, Event::LinksSet { fault, disturbed, requested_ms, way, evidence });

@@ -19,7 +19,8 @@ impl FaultContext {
 
     /// Leaves a node that has just started sealed for as long as the team needs. Returns the evidence, if any.
     pub(super) async fn wait_for_key_holders(&self) -> String {
-        let (began, takes) = (Instant::now(), self.view.unseal_takes());
+        let began = Instant::now();
+        let takes = self.view.unseal_takes();
         if takes.is_zero() {
             return String::new();
         }

@@ -66,7 +66,8 @@ impl FaultContext {
         node: &NodeId,
         side: UpgradeSide,
     ) -> Result<String, FaultError> {
-        let (version, expected) = (self.version_of(node).await?, self.version_after(side)?);
+        let version = self.version_of(node).await?;
+        let expected = self.version_after(side)?;
         self.journal.write(Event::NodeVersion { node: node.clone(), version: version.clone() });
         if version != expected {
             let why = format!("{node} came back with version {version} instead of {expected}");

@@ -29,9 +29,12 @@ pub fn collect(
         let open = open_listener(hosted, own, relays)?;
         clients.push(Client::new(open.as_ref().unwrap_or(&node.endpoint))?.without_quota_wait());
     }
-    let (clients, mut urls) = (Arc::<[Client]>::from(clients), Vec::new());
+    let clients = Arc::<[Client]>::from(clients);
+    let mut urls = Vec::new();
     for (index, node) in nodes.iter().enumerate() {
-        let (listener, clients, view) = (TcpListener::bind("127.0.0.1:0")?, clients.clone(), view.clone());
+        let listener = TcpListener::bind("127.0.0.1:0")?;
+        let clients = clients.clone();
+        let view = view.clone();
         urls.push((node.id.as_str().to_owned(), format!("http://{}", listener.local_addr()?)));
         let serve = move |stream| respond(stream, clients[index].clone(), clients[view.followed()].clone());
         relays.push(Relay::serving(listener, serve)?);
@@ -60,7 +63,8 @@ fn open_listener(hosted: &HostedNodes, node: &SiteNode, relays: &mut Vec<Relay>)
 
 /// Passes on the token of the scrape, so that the port gives nothing to others on this machine.
 async fn respond(mut stream: TcpStream, node: Client, leader: Client) -> io::Result<()> {
-    let (mut lines, mut token) = (BufReader::new((&mut stream).take(HEAD_BYTES_MAX)).lines(), String::new());
+    let mut lines = BufReader::new((&mut stream).take(HEAD_BYTES_MAX)).lines();
+    let mut token = String::new();
     while let Some(line) = lines.next_line().await?.filter(|line| !line.is_empty()) {
         token.extend(line.strip_prefix("Authorization: Bearer "));
     }
@@ -76,7 +80,8 @@ async fn respond(mut stream: TcpStream, node: Client, leader: Client) -> io::Res
 }
 
 async fn fetch(client: Client) -> io::Result<(u16, Vec<u8>)> {
-    let (path, headers) = ("sys/metrics?format=prometheus", &[("x-forwarded-for", "127.0.0.1")]);
+    let path = "sys/metrics?format=prometheus";
+    let headers = &[("x-forwarded-for", "127.0.0.1")];
     let exchange = client.exchange(Exchange { method: Method::GET, path, headers, body: Body::None }).await;
     exchange.map(|(response, body)| (response.status, body)).map_err(io::Error::other)
 }

@@ -283,7 +283,8 @@ impl Placing<'_> {
         self.note(self.hosted.nodes.len() > 1, done, "whether each has a Prometheus that outlives it");
         let mut groups = Vec::new();
         for (node, id) in self.hosted.nodes.iter().zip(self.view.ids()) {
-            let (mut group, host) = (group.clone(), node.process.host.clone());
+            let mut group = group.clone();
+            let host = node.process.host.clone();
             group["labels"][NODE_LABEL] = id.as_str().into();
             group["labels"]["instance"] = format!("{}:{port}", host.name).into();
             group["labels"][ADDRESS_LABEL] =

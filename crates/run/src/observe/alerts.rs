@@ -89,7 +89,8 @@ async fn watch(
 ) {
     let mut active = Active::new();
     let mut errors = BTreeSet::new();
-    let (mut looks, mut longest_gap_ms) = (0, 0.0_f64);
+    let mut looks = 0;
+    let mut longest_gap_ms = 0.0_f64;
     let mut seen_ms = journal.now_ms();
     let note = |error: String, errors: &mut BTreeSet<String>| {
         if errors.len() < ERRORS_MAX {
@@ -100,7 +101,9 @@ async fn watch(
         note(format!("{}: {}", failure.what, failure.cause), &mut errors);
     }
     let view = sources.later.as_ref().map(|(view, _)| view);
-    let (began_ms, mut followed, mut nodes) = (seen_ms, None, BTreeMap::new());
+    let began_ms = seen_ms;
+    let mut followed = None;
+    let mut nodes = BTreeMap::new();
     // The alerts of the healthy cluster, and whether each has been active in every look since.
     let mut early: Option<BTreeMap<_, bool>> = None;
     let mut scraped = Vec::new();
@@ -257,7 +260,9 @@ mod tests {
     use super::*;
 
     fn active(alert: &str, instance: &str, firing: bool) -> ActiveAlert {
-        let (alert, form, instance) = (alert.to_owned(), "documented".to_owned(), instance.to_owned());
+        let alert = alert.to_owned();
+        let form = "documented".to_owned();
+        let instance = instance.to_owned();
         ActiveAlert { alert, form, instance, firing }
     }
 

@@ -38,10 +38,12 @@ pub async fn note_certificates(
     certificates.all().iter().for_each(|certificate| journal.write(certificate.event()));
     let revoked = certificates.revoked();
     let lists = nodes.iter().zip(clients).map(|(node, client)| {
-        let (revoked, path) = (&revoked, format!("{}/crl", mount.path));
+        let revoked = &revoked;
+        let path = format!("{}/crl", mount.path);
         async move {
             let Some(list) = settled_list(client, &path, revoked).await else { return };
-            let (node, der) = (node.id.clone(), STANDARD.encode(list));
+            let node = node.id.clone();
+            let der = STANDARD.encode(list);
             journal.write(Event::RevocationList { node, der });
         }
     });

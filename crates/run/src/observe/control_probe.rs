@@ -27,7 +27,8 @@ pub struct ControlProbe {
 impl ControlProbe {
     pub fn start(journal: Journal) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
-        let (stopped, to) = (stop.clone(), journal.clone());
+        let stopped = stop.clone();
+        let to = journal.clone();
         let thread = std::thread::Builder::new()
             .name("control".into())
             .spawn(move || {
@@ -88,7 +89,8 @@ impl Echo {
 fn measure(journal: &Journal, mut echo: Echo, stop: &AtomicBool) -> io::Result<()> {
     let _ = rustix::thread::set_current_timer_slack(std::num::NonZeroU64::new(1_000));
     let histogram = || Histogram::<u64>::new_with_bounds(1, 60_000_000, 3).expect("bounds are in order");
-    let (mut stalls_us, mut echoes_us) = (histogram(), histogram());
+    let mut stalls_us = histogram();
+    let mut echoes_us = histogram();
     let mut window_began = Instant::now();
     let mut next = window_began + EVERY;
     while !stop.load(Ordering::Relaxed) {

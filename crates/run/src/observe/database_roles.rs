@@ -19,7 +19,8 @@ pub async fn watch(database: Arc<Database>, journal: Journal) {
     let mut session = None;
     let mut there = BTreeSet::new();
     // The start of the last successful and of the last failed look.
-    let (mut seen_ms, mut missed_ms) = (journal.now_ms(), journal.now_ms());
+    let mut seen_ms = journal.now_ms();
+    let mut missed_ms = journal.now_ms();
     let mut reachable = None;
     loop {
         ticks.tick().await;

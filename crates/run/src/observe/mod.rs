@@ -139,8 +139,11 @@ impl Observers {
         token: &str,
     ) -> Result<Self, rustls::Error> {
         for (index, node) in cluster.nodes().iter().enumerate() {
-            let (cluster, view, journal) = (cluster.clone(), view.clone(), self.journal.clone());
-            let (client, token) = (LoadClient::taking_ended(&node.endpoint)?, token.to_owned());
+            let cluster = cluster.clone();
+            let view = view.clone();
+            let journal = self.journal.clone();
+            let client = LoadClient::taking_ended(&node.endpoint)?;
+            let token = token.to_owned();
             let sampler = usage::Sampler { index, cluster, view, client, token, journal };
             self.tasks.spawn(sampler.watch(usage::period(scenario)));
         }

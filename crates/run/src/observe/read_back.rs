@@ -127,7 +127,8 @@ impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
     async fn all(&self, written: &[u32], tell: impl Fn(u32, Result<StoredVersions>)) -> bool {
         let mut patience = self.patience;
         for batch in written.chunks(AT_ONCE) {
-            let (mut left, mut any) = (batch.to_vec(), false);
+            let mut left = batch.to_vec();
+            let mut any = false;
             while !left.is_empty() {
                 let began = Instant::now();
                 let reads = left.iter().map(|&key| async move { (key, self.key(key).await) });
@@ -179,7 +180,8 @@ impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
             200 => serde_json::from_slice(&response.body).context("metadata")?,
             status => bail!("metadata: status {status}"),
         };
-        let (mut versions, mut others) = (Vec::new(), Vec::new());
+        let mut versions = Vec::new();
+        let mut others = Vec::new();
         for (number, version) in data.versions {
             if version.destroyed || !version.deletion_time.is_empty() {
                 continue;
@@ -229,7 +231,8 @@ mod tests {
 
     async fn read_all(server: &Scripted, keys: &Keyspace, patience: Duration) -> (bool, Vec<Event>) {
         let written: Vec<u32> = keys.shared().collect();
-        let (node, client) = (NodeId::new("n1"), LoadClient::new(&server.endpoint).unwrap());
+        let node = NodeId::new("n1");
+        let client = LoadClient::new(&server.endpoint).unwrap();
         let holder = || Some(ReadSource { node: &node, wire: &client });
         let events = Mutex::new(Vec::new());
         let reading = Reading { keys, holder, token: "", patience };

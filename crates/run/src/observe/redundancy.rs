@@ -18,7 +18,8 @@ pub async fn watch(health: NodeHealth, needs_majority: bool, view: Arc<ClusterVi
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let voters = view.ids().len() as u8;
     let needed = if needs_majority { voters / 2 + 1 } else { 1 };
-    let (mut last, mut due) = (None, Instant::now());
+    let mut last = None;
+    let mut due = Instant::now();
     loop {
         ticks.tick().await;
         if (view.is_idle() || view.has_quota() || view.is_crowded()) && Instant::now() < due {

@@ -21,7 +21,8 @@ pub async fn look_through_logs(
 
 /// The same for a run whose clocks may be behind.
 pub(crate) async fn search_logs(remains: &RunFiles, start: LogStart, journal: &Journal) -> io::Result<bool> {
-    let (remains, journal) = (remains.clone(), journal.clone());
+    let remains = remains.clone();
+    let journal = journal.clone();
     blocking(move || {
         let mut read = LogsRead::default();
         let mut broke_down = false;

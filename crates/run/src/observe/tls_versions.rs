@@ -14,7 +14,8 @@ const DEADLINE: Duration = Duration::from_secs(5);
 /// a node that has no TLS or cannot be reached.
 pub async fn probe_tls(node: &Node, journal: &Journal) {
     let Some(material) = &node.endpoint.tls else { return };
-    let (mut accepted, mut refused) = (Vec::new(), Vec::new());
+    let mut accepted = Vec::new();
+    let mut refused = Vec::new();
     for (versions, name) in [(TlsVersions::Only12, "1.2"), (TlsVersions::Only13, "1.3")] {
         let Ok(config) = material.client_config(versions) else { return };
         let Some(server_name) = node.endpoint.server_name() else { return };

@@ -58,7 +58,8 @@ pub(super) async fn watch_for_abort(
 
 /// By three standard deviations.
 fn clearly_exceeds(failed: usize, all: usize, percent: f64) -> bool {
-    let (share, all) = (percent / 100.0, all as f64);
+    let share = percent / 100.0;
+    let all = all as f64;
     failed as f64 > all * share + 3.0 * (all * share * (1.0 - share)).sqrt()
 }
 

@@ -65,7 +65,8 @@ impl Members {
         let (list, names) = source.pick(("the file", "names"), ("the StatefulSet", "has"));
         let counted =
             |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
-        let (kind, nodes) = (self.kind, counted(named, "node"));
+        let kind = self.kind;
+        let nodes = counted(named, "node");
         if named < self.voters {
             bail!(
                 "the cluster has {} and {list} {names} {nodes}: a scenario that disturbs nodes needs every \
@@ -148,7 +149,8 @@ mod tests {
         let of_type = |kind| {
             with_a_non_voter(&json!({ "status": "non-voter", "redundancy_zone": "z", "node_type": kind }))
         };
-        let (spare, replica) = (of_type("zone-standby"), of_type("read-replica"));
+        let spare = of_type("zone-standby");
+        let replica = of_type("read-replica");
         assert!(!spare.may_grow && !replica.may_grow);
         assert!(
             spare

@@ -17,7 +17,8 @@ pub(super) async fn check_services(
     steps: &dyn Progress,
 ) -> Result<(), RunError> {
     for service in cluster.services() {
-        let (began, route) = (Instant::now(), Route::Service(service.id.to_string()));
+        let began = Instant::now();
+        let route = Route::Service(service.id.to_string());
         let of_clients = scenario.deployment.client_path.clients.iter().map(|client| &client.route);
         let is_used =
             scenario.load.iter().map(|load| &load.route).chain(of_clients).any(|used| *used == route);

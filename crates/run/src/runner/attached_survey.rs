@@ -36,7 +36,8 @@ pub(super) struct Survey {
 
 impl Survey {
     pub async fn take(cluster: &AttachCluster, token: &str) -> Result<Self, RunError> {
-        let (mut health, mut active) = (Vec::new(), None);
+        let mut health = Vec::new();
+        let mut active = None;
         for node in cluster.nodes() {
             let client = Client::new(&node.endpoint)?;
             let body = client.call(Method::GET, "sys/health", None).await?.body;
@@ -84,7 +85,8 @@ impl Survey {
     /// `to` is the version for upgrades, and `may_move` is `allow_move` of the attach file.
     pub fn check(&self, scenario: &Scenario, to: Option<&Server>, may_move: bool) -> Result<()> {
         let upgrades = scenario.replaces_versions();
-        let (asked, found) = (scenario.storage(), self.storage.as_deref().unwrap_or("raft"));
+        let asked = scenario.storage();
+        let found = self.storage.as_deref().unwrap_or("raft");
         if !asked.is_raft() && asked.name() != found {
             bail!("the scenario is for {asked}, and the storage of this cluster is {found}");
         }

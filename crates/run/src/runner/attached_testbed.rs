@@ -188,7 +188,8 @@ impl Attached {
         token: &str,
         steps: &dyn bootstrap::Progress,
     ) -> Result<(), RunError> {
-        let (began, source) = (Instant::now(), self.cluster.health_source());
+        let began = Instant::now();
+        let source = self.cluster.health_source();
         let named = self.cluster.nodes().len();
         // With a node down, the others must be able to go on without it.
         let patience = if disturbs_nodes(scenario) { VOTES_WITHIN } else { Duration::ZERO };
@@ -243,7 +244,8 @@ impl Attached {
     /// The leader, if the attach file names it.
     async fn leader(&self) -> Result<&Node, RunError> {
         let nodes = self.cluster.nodes();
-        let (mut leaders, mut elsewhere) = (Vec::new(), None);
+        let mut leaders = Vec::new();
+        let mut elsewhere = None;
         for node in nodes {
             let status = Client::new(&node.endpoint)?.get("sys/leader").await?.body;
             if is_active(&status) {
@@ -318,7 +320,8 @@ mod tests {
         let mut fake = FakeCluster::start();
         fake.file.nodes[0].hooks.insert(HookName::Start, "sleep 9".to_owned());
         let folder = RunFolder::create(fake.folder.path(), jiff::Timestamp::UNIX_EPOCH, "slow", 1).unwrap();
-        let (private, hooks_in) = (folder.private(), fake.folder.path().to_owned());
+        let private = folder.private();
+        let hooks_in = fake.folder.path().to_owned();
         let cluster = AttachCluster::attach(&fake.file, &private, &hooks_in, None).await.unwrap();
         let cluster = cluster.watched_by(Box::new(|| Ok(())));
         let record = AttachRecord { file: fake.file.clone(), hooks_in, cluster_id: Some(CLUSTER_ID.into()) };

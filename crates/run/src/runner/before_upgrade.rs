@@ -16,7 +16,8 @@ pub(super) struct BeforeUpgrade {
 
 impl BeforeUpgrade {
     pub async fn record(faults: &Arc<FaultContext>, haproxy: Option<RuntimeApi>) -> Result<Self> {
-        let (operator, mut balancer_servers) = (operator(faults).await?, Vec::new());
+        let operator = operator(faults).await?;
+        let mut balancer_servers = Vec::new();
         if let Some(api) = haproxy {
             for node in faults.cluster.founders() {
                 balancer_servers

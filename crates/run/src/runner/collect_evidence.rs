@@ -125,7 +125,8 @@ impl Collecting<'_> {
         let leader = || self.view.leader().map(holder);
         let patience =
             if was_asked || self.needs_person { READ_AGAIN_AFTER_STOP_FOR } else { READ_AGAIN_FOR };
-        let (keys, token) = (&self.engine.keys, self.operator_token);
+        let keys = &self.engine.keys;
+        let token = self.operator_token;
         let read = observe::read_back(keys, &written, leader, token, patience, self.journal);
         tokio::select! {
             () = read => {}
@@ -139,8 +140,10 @@ impl Collecting<'_> {
         if self.engine.ciphertexts.all().is_empty() || self.stop.is_asked() {
             return;
         }
-        let (mount, token) = (&self.mounts.transit, self.operator_token);
-        let (nodes, load_clients) = (self.running(self.nodes), self.running(self.load_clients));
+        let mount = &self.mounts.transit;
+        let token = self.operator_token;
+        let nodes = self.running(self.nodes);
+        let load_clients = self.running(self.load_clients);
         let asked =
             observe::decrypt_everywhere(&nodes, &load_clients, mount, self.engine, token, self.journal);
         self.stop.race(asked).await;
@@ -151,7 +154,8 @@ impl Collecting<'_> {
         if certificates.all().is_empty() || self.stop.is_asked() {
             return;
         }
-        let (nodes, load_clients) = (self.running(self.nodes), self.running(self.load_clients));
+        let nodes = self.running(self.nodes);
+        let load_clients = self.running(self.load_clients);
         let noted =
             observe::note_certificates(&nodes, &load_clients, &self.mounts.pki, certificates, self.journal);
         self.stop.race(noted).await;

@@ -48,7 +48,8 @@ fn is_self_contained(program: &Program) -> bool {
 
 /// Changes the request, so that it names only these files.
 pub async fn files(request: &mut RunRequest) -> Result<RunnerFiles> {
-    let (mut files, scenario) = (RunnerFiles::default(), &mut request.scenario);
+    let mut files = RunnerFiles::default();
+    let scenario = &mut request.scenario;
     if let Some(nft) = find_nft() {
         files.add_command("nft", &nft)?;
     }

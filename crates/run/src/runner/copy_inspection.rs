@@ -27,7 +27,8 @@ pub(super) async fn with_kms_of_copy<T>(testbed: &Testbed, stop: &Stop, load: im
 /// Looks at the cluster of a rehearsal for the last time, walks the way back, and ends its nodes.
 pub(super) async fn finish_rehearsal(run: &Run<'_>) -> Result<(), RunError> {
     let Run { testbed, journal, stop, .. } = *run;
-    let (cluster, progress) = (testbed.cluster.as_ref(), run.progress.as_ref());
+    let cluster = testbed.cluster.as_ref();
+    let progress = run.progress.as_ref();
     let is_of_server = !matches!(stop.reason(), Some(StopReason::Interrupted(_) | StopReason::Trouble(_)));
     if let Some(copied) = testbed.copied.as_ref().filter(|_| is_of_server) {
         take_inventory(copied, cluster, &testbed.prefix, progress).await;

@@ -42,7 +42,8 @@ impl IdleCluster {
         let cluster = testbed.cluster.as_ref();
         let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&access.root_token);
         membership::configure_autopilot(scenario, &operator).await?;
-        let (plan, mount) = (KeyspacePlan { shared: 0, cas: 0 }, Mounts::of(&scenario.blueprint, "").kv);
+        let plan = KeyspacePlan { shared: 0, cas: 0 };
+        let mount = Mounts::of(&scenario.blueprint, "").kv;
         let setting = Setting {
             database: None,
             scenario,

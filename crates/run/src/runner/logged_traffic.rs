@@ -19,7 +19,9 @@ const RATE_MAX: f64 = 50_000.0;
 
 /// Reads the logs and tries their requests. `None` without logs, or if the run was stopped meanwhile.
 pub(super) async fn prepare(run: &Run<'_>, leader: &Node, token: &str) -> Result<Option<Playlist>, RunError> {
-    let (scenario, progress, stop) = (&run.request.scenario, run.progress.clone(), run.stop.clone());
+    let scenario = &run.request.scenario;
+    let progress = run.progress.clone();
+    let stop = run.stop.clone();
     let Some(TrafficSource { files, speed }) = scenario.deployment.traffic.clone() else { return Ok(None) };
     let usual = scenario.warm_up.0 + steady_for(scenario) + faults_for(scenario).unwrap_or_default();
     let usual = usual + scenario.recovery.hold.0;
@@ -42,7 +44,8 @@ pub(super) fn add_loads(
     engine: &LoadEngine,
     folder: &RunFolder,
 ) -> Result<(), RunError> {
-    let (share, period) = (playlist.share.clone(), playlist.period.div_f64(speed));
+    let share = playlist.share.clone();
+    let period = playlist.period.div_f64(speed);
     let rate = share.playable() as f64 / period.as_secs_f64();
     if share.playable() == 0 {
         return Err(RunError::SetUp(format!(
@@ -63,7 +66,8 @@ pub(super) fn add_loads(
     for (workload, track) in std::mem::take(&mut playlist.tracks) {
         let load = load(workload, Rate(track.arrivals.len() as f64 / period.as_secs_f64()), &plan.loads);
         let arrivals = track.arrivals.iter().map(|(at, request)| (at.div_f64(speed), *request)).collect();
-        let (index, name) = (plan.loads.len(), Some(TrafficSource::LOAD_NAME.to_owned()));
+        let index = plan.loads.len();
+        let name = Some(TrafficSource::LOAD_NAME.to_owned());
         engine.set_recording(index, track.requests, Rhythm { arrivals, period });
         info.scenario.deployment.load.push(LoadOptions { load: index, name, ..LoadOptions::default() });
         info.scenario.load.push(load.clone());

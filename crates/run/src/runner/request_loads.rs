@@ -52,7 +52,9 @@ pub(super) async fn prepare(
     access: &Credentials,
     engine: &LoadEngine,
 ) -> Result<Presets, RunError> {
-    let (names, mut presets, mut written) = (names(scenario, testbed, None), Presets::new(), Vec::new());
+    let names = names(scenario, testbed, None);
+    let mut presets = Presets::new();
+    let mut written = Vec::new();
     let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
     let load_client = LoadClient::new(&leader.endpoint).map_err(setup_failed)?;
     let load_client = load_client.waiting_for_quotas();
@@ -65,7 +67,8 @@ pub(super) async fn prepare(
                 Preset::new(load.workload, ttl.unwrap_or(scenario.blueprint.approle.token_ttl)).await;
             presets.insert(load.workload, preset.map_err(|why| failed(why.into()))?);
         }
-        let (options, preset) = (scenario.load_options(index), presets.get(&load.workload));
+        let options = scenario.load_options(index);
+        let preset = presets.get(&load.workload);
         let described = options.and_then(|options| options.request.as_ref());
         let Some(spec) = preset.map(|preset| &preset.request).or(described) else {
             match load.workload.is_user_defined() {
@@ -87,12 +90,13 @@ pub(super) async fn prepare(
                 written.push(setup.clone());
             }
         }
-        let (size, certificate) =
-            (options.and_then(|it| it.size), preset.and_then(|it| it.certificate.clone()));
+        let size = options.and_then(|it| it.size);
+        let certificate = preset.and_then(|it| it.certificate.clone());
         let work = RequestWork::new(engine.keys.clone(), &spec, size, certificate);
         let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN)).await;
         tried.map_err(|why| {
-            let (method, path) = (spec.method.name(), &spec.path);
+            let method = spec.method.name();
+            let path = &spec.path;
             let help = if preset.is_some() { "" } else { way_out(&why, spec.bearer) };
             failed(format!("{method} {path} does not succeed before the load: {}{help}", clean(&why)))
         })?;
@@ -104,7 +108,8 @@ pub(super) async fn prepare(
 fn filled(spec: &RequestSpec, names: &Names) -> RequestSpec {
     let setup = spec.setup.iter();
     let setup = setup.map(|it| SetupWrite { write: names.fill(&it.write), data: names.fill_in(&it.data) });
-    let (path, body) = (names.fill(&spec.path), names.fill_in(&spec.body));
+    let path = names.fill(&spec.path);
+    let body = names.fill_in(&spec.body);
     let then = spec.then.iter().map(|next| filled(next, names)).collect();
     RequestSpec { path, body, then, setup: setup.collect(), ..spec.clone() }
 }

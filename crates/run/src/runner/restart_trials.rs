@@ -54,13 +54,16 @@ async fn restart_leader(
     path: &RunningPath,
     progress: &dyn Progress,
 ) -> Result<RestartTrial> {
-    let (cluster, token, within) = (faults.cluster.as_ref(), &faults.access.root_token, faults.back_within);
+    let cluster = faults.cluster.as_ref();
+    let token = &faults.access.root_token;
+    let within = faults.back_within;
     let api = path.haproxy().ok_or("the run has no HAProxy")?;
     let restart = Step::plain(Span::default(), FaultKind::Restart, Target::Leader, None);
     let restart = Step { balancer: Some(handling), ..restart };
     let fault =
         for_run(&restart, 0, DamageChecks::default(), None, Some(api.clone()), path.recorded.targets());
-    let (is_over, name) = (AtomicBool::new(false), handling.name());
+    let is_over = AtomicBool::new(false);
+    let name = handling.name();
     progress.note(&format!("trying a restart of the leader with `balancer: {name}`"));
     let restarting = async {
         let leader = [active_node(cluster.founders(), within).await?.id.clone()];
@@ -92,7 +95,9 @@ async fn restart_leader(
 
 async fn longest_gap(balancer: &Endpoint, faults: &FaultContext, is_over: &AtomicBool) -> Result<Duration> {
     let client = Client::new(balancer)?.with_token(&faults.access.root_token);
-    let (mut served_at, mut longest, mut over_at) = (Instant::now(), Duration::ZERO, None);
+    let mut served_at = Instant::now();
+    let mut longest = Duration::ZERO;
+    let mut over_at = None;
     while over_at.is_none_or(|over_at| served_at < over_at + STEADY_FOR) {
         over_at = over_at.or(is_over.load(Ordering::Relaxed).then(Instant::now));
         match client.post(PROBED, serde_json::json!({ "probe": true })).await {

@@ -99,7 +99,8 @@ impl Restoring<'_> {
         }
         if let BackendChoice::Copied { .. } = self.run.request.backend {
             // After the restore, a server asks for as many keys as before it.
-            let (seal, threshold) = (&mut scenario.blueprint.seal, self.access.threshold as u8);
+            let seal = &mut scenario.blueprint.seal;
+            let threshold = self.access.threshold as u8;
             (seal.shares, seal.threshold) = (threshold, threshold);
         }
         scenario.server.performance_multiplier = Some(1);
@@ -127,7 +128,8 @@ impl Restoring<'_> {
         if self.run.request.scenario.expects(NODE_AGREEMENT) && testbed.cluster.nodes().len() > 1 {
             // Writes that came after the snapshot are missing in the restored lists, so the lists are not
             // checked.
-            let (nodes, listed) = (testbed.cluster.nodes(), Listed::new());
+            let nodes = testbed.cluster.nodes();
+            let listed = Listed::new();
             let compared = observe::compare_nodes(nodes, token, &listed, self.run.journal).await;
             compared.context("the restored nodes could not be compared")?;
         }

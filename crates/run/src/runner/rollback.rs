@@ -24,7 +24,8 @@ const TAKEOVERS_MAX: usize = 3;
 
 /// Compares the stores first, and leaves no node running.
 pub(super) async fn walk(run: &Run<'_>, before: &BeforeUpgrade) -> Result<()> {
-    let (cluster, progress) = (run.testbed.cluster.as_ref(), run.progress.as_ref());
+    let cluster = run.testbed.cluster.as_ref();
+    let progress = run.progress.as_ref();
     let _open = run.testbed.copied.as_ref().map(|copied| copied.kms_open());
     let walk = Walk { run, before, faults: &before.faults };
     let logs = walk.log_ends();
@@ -99,7 +100,8 @@ impl Walk<'_> {
     }
 
     async fn take_step(&self, step: RollbackStep) -> Result<()> {
-        let (cluster, within) = (self.faults.cluster.as_ref(), self.faults.back_within);
+        let cluster = self.faults.cluster.as_ref();
+        let within = self.faults.back_within;
         match step {
             RollbackStep::StopAndDowngrade => self.stop_and_downgrade().await?,
             RollbackStep::StartAll => {
@@ -116,7 +118,8 @@ impl Walk<'_> {
                 }
             }
             RollbackStep::RestoreFirst => {
-                let (first, snapshot) = (&cluster.nodes()[0], pre_upgrade_snapshot::file(self.run.folder)?);
+                let first = &cluster.nodes()[0];
+                let snapshot = pre_upgrade_snapshot::file(self.run.folder)?;
                 cluster.start(&first.id).await?;
                 let restored = restore(cluster, first, &snapshot, &self.faults.access, &Quiet);
                 tokio::time::timeout(2 * within, restored)
@@ -153,8 +156,8 @@ impl Walk<'_> {
         if let Some(hosted) = &self.run.testbed.hosted {
             return crate::site::join_others(hosted, cluster.as_ref(), access, *back_within).await.map(drop);
         }
-        let (operator, ca) =
-            (operator(self.faults).await?, cluster.ca_file().map(fs::read_to_string).transpose()?);
+        let operator = operator(self.faults).await?;
+        let ca = cluster.ca_file().map(fs::read_to_string).transpose()?;
         let leader = &cluster.nodes()[0].endpoint.url;
         for node in &cluster.founders()[1..] {
             cluster.start(&node.id).await?;

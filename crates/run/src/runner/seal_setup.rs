@@ -95,7 +95,8 @@ impl SealSetup {
 /// Saves the keys of a cluster. The search for secrets reads them, and so does a person whose cluster
 /// outlived the harness.
 pub fn keep_in(folder: &RunFolder, canary: &str) -> KeepKeys {
-    let (folder, canary) = (folder.clone(), canary.to_owned());
+    let folder = folder.clone();
+    let canary = canary.to_owned();
     Box::new(move |access| {
         let secrets = json!({ "access": access, "canary": canary });
         let written = folder.write_secret("secrets.json", secrets.to_string().as_bytes());

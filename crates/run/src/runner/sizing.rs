@@ -65,7 +65,8 @@ pub(super) fn keyspace_plan(scenario: &Scenario) -> KeyspacePlan {
     if scenario.blueprint.kv().is_some_and(|(_, kv)| kv.version == 1) {
         return KeyspacePlan::for_values(rate_of(Workload::Kv1Write) * lasts.as_secs_f64());
     }
-    let (writes, cas) = (rate_of(Workload::Kv2Write), rate_of(Workload::Kv2Cas));
+    let writes = rate_of(Workload::Kv2Write);
+    let cas = rate_of(Workload::Kv2Cas);
     KeyspacePlan::for_load(writes * lasts.as_secs_f64(), cas * lasts.as_secs_f64(), cas)
 }
 

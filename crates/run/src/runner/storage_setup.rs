@@ -73,7 +73,8 @@ mod tests {
 
     #[test]
     fn what_cannot_work_is_refused_with_the_reason() {
-        let (lose, kill) = ((FaultKind::Lose, Target::Follower), (FaultKind::Kill, Target::Storage));
+        let lose = (FaultKind::Lose, Target::Follower);
+        let kill = (FaultKind::Kill, Target::Storage);
         for (storage, product, nodes, (fault, target), why) in [
             (Storage::Consul, "vault", Nodes::Processes, kill.clone(), ""),
             (Storage::Raft, "openbao", Nodes::Containers, lose.clone(), ""),

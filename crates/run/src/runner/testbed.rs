@@ -179,7 +179,8 @@ impl Testbed {
         run_id: &str,
     ) -> Result<Self, RunError> {
         let collector = reserve_collector(&scenario.blueprint)?;
-        let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
+        let private = absolute(folder.private())?;
+        let logs = absolute(folder.logs())?;
         let setup = NodeSetup {
             disks: own_disks(scenario),
             seal: seal.stanza.as_ref(),
@@ -216,7 +217,8 @@ impl Testbed {
         let kind = scenario.blueprint.seal.kind;
         let seal = SealSetup::start(kind, "process", server, Some(binary), &folder.private()).await?;
         let collector = reserve_collector(&scenario.blueprint)?;
-        let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
+        let private = absolute(folder.private())?;
+        let logs = absolute(folder.logs())?;
         let storage = storage_setup::start(scenario, server, &private).await?;
         let storage_addresses = storage.as_ref().map(StorageServer::addresses).unwrap_or_default();
         let tuning = &ServerTuning { storage_addresses, ..tuning.clone() };
@@ -239,7 +241,8 @@ impl Testbed {
             let seals = SealSetup::start_new_seals(scenario, server, binary, &private).await?;
             cluster = cluster.migrating_to(seals).map_err(setup_failed)?;
         }
-        let (stanza, blueprint) = (seal.stanza.clone(), &scenario.blueprint);
+        let stanza = seal.stanza.clone();
+        let blueprint = &scenario.blueprint;
         let kms = seal.open_at(Ipv4Addr::LOCALHOST)?;
         let other_cluster = match copied {
             _ if !scenario.has_fault(FaultKind::ForceRestore) => None,
@@ -249,7 +252,8 @@ impl Testbed {
             }
         };
         let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
-        let (mut hosted, mut seed) = (None, None);
+        let mut hosted = None;
+        let mut seed = None;
         if has_hosts {
             let collector =
                 collector.as_ref().map(|collector| (Ipv4Addr::LOCALHOST, collector.port()).into());
@@ -321,7 +325,8 @@ impl Testbed {
         let database = Arc::new(database);
         let leader = active_node(self.cluster.founders(), LEADER_WITHIN).await?;
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
-        let (blueprint, ttl) = (&scenario.blueprint, scenario.lease_ttl);
+        let blueprint = &scenario.blueprint;
+        let ttl = scenario.lease_ttl;
         bootstrap::set_up_database(&operator, blueprint, &self.prefix, &database, ttl, &steps).await?;
         if scenario.has_workload(Workload::DatabaseStaticCreds) {
             bootstrap::set_up_static_role(&operator, blueprint, &self.prefix, &database).await?;
@@ -342,7 +347,8 @@ impl Testbed {
         let blueprint = &scenario.blueprint;
         let on_formed = |formed: &Formed| {
             for (node, asked, voter) in formed.joins.iter().cloned() {
-                let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
+                let requested_ms = journal.ms_of(asked);
+                let voter_ms = journal.ms_of(voter);
                 journal.write(Event::NodeJoined { node, requested_ms, voter_ms });
             }
             let took_ms = (formed.ready_at - began).as_secs_f64() * 1e3;
@@ -401,7 +407,8 @@ impl Testbed {
 
     /// Starts the nodes and forms an empty cluster.
     pub async fn form(&self, seal: &Seal, steps: &dyn bootstrap::Progress) -> Result<Formed, BootstrapError> {
-        let (ca_file, saved) = (self.ca_file.as_deref(), self.saved.as_ref());
+        let ca_file = self.ca_file.as_deref();
+        let saved = self.saved.as_ref();
         bootstrap::form(self.cluster.as_ref(), seal, ca_file, saved, steps).await
     }
 

@@ -29,7 +29,8 @@ pub async fn check_token_lives(
     }
     let needed = (longest(scenario) + SPARE_LIFE).as_secs();
     let refuse = |whose: &str, left: u64, way: &str| {
-        let (left, needed) = (Span::from_secs(left), Span::from_secs(needed));
+        let left = Span::from_secs(left);
+        let needed = Span::from_secs(needed);
         Err(RunError::SetUp(format!(
             "{whose} {left}, but this run may take {needed}: {way}, or shorten --for"
         )))

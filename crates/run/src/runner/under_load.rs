@@ -56,7 +56,8 @@ impl Run<'_> {
         database: Option<Arc<Database>>,
     ) -> Result<(), RunError> {
         let Self { request, folder, journal, testbed, stop, .. } = *self;
-        let (scenario, cluster) = (&request.scenario, &testbed.cluster);
+        let scenario = &request.scenario;
+        let cluster = &testbed.cluster;
         let canary = format!("vqc{:012x}", rand::rng().random_range(0..1u64 << 48));
         let keep_keys =
             if testbed.copied.is_some() { in_memory_key_store() } else { keep_in(folder, &canary) };
@@ -86,7 +87,8 @@ impl Run<'_> {
         let watching =
             watch_for_abort(scenario.clone(), cluster.clone(), engine.clone(), journal.clone(), stop.clone());
         let guard = tokio::spawn(watching);
-        let (tenants, ttl) = (access.tenants.clone(), scenario.blueprint.approle.token_ttl.0);
+        let tenants = access.tenants.clone();
+        let ttl = scenario.blueprint.approle.token_ttl.0;
         let renewal = tokio::spawn(keep_alive(cluster.clone(), view.clone(), tenants, ttl, journal.clone()));
         let acting = actions::acting(self, faults.clone(), plan.programs.clone());
 
@@ -135,7 +137,8 @@ impl Run<'_> {
         }
         let Some(snapshot) = snapshot else { return Ok(()) };
         testbed.end_nodes().await?;
-        let (access, written) = (&faults.keys(), &engine.written_keys());
+        let access = &faults.keys();
+        let written = &engine.written_keys();
         Restoring { run: self, access, keys: &engine.keys, written }.run(snapshot).await
     }
 
@@ -169,7 +172,8 @@ impl Run<'_> {
         }
         if !access.opens_itself() {
             view.set_unseal_takes(request.scenario.unseal_takes().0);
-            let (view, stop) = (view.clone(), self.stop.clone());
+            let view = view.clone();
+            let stop = self.stop.clone();
             tokio::spawn(async move {
                 stop.asked().await;
                 view.set_unseal_takes(Duration::ZERO);
@@ -178,7 +182,8 @@ impl Run<'_> {
         if request.siblings.is_crowded() {
             view.note_crowded();
         }
-        let (siblings, token) = (request.siblings.clone(), Some(access.root_token.as_str()));
+        let siblings = request.siblings.clone();
+        let token = Some(access.root_token.as_str());
         let observers =
             Observers::start(cluster.clone(), siblings, view.clone(), journal.clone(), token, database)
                 .and_then(|observers| {
@@ -196,7 +201,8 @@ impl Run<'_> {
         load_clients: &[Arc<LoadClient>],
         mounts: &Mounts,
     ) -> Result<(), RunError> {
-        let (cluster, journal) = (&self.testbed.cluster, self.journal);
+        let cluster = &self.testbed.cluster;
+        let journal = self.journal;
         for node in cluster.founders() {
             observe::probe_tls(node, journal).await;
         }
@@ -227,7 +233,8 @@ impl Run<'_> {
         canary: String,
     ) -> Result<Option<Prepared>, RunError> {
         let Self { request, journal, history, testbed, stop, .. } = *self;
-        let (scenario, cluster) = (&request.scenario, &testbed.cluster);
+        let scenario = &request.scenario;
+        let cluster = &testbed.cluster;
         let load_clients = cluster.nodes().iter().map(|node| LoadClient::new(&node.endpoint).map(Arc::new));
         let load_clients: Vec<_> = load_clients
             .collect::<Result<_, _>>()
@@ -325,7 +332,8 @@ impl Run<'_> {
         plan: &mut LoadPlan,
     ) -> Result<(Presets, Option<Playlist>), RunError> {
         let Self { request, folder, testbed, .. } = *self;
-        let (scenario, token) = (&request.scenario, &access.root_token);
+        let scenario = &request.scenario;
+        let token = &access.root_token;
         let mut playlist = logged_traffic::prepare(self, leader, token).await?;
         if let Some((playlist, source)) = playlist.as_mut().zip(scenario.deployment.traffic.as_ref()) {
             logged_traffic::add_loads(playlist, source.speed, plan, engine, folder)?;
@@ -368,7 +376,8 @@ impl Run<'_> {
     }
 
     async fn warm_up_and_steady(&self, load: &mut RunningLoad) {
-        let (scenario, stop) = (&self.request.scenario, self.stop);
+        let scenario = &self.request.scenario;
+        let stop = self.stop;
         self.phase(Phase::WarmUp, Some(scenario.warm_up.0));
         stop.wait(scenario.warm_up.0).await;
         if !stop.is_asked() {
@@ -435,7 +444,8 @@ impl Run<'_> {
         acting: &ActionContext,
     ) -> Option<Vec<u8>> {
         let Self { request, folder, stop, .. } = *self;
-        let (scenario, view) = (&request.scenario, &faults.view);
+        let scenario = &request.scenario;
+        let view = &faults.view;
         self.phase(Phase::Recovery, Some(scenario.recovery.hold.0));
         // Until the last lease of a storm is gone, followers are sometimes behind.
         if scenario.timeline.iter().any(|step| step.fault == FaultKind::Storm) {

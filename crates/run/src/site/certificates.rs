@@ -51,7 +51,8 @@ pub fn provide(host: &Host, identity: &Identity, paths: &CertificatePaths) -> io
 /// Replaces the certificates and keys in the text itself. A path in their place stays.
 pub fn replace_inline(file: &mut EditedFile, hcl: &Hcl, identity: &Identity) {
     let parts = hcl.descendants().into_iter().filter_map(|option| {
-        let (name, text) = (option.name(), option.value.text()?);
+        let name = option.name();
+        let text = option.value.text()?;
         let pem = match name.trim_end_matches("_bytes") {
             name if name.ends_with("client_key") && text.contains(STAND_IN_SECRET) => &identity.key,
             name if name.ends_with("_file") || !text.contains("-----BEGIN") => return None,

@@ -58,7 +58,8 @@ pub async fn join_others(
     access: &Credentials,
     for_data: Duration,
 ) -> Result<Joins> {
-    let (began, forming) = (Instant::now(), &Forming { hosted, cluster, for_data });
+    let began = Instant::now();
+    let forming = &Forming { hosted, cluster, for_data };
     let joins = (1..cluster.nodes().len()).map(|index| async move {
         let what = format!("cannot join the cluster while {} leads", hosted.nodes[0].process.host.name);
         match forming.join(index, access).await {
@@ -83,7 +84,8 @@ impl Forming<'_> {
         is_measured: bool,
         progress: &dyn Progress,
     ) -> Result<Formed, BootstrapError> {
-        let (first, node) = (&self.cluster.nodes()[..1], &self.hosted.nodes[0]);
+        let first = &self.cluster.nodes()[..1];
+        let node = &self.hosted.nodes[0];
         let configs = node.process.launch.lock().unwrap().configs.clone();
         let files = configs.iter().rev().map(|path| node.process.host.files.outside(path));
         let quick = files.filter(|_| !is_measured).find_map(|file| QuickStart::apply(&file));
@@ -99,7 +101,9 @@ impl Forming<'_> {
 
     async fn join(&self, index: usize, access: &Credentials) -> Result<(), BootstrapError> {
         self.cluster.start(&self.cluster.nodes()[index].id).await?;
-        let (leader, node, client) = (&self.hosted.nodes[0], &self.hosted.nodes[index], self.client(index)?);
+        let leader = &self.hosted.nodes[0];
+        let node = &self.hosted.nodes[index];
+        let client = self.client(index)?;
         let names = leader.process.host.names();
         if !node.config.peers().iter().any(|peer| names.contains(peer)) {
             let done = "A node was joined as with `operator raft join`, because no `leader_api_addr` leads \
@@ -131,7 +135,8 @@ impl Forming<'_> {
 
     /// Nodes that share their storage need not join. The others start once the first one leads.
     async fn share_storage(&self, seal: &Seal, progress: &dyn Progress) -> Result<Formed> {
-        let (nodes, leader) = (self.cluster.nodes(), self.client(0)?);
+        let nodes = self.cluster.nodes();
+        let leader = self.client(0)?;
         let first = async {
             self.cluster.start(&nodes[0].id).await?;
             let access = bootstrap::initialise_quickly(self.cluster, &nodes[0], seal, None, progress).await?;
@@ -160,7 +165,8 @@ impl Forming<'_> {
     }
 
     async fn stand_by(&self, index: usize, access: &Credentials) -> Result<()> {
-        let (client, what) = (self.client(index)?, "does not become a standby");
+        let client = self.client(index)?;
+        let what = "does not become a standby";
         self.cluster
             .start(&self.cluster.nodes()[index].id)
             .await

@@ -147,7 +147,8 @@ impl HostedNodes {
     }
 
     fn audit(&self) -> Audit<'_> {
-        let (devices, collector) = (&self.audit_devices, self.services.collector);
+        let devices = &self.audit_devices;
+        let collector = self.services.collector;
         Audit { site: &self.site, devices, collector, is_by_api: self.is_vault }
     }
 
@@ -178,7 +179,8 @@ impl HostedNodes {
             }?;
         }
         let audit = self.audit().provide(host, config)?;
-        let (folder, mut configs) = (Path::new("/.sandbox").join(edition), Vec::new());
+        let folder = Path::new("/.sandbox").join(edition);
+        let mut configs = Vec::new();
         for (number, file) in (1..).zip(&config.files) {
             let path = folder.join(format!("{number}")).join(file.given.path.file_name().unwrap_or_default());
             self.site.install(host, &path, file)?;
@@ -260,7 +262,8 @@ fn layout(
     scenario: &Scenario,
     files: fn(&vaultquake_model::NodeHost) -> &[vaultquake_model::ConfigFile],
 ) -> Result<Layout> {
-    let (hosts, count) = (&scenario.deployment.hosts, scenario.blueprint.nodes.into());
+    let hosts = &scenario.deployment.hosts;
+    let count = scenario.blueprint.nodes.into();
     let mut layout = Layout::new(&hosts.listed, count, files)?;
     layout.nodes.rotate_left(hosts.first % count);
     Ok(layout)

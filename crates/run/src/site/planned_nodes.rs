@@ -9,7 +9,8 @@ use vaultquake_model::{PlannedNode, Scenario};
 ///
 /// `stated` has the team's texts before their gaps were filled; `None` if the hosts have just those. The scenario must have been placed.
 pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<PlannedNode> {
-    let (hosts, count) = (&scenario.deployment.hosts.listed, scenario.blueprint.nodes.into());
+    let hosts = &scenario.deployment.hosts.listed;
+    let count = scenario.blueprint.nodes.into();
     let of_hosts = || hosts.iter().flat_map(|host| &host.config).map(|file| &*file.text).collect();
     let stated = stated.unwrap_or_else(of_hosts).to_lowercase();
     let is_stated = |name: &String| has_word(&stated, &name.to_lowercase());

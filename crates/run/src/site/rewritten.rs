@@ -21,7 +21,8 @@ struct Statement {
 
 /// Reads the programs' files from the run's private folder, so it is called after they have started.
 pub fn rewritten_differences(scenario: &Scenario, private: &Path) -> Vec<FileDifference> {
-    let (hosts, path) = (&scenario.deployment.hosts, &scenario.deployment.client_path);
+    let hosts = &scenario.deployment.hosts;
+    let path = &scenario.deployment.client_path;
     let mut found = Vec::new();
     if hosts.are_used() {
         return found;
@@ -96,12 +97,14 @@ fn of_hcl(text: &str) -> Vec<Statement> {
         let kind = block.get("type").and_then(Hcl::text).filter(|_| block.entries().len() > 1);
         let context = &kind.iter().fold(context.to_owned(), |outer, kind| format!("{outer} {kind}"));
         for option in block.entries().into_iter().filter(|option| kind.is_none() || option.key != "type") {
-            let (keyword, values) = (option.name(), option.value.scalars());
+            let keyword = option.name();
+            let values = option.value.scalars();
             let inner = format!("{context} {keyword}");
             found.extend(option.value.bodies().into_iter().flat_map(|body| inside(body, &inner, text)));
             if !values.is_empty() || option.value.entries().is_empty() {
                 let further = text[option.key_span.start..option.value_span.end].trim_end().matches('\n');
-                let (lines, value) = (option.line..=option.line + further.count(), format!("{values:?}"));
+                let lines = option.line..=option.line + further.count();
+                let value = format!("{values:?}");
                 found.push(Statement { lines, context: context.to_owned(), keyword, value });
             }
         }

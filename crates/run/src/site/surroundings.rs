@@ -39,8 +39,14 @@ impl Site {
              their CA.",
             "your DNS, firewalls, file permissions, real certificates and the paths of the files themselves",
         )]);
-        let (client_network, service_hosts, services) = Default::default();
-        Ok(Self { network: Network::start(&folder)?, ca, account, client_network, service_hosts, services })
+        Ok(Self {
+            network: Network::start(&folder)?,
+            ca,
+            account,
+            client_network: Default::default(),
+            service_hosts: Default::default(),
+            services: Default::default(),
+        })
     }
 
     /// Adds a host that the balancer admits.

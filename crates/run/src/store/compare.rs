@@ -94,7 +94,9 @@ impl RecentWrites {
     /// Returns the index after which this log is complete.
     fn add_log(&mut self, folder: &Path, after: u64) -> io::Result<u64> {
         let log = Database::open(&folder.join(LOG_FILE))?;
-        let (mut cursor, mut known_after, mut previous) = (log_after(&log, after)?, after, after);
+        let mut cursor = log_after(&log, after)?;
+        let mut known_after = after;
+        let mut previous = after;
         while let Some(entry) = cursor.entry() {
             let index = u64::from_be_bytes(entry.key.try_into().map_err(|_| malformed("a key is no index"))?);
             if let Some(writes) = writes(entry.value) {
@@ -141,7 +143,8 @@ impl Scan<'_> {
 }
 
 fn merge(mut readers: Vec<Reader>, recent: &RecentWrites) -> ReplicaComparison {
-    let (mut comparison, mut key) = (ReplicaComparison::default(), Vec::new());
+    let mut comparison = ReplicaComparison::default();
+    let mut key = Vec::new();
     while let Some(least) =
         readers.iter().filter_map(|reader| Some(reader.scan.as_ref().ok()?.cursor.entry()?.key)).min()
     {

@@ -27,7 +27,8 @@ pub(super) fn writes(mut entry: &[u8]) -> Option<Vec<Write<'_>>> {
     const COMMAND: u64 = 0;
     const DELETE: u64 = 1;
     const PUT: u64 = 2;
-    let (mut kind, mut data) = (None, None);
+    let mut kind = None;
+    let mut data = None;
     for _ in 0..entry.split_off_first()?.checked_sub(0x80)? {
         match (msgpack_scalar(&mut entry)?, msgpack_scalar(&mut entry)?) {
             (Bytes(b"Type"), Number(number)) => kind = Some(number),
@@ -40,7 +41,8 @@ pub(super) fn writes(mut entry: &[u8]) -> Option<Vec<Write<'_>>> {
     let mut writes = Vec::new();
     for field in if kind? == COMMAND { protobuf_fields(data?)? } else { Vec::new() } {
         let (1, Bytes(operation)) = field else { continue };
-        let (mut is_write, mut write) = (false, Write { key: &[], value: &[] });
+        let mut is_write = false;
+        let mut write = Write { key: &[], value: &[] };
         for field in protobuf_fields(operation)? {
             match field {
                 (1, Number(DELETE | PUT)) => is_write = true,
@@ -85,7 +87,8 @@ fn msgpack_scalar<'b>(input: &mut &'b [u8]) -> Option<Scalar<'b>> {
 fn protobuf_fields(mut message: &[u8]) -> Option<Vec<(u64, Scalar<'_>)>> {
     let mut fields = Vec::new();
     while !message.is_empty() {
-        let (tag, number) = (varint(&mut message)?, varint(&mut message)?);
+        let tag = varint(&mut message)?;
+        let number = varint(&mut message)?;
         let value = match tag & 7 {
             0 => Number(number),
             2 => Bytes(take(&mut message, number)?),

@@ -64,7 +64,8 @@ pub fn find_in_data(folder: &Path, key: &str, index: u64) -> io::Result<Option<L
 /// The last value of a key in the node's log, after the first index and up to the second.
 pub fn find_in_log(folder: &Path, key: &str, (after, last): (u64, u64)) -> io::Result<Option<Located>> {
     consistently(&folder.join(LOG_FILE), |log| {
-        let (mut cursor, mut found) = (log_after(log, after)?, None);
+        let mut cursor = log_after(log, after)?;
+        let mut found = None;
         while let Some(entry) = cursor.entry().filter(|entry| entry.key <= &last.to_be_bytes()[..]) {
             let writes = encoding::writes(entry.value).unwrap_or_default();
             if let Some(write) = writes.iter().find(|write| write.key == key.as_bytes())

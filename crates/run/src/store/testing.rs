@@ -50,7 +50,8 @@ struct Writer {
 impl Writer {
     /// Returns the root. In a branch, the value is the id of the child.
     fn tree(&mut self, kind: u64, entries: &mut dyn Iterator<Item = Pair>) -> u64 {
-        let (mut children, mut id) = (Vec::new(), 0);
+        let mut children = Vec::new();
+        let mut id = 0;
         while let elements @ [(first, _), ..] = &entries.take(ELEMENTS_PER_PAGE).collect::<Vec<_>>()[..] {
             id = self.page(kind, elements);
             children.push((first.clone(), id.to_le_bytes().to_vec()));
@@ -63,14 +64,16 @@ impl Writer {
     }
 
     fn page(&mut self, kind: u64, elements: &[Pair]) -> u64 {
-        let (mut headers, mut data) = (Vec::new(), Vec::new());
+        let mut headers = Vec::new();
+        let mut data = Vec::new();
         for (key, value) in elements {
             let position = elements.len() * HEADER - headers.len() + data.len();
             let fields = [0, position, key.len(), value.len()].map(|it| (it as u32).to_le_bytes()).concat();
             headers.extend(if kind == LEAF { fields } else { [&fields[4..12], value].concat() });
             data.extend([&key[..], value].concat());
         }
-        let (id, overflow) = (self.pages, (HEADER + headers.len() + data.len()) as u64 / PAGE_SIZE);
+        let id = self.pages;
+        let overflow = (HEADER + headers.len() + data.len()) as u64 / PAGE_SIZE;
         let header =
             [id, kind | (elements.len() as u64) << 16 | overflow << 32].map(u64::to_le_bytes).concat();
         self.file.write_all_at(&[header, headers, data].concat(), id * PAGE_SIZE).unwrap();

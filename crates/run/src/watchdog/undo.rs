@@ -139,7 +139,8 @@ async fn try_undo(folder: &RunFolder, log: &mut UndoLog<'_>) -> Result<()> {
     remove_created(&cluster, &made, log).await?;
     if log.report.trouble.is_empty() {
         // The list is no longer needed. It is renamed, so that there is a record of it.
-        let (from, to) = (made_file(&private), private.join("made.removed.jsonl"));
+        let from = made_file(&private);
+        let to = private.join("made.removed.jsonl");
         std::fs::rename(&from, to).explain(|error| format!("cannot rename {}: {error}", from.display()))?;
     }
     Ok(())
@@ -168,7 +169,8 @@ async fn remove_created(
     log: &mut UndoLog<'_>,
 ) -> Result<()> {
     let access = cluster.access()?;
-    let (mut removed, mut errors) = (Vec::new(), Vec::new());
+    let mut removed = Vec::new();
+    let mut errors = Vec::new();
     // Repeated until nothing is found, because a last request of the dead harness may have created something
     // in between.
     for _ in 0..ATTEMPTS {

@@ -64,7 +64,8 @@ pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
     let drains = drain.map(|_| [HookName::Drain, HookName::HealDrain]).into_iter().flatten();
     let loses = deletes_volumes.then_some(HookName::LoseVolume);
     let command = |hook: HookName| {
-        let (name, nodes) = (hook.name(), nodes.as_str());
+        let name = hook.name();
+        let nodes = nodes.as_str();
         (
             hook,
             format!(

@@ -41,10 +41,12 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
     let times_no_outage = is_built_in && !scenario.limits_an_outage() && !scenario.replaces_versions();
     let balanced_rate = if times_no_outage { LOW_BALANCED_RATE } else { BALANCED_RATE };
     let first = |fits: fn(Workload) -> bool| scenario.load.iter().position(|load| fits(load.workload));
-    let (reads, writes) = (first(Workload::reads_a_secret), first(Workload::stores_a_version));
+    let reads = first(Workload::reads_a_secret);
+    let writes = first(Workload::stores_a_version);
     for index in reads.into_iter().chain(writes) {
         let own = &mut scenario.load[index];
-        let (rate, is_read) = (own.rate.highest(), Some(index) == reads);
+        let rate = own.rate.highest();
+        let is_read = Some(index) == reads;
         let mut balanced = Load { route: Route::balancer(), arrivals: Arrivals::Constant, ..own.clone() };
         if measures_speed && is_built_in && rate > PERCENTILE_RATE_MIN {
             own.rate = RatePlan::Constant(Rate((rate / 2.0).max(PERCENTILE_RATE_MIN)));

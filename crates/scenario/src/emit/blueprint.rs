@@ -35,7 +35,8 @@ pub fn write_blueprint(inventory: &Inventory) -> String {
         inventory.key_shares.unwrap_or(KeyShares { shares: 5, threshold: 3 });
     // Clusters of other sizes can only be built by hand.
     let nodes = inventory.nodes.filter(|nodes| (1..=9).contains(nodes)).unwrap_or(3);
-    let (product, version) = (&inventory.product, &inventory.server_version);
+    let product = &inventory.product;
+    let version = &inventory.server_version;
     let mut text = format!(
         "# Written from a cluster with {product} {version}. It contains no secret, but names, paths and \
          policies.\n"
@@ -161,8 +162,10 @@ fn pki(mounts: &mut Mounts, path: &str, roles: &[(&str, &Resource)], written: &m
         return;
     };
     written.add(role);
-    let (ttl, max_ttl) = (seconds(role, "ttl", DAY_S), seconds(role, "max_ttl", 30 * DAY_S));
-    let (ttl, max_ttl) = (Span::from_secs(ttl.min(max_ttl)), Span::from_secs(max_ttl));
+    let ttl = seconds(role, "ttl", DAY_S);
+    let max_ttl = seconds(role, "max_ttl", 30 * DAY_S);
+    let ttl = Span::from_secs(ttl.min(max_ttl));
+    let max_ttl = Span::from_secs(max_ttl);
     let _ = writeln!(
         mounts.text,
         "  - path: {path}\n    engine: pki\n    ca: {{ common_name: Test Root CA, ttl: 87600h }}\n    role: \
@@ -194,8 +197,10 @@ fn database(
     written.add(resource);
     let usable = usable(connection);
     let first = usable[0].1;
-    let (ttl, max_ttl) = (seconds(first, "default_ttl", 3_600), seconds(first, "max_ttl", DAY_S));
-    let (ttl, max_ttl) = (Span::from_secs(ttl.min(max_ttl)), Span::from_secs(max_ttl));
+    let ttl = seconds(first, "default_ttl", 3_600);
+    let max_ttl = seconds(first, "max_ttl", DAY_S);
+    let ttl = Span::from_secs(ttl.min(max_ttl));
+    let max_ttl = Span::from_secs(max_ttl);
     let _ = writeln!(
         mounts.text,
         "  - path: {path}\n    engine: database\n    connection: {connection}\n    default_ttl: {ttl}\n    \
@@ -256,7 +261,9 @@ fn policies(inventory: &Inventory, written: &mut Written) -> String {
 
 /// HCL without `# …`, `// …` and `/* … */`. The paths in quotation marks contain the same characters.
 fn without_comments(hcl: &str) -> String {
-    let (mut text, mut rest, mut is_quoted) = (String::with_capacity(hcl.len()), hcl, false);
+    let mut text = String::with_capacity(hcl.len());
+    let mut rest = hcl;
+    let mut is_quoted = false;
     while let Some(letter) = rest.chars().next() {
         let is_line = rest.starts_with('#') || rest.starts_with("//");
         if !is_quoted && (is_line || rest.starts_with("/*")) {

@@ -38,7 +38,8 @@ pub(crate) fn clients(path: &ClientPath) -> Vec<String> {
         let role: Vec<_> =
             client.approle.options().iter().map(|(key, value)| format!("{key}: {value}")).collect();
         words.extend((!role.is_empty()).then(|| format!("approle: {{ {} }}", role.join(", "))));
-        let (setup, path) = (&client.setup, |file: &ConfigFile| json!(file.path.to_string_lossy()));
+        let setup = &client.setup;
+        let path = |file: &ConfigFile| json!(file.path.to_string_lossy());
         let keys: [(_, serde_json::Value); 5] = [
             ("templates", setup.templates.iter().map(|(source, file)| (source, path(file))).collect()),
             ("policies", setup.policies.iter().map(path).collect()),

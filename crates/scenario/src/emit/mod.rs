@@ -78,7 +78,8 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
 
 /// The keys above `load`, which name the scenario and describe its cluster.
 fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
-    let (blueprint, deployment) = (&scenario.blueprint, &scenario.deployment);
+    let blueprint = &scenario.blueprint;
+    let deployment = &scenario.deployment;
     // The scenario may have replaced parts of its blueprint.
     let documented = scenario.documented_blueprint();
     let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|mut built_in| {
@@ -153,7 +154,8 @@ pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
 }
 
 pub(crate) fn load(scenario: &Scenario, index: usize) -> Result<Node> {
-    let (load, options) = (&scenario.load[index], scenario.load_options(index).cloned().unwrap_or_default());
+    let load = &scenario.load[index];
+    let options = scenario.load_options(index).cloned().unwrap_or_default();
     let RatePlan::Constant(rate) = load.rate else { bail!("its load is a ramp") };
     let mut line = map! {
         "workload" => load.workload, "route" => load.route, "rate" => rate,

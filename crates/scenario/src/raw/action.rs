@@ -24,7 +24,8 @@ pub(crate) struct RawTimeline {
 
 impl From<Vec<Spanned<RawEntry>>> for RawTimeline {
     fn from(entries: Vec<Spanned<RawEntry>>) -> Self {
-        let (mut faults, mut actions) = (Vec::new(), Vec::new());
+        let mut faults = Vec::new();
+        let mut actions = Vec::new();
         for Spanned { value, referenced } in entries {
             match value {
                 RawEntry::Fault(fault) => faults.push(Spanned::new(*fault, referenced)),

@@ -20,7 +20,8 @@ pub(crate) struct RawExpect {
 
 impl From<Vec<Spanned<RawExpected>>> for RawExpect {
     fn from(entries: Vec<Spanned<RawExpected>>) -> Self {
-        let (mut named, mut own) = (Vec::new(), Vec::new());
+        let mut named = Vec::new();
+        let mut own = Vec::new();
         for Spanned { value, referenced } in entries {
             match value {
                 RawExpected::Named(name) => named.push(Spanned::new(name, referenced)),

@@ -82,7 +82,8 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
 /// The configuration is not that of a cluster with Raft storage.
 pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<()> {
     const OF_UPLOAD: &str = "the snapshot is uploaded, and a root token is made from your keys";
-    let (blueprint, deployment) = (&mut scenario.blueprint, &mut scenario.deployment);
+    let blueprint = &mut scenario.blueprint;
+    let deployment = &mut scenario.deployment;
     let Some(config) = &mut deployment.config else { return Ok(()) };
     if !deployment.storage.is_raft() || config.untested_storage.is_some() {
         let why = "a snapshot comes from Raft storage, and this configuration has another storage; name the \

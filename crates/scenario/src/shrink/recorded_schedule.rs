@@ -23,7 +23,9 @@ pub fn happened(run: &SavedRun) -> Option<Schedule> {
         Event::Phase { phase: Phase::Fault } => Some(entry.t_ms),
         _ => None,
     })?;
-    let (mut timeline, mut steps, mut left_out) = (Vec::new(), Vec::new(), 0);
+    let mut timeline = Vec::new();
+    let mut steps = Vec::new();
+    let mut left_out = 0;
     for (number, step) in (1..).zip(planned) {
         match Fault::find(run, &format!("f{number}")) {
             Some(fault) => {

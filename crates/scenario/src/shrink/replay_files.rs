@@ -71,7 +71,8 @@ pub fn save_smallest(
         timeline: smallest.steps.clone(),
         ..schedule.clone()
     };
-    let (path, notes) = (schedule_path(folder), Notes { head, steps: Vec::new() });
+    let path = schedule_path(folder);
+    let notes = Notes { head, steps: Vec::new() };
     // A caller of the library may pass a scenario that is not the folder's schedule.
     let is_saved = load_scenario(&path).is_ok_and(|saved| saved == *schedule);
     let text = match is_saved.then(|| derive(&path, &scenario, &notes)).flatten() {

@@ -114,7 +114,8 @@ impl Search<'_, '_, '_> {
 
     /// Drops faults until every remaining one is needed.
     fn drop_faults(&mut self, mut steps: Vec<Step>) -> StepResult<Vec<Step>> {
-        let (mut index, mut needed) = (0, 0);
+        let mut index = 0;
+        let mut needed = 0;
         // After each drop all other faults are tried again: a fault may have been needed only together with the dropped one.
         while steps.len() > 1 && needed < steps.len() {
             let mut fewer = steps.clone();

@@ -33,7 +33,8 @@ pub(crate) fn error_limits(
     load: Option<&[Load]>,
 ) -> ErrorLimits {
     let mut percent = |text: Option<&Text>, counts: fn(Workload) -> bool| {
-        let (text, bound) = (text?, checker.quantity::<Bound>(text?)?);
+        let text = text?;
+        let bound = checker.quantity::<Bound>(text)?;
         let is_share = bound.unit == Unit::Percent && (0.0..100.0).contains(&bound.value);
         if !is_share || !matches!(bound.comparison, Comparison::More | Comparison::AtLeast) {
             checker.error(

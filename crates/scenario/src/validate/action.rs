@@ -61,7 +61,8 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
     let within = optional(&raw.within, |text| {
         checker.positive_span(text, "leave `within` out if the action is done only once")
     });
-    let (deed, actor) = (deed?, actor?);
+    let deed = deed?;
+    let actor = actor?;
     let within_default = matches!(deed, ActionKind::Settings(_)).then_some(LEARNT_WITHIN);
     let needs_operator = matches!(
         deed,
@@ -208,7 +209,8 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
         None => Some(TIMEOUT_DEFAULT),
         Some(text) => checker.positive_span(text, "every command takes some time"),
     };
-    let (command, timeout) = (command?, timeout?);
+    let command = command?;
+    let timeout = timeout?;
     if let Some(text) = raw.timeout.as_ref().filter(|_| timeout > TIMEOUT_MAX) {
         let message = format!("a timeout of {timeout} is not allowed");
         return checker.reject(text, message, format!("at most {TIMEOUT_MAX} is allowed"));
@@ -302,7 +304,8 @@ fn restores_fit(
 
 /// Settings are changed once, and read and removed only after that.
 fn settings_fit(checker: &mut ErrorCollector, placed: &[(&Spanned<RawAction>, Action)]) -> Option<()> {
-    let (mut changed, mut fine) = (false, true);
+    let mut changed = false;
+    let mut fine = true;
     for (line, action) in placed {
         let ActionKind::Settings(step) = action.deed else { continue };
         if (step == SettingsStep::Change) == changed {

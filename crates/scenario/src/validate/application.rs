@@ -20,7 +20,8 @@ pub(crate) fn fits(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &S
             checker.error(line, "this step needs an application", ADD_ONE);
         }
     }
-    let (text, max_ttl) = (raw.lease_max_ttl.as_ref(), scenario.deployment.client_path.lease_max_ttl);
+    let text = raw.lease_max_ttl.as_ref();
+    let max_ttl = scenario.deployment.client_path.lease_max_ttl;
     refuse(checker, text.filter(|_| !records), "`lease_max_ttl` needs an application", ADD_ONE);
     let is_too_short = scenario.lease_ttl.is_none() || max_ttl < scenario.lease_ttl;
     let help = "write for example `lease_ttl: 20s` and `lease_max_ttl: 1m`";

@@ -52,7 +52,9 @@ fn seal(checker: &mut ErrorCollector, raw: &RawSeal) -> Option<Seal> {
     let kind = checker.one_of(&raw.kind, "seal", [("shamir", SealKind::Shamir)]);
     let shares = checker.number(&raw.shares, 1..=10);
     let threshold = checker.number(&raw.threshold, 1..=10);
-    let (kind, shares, threshold) = (kind?, shares?, threshold?);
+    let kind = kind?;
+    let shares = shares?;
+    let threshold = threshold?;
     if threshold > shares || (threshold == 1 && shares > 1) {
         let help = "use 2 up to the number of shares; 1 is possible only with a single share";
         let message = format!("a threshold of {threshold} is not possible with {shares} shares");
@@ -98,7 +100,8 @@ fn approle(checker: &mut ErrorCollector, blueprint: &RawBlueprint) -> Option<App
     let token_max_ttl = optional(&raw.token_max_ttl, |text| {
         checker.positive_span(text, "the token would expire immediately")
     });
-    let (token_ttl, token_max_ttl): (Span, Option<Span>) = (token_ttl?, token_max_ttl?);
+    let token_ttl: Span = token_ttl?;
+    let token_max_ttl: Option<Span> = token_max_ttl?;
     if let (Some(max), Some(text)) = (token_max_ttl, &raw.token_max_ttl)
         && max < token_ttl
     {

@@ -98,7 +98,8 @@ pub(crate) fn differences(scenario: &Scenario) -> Vec<String> {
 }
 
 fn for_blueprint(kind: &BalancerKind, blueprint: &Blueprint) -> Result<BalancerConfig, ConfigError> {
-    let (nodes, nodes_have_tls) = (&node_ids(blueprint.nodes), blueprint.tls.enabled);
+    let nodes = &node_ids(blueprint.nodes);
+    let nodes_have_tls = blueprint.tls.enabled;
     balancer_config(kind, &BalancerAddresses { nodes, nodes_have_tls, ..BalancerAddresses::default() })
 }
 
@@ -179,8 +180,8 @@ fn health_check(checker: &mut ErrorCollector, raw: &RawHealthCheck) -> Option<He
     );
     let status = checker.optional_number(raw.status.as_ref(), 100..=599);
     let [fall, rise] = [&raw.fall, &raw.rise].map(|text| checker.optional_number(text.as_ref(), 1..=100));
-    let ([least, most], interval) =
-        (CHECK_INTERVALS, checker.span_or(raw.interval.as_ref(), Span::from_secs(2))?);
+    let [least, most] = CHECK_INTERVALS;
+    let interval = checker.span_or(raw.interval.as_ref(), Span::from_secs(2))?;
     let beyond = raw.interval.as_ref().filter(|_| !(least..=most).contains(&interval));
     refuse(checker, beyond, "this interval is not allowed", &format!("from {least} to {most} is allowed"));
     Some(HealthCheck {
@@ -210,7 +211,9 @@ fn client(
     refuse(checker, of_agents, "only an Agent has a `render_interval`", "remove it");
     let render_interval = checker.whole_seconds(raw.render_interval.as_ref(), SECOND)?;
     let config = optional(&raw.config, |path| read(checker, path))?;
-    let (id, (route, in_pod), approle) = (id?, route?, approle?);
+    let id = id?;
+    let (route, in_pod) = route?;
+    let approle = approle?;
     let is_no_agent = in_pod && kind != ClientKind::Agent;
     let help = "only `program: agent` runs in a pod of Kubernetes; other clients need a node or a balancer";
     refuse(
@@ -339,8 +342,15 @@ fn is_agent_or_proxy(words: &[Text]) -> bool {
 
 /// A program without a time limit.
 fn running(command: Vec<String>) -> Program {
-    let (folder, timeout, failed) = Default::default();
-    Program { command, folder, timeout, failed, requires: None, found: None, server: None }
+    Program {
+        command,
+        folder: Default::default(),
+        timeout: Default::default(),
+        failed: Default::default(),
+        requires: None,
+        found: None,
+        server: None,
+    }
 }
 
 /// Also returns whether it is a service of Kubernetes, which makes the client a pod.
@@ -385,7 +395,8 @@ fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole>
         .map(|text| checker.whole_seconds(text.as_ref(), SECOND));
     let secret_id_num_uses = checker.optional_number(raw.secret_id_num_uses.as_ref(), 0..=1_000_000)?;
     let token_num_uses = checker.optional_number(raw.token_num_uses.as_ref(), 0..=1_000_000)?;
-    let (token_ttl, token_max_ttl) = (token_ttl?, token_max_ttl?);
+    let token_ttl = token_ttl?;
+    let token_max_ttl = token_max_ttl?;
     let too_short = raw.token_max_ttl.as_ref().filter(|_| token_max_ttl < token_ttl);
     refuse(
         checker,

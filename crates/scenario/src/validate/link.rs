@@ -21,7 +21,9 @@ pub(crate) fn check(
     given: &RawFault,
     nodes: Option<u8>,
 ) -> Option<Option<LinkFault>> {
-    let (raw, fault, aim) = (&line.value.options, given.kind, &given.aim);
+    let raw = &line.value.options;
+    let fault = given.kind;
+    let aim = &given.aim;
     let belongs = "belongs to `degrade` only";
     let to_cuts = "belongs to faults that cut the network, such as `isolate: leader`";
     let options = [
@@ -52,7 +54,9 @@ pub(crate) fn check(
         let impairment = impairment(checker, line)?;
         return Some(Some(LinkFault { shape, between: Between::Peers, impairment, flap: None }));
     }
-    let (between, cut, flap) = (between(checker, raw, fault), how(checker, raw), flap(checker, raw));
+    let between = between(checker, raw, fault);
+    let cut = how(checker, raw);
+    let flap = flap(checker, raw);
     let between = storage::links(checker, raw, (fault, aim.value.is("storage")), between?);
     let impairment = Impairment { cut: Some(cut?), ..Impairment::default() };
     Some(Some(LinkFault { shape, between: between?, impairment, flap: flap? }))
@@ -163,8 +167,12 @@ fn impairment(checker: &mut ErrorCollector, line: &Spanned<RawStep>) -> Option<I
         Some(share.0)
     });
     let bandwidth = optional(&raw.bandwidth, |text| checker.quantity::<ByteRate>(text).map(|rate| rate.0));
-    let (delay, spread, loss, bytes_per_s) = (delay?, spread?, loss?, bandwidth?);
-    let (delay, spread) = (delay.unwrap_or_default(), spread.unwrap_or_default());
+    let delay = delay?;
+    let spread = spread?;
+    let loss = loss?;
+    let bytes_per_s = bandwidth?;
+    let delay = delay.unwrap_or_default();
+    let spread = spread.unwrap_or_default();
     if let (Some(text), true) = (&raw.spread, spread > delay) {
         let help = format!("packets cannot arrive before they are sent; use at most {delay}");
         let message = format!("a spread of {spread} is larger than the delay of {delay}");

@@ -66,7 +66,8 @@ fn check_requests(
     options: &[LoadOptions],
     blueprint: Option<&Blueprint>,
 ) {
-    let (mut secret_size, mut named) = (None, HashMap::new());
+    let mut secret_size = None;
+    let mut named = HashMap::new();
     for ((line, load), options) in lines.iter().zip(loads).zip(options) {
         let Some(request) = &options.request else {
             if options.size.is_some_and(|size| *secret_size.get_or_insert(size) != size) {
@@ -123,8 +124,12 @@ fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprin
     };
     let connections = connections(checker, raw.connections.as_ref(), workload);
     let program = program::check(checker, raw, workload, rate.as_ref());
-    let (workload, route, rate) = (workload?, route?, rate?);
-    let (arrivals, connections, program) = (arrivals?, connections?, program?);
+    let workload = workload?;
+    let route = route?;
+    let rate = rate?;
+    let arrivals = arrivals?;
+    let connections = connections?;
+    let program = program?;
     Some(Load { workload, route, rate, arrivals, connections, program })
 }
 
@@ -166,7 +171,8 @@ fn check_revocations(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>], l
         let of_op = loads.iter().filter(|load| load.workload == op);
         of_op.map(|load| load.rate.highest()).sum()
     };
-    let (issued, revoked) = (rate_of(Workload::PkiIssue), rate_of(Workload::PkiRevoke));
+    let issued = rate_of(Workload::PkiIssue);
+    let revoked = rate_of(Workload::PkiRevoke);
     let revoking = loads.iter().position(|load| load.workload == Workload::PkiRevoke);
     if let Some(line) = revoking.map(|index| &lines[index]).filter(|_| revoked > issued) {
         let message = format!("{revoked}/s certificates are revoked, but only {issued}/s are issued");
@@ -190,10 +196,14 @@ fn route(checker: &mut ErrorCollector, text: &Text, nodes: Option<u8>) -> Option
 }
 
 fn ramp(checker: &mut ErrorCollector, raw: &RawRamp) -> Option<RatePlan> {
-    let (from, to, growth) =
-        (checker.quantity::<Rate>(&raw.from), checker.quantity::<Rate>(&raw.to), growth(checker, &raw.step));
+    let from = checker.quantity::<Rate>(&raw.from);
+    let to = checker.quantity::<Rate>(&raw.to);
+    let growth = growth(checker, &raw.step);
     let every = checker.quantity::<Span>(&raw.every);
-    let (from, to, growth, every) = (from?, to?, growth?, every?);
+    let from = from?;
+    let to = to?;
+    let growth = growth?;
+    let every = every?;
     if to <= from {
         let message = format!("the ramp goes from {from} to {to}");
         return checker.reject(&raw.to, message, "`to` must be more than `from`");
@@ -250,7 +260,8 @@ fn no_line_twice(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>]) {
     let mut first: HashMap<(&str, &str), Location> = HashMap::new();
     // Requests have names, and are compared once their workloads are known.
     for line in lines.iter().filter(|line| line.value.path.is_none()) {
-        let (workload, route) = (line.value.workload.value.as_str(), line.value.route.value.as_str());
+        let workload = line.value.workload.value.as_str();
+        let route = line.value.route.value.as_str();
         // In one mount, the names of both KV versions mean the same.
         let what = workload.strip_prefix("kv1.").or(workload.strip_prefix("kv2.")).unwrap_or(workload);
         if let Some(earlier) = first.insert((what, route), line.referenced) {

@@ -54,7 +54,8 @@ pub(super) fn check(checker: &mut ErrorCollector, placed: &[(&Spanned<RawStep>, 
 impl Members<'_> {
     /// The message and the help, if the step is not possible now.
     fn objection(&self, step: &Step) -> Option<(String, String)> {
-        let (fault, named) = (step.fault, step.target.node_ids());
+        let fault = step.fault;
+        let named = step.target.node_ids();
         let number = self.founders + self.joined + 1;
         let is_new = |node: &&&NodeId| node.as_str().get(1..).and_then(|it| it.parse().ok()) >= Some(number);
         let has_dead = self.has_unnamed_dead || !self.dead.is_empty();
@@ -101,7 +102,8 @@ impl Members<'_> {
 /// With errors it is incomplete; `checker` has them.
 pub(crate) fn autopilot(checker: &mut ErrorCollector, raw: Option<&Spanned<RawAutopilot>>) -> Autopilot {
     let Some(line) = raw else { return Autopilot::default() };
-    let (raw, second) = (&line.value, Span::from_secs(1));
+    let raw = &line.value;
+    let second = Span::from_secs(1);
     if raw.cleanup_dead_servers == Some(true) && raw.min_quorum.is_none() {
         let help = "add the number of voters that the cluster should have, such as `min_quorum: 3`";
         checker.error(line, "`cleanup_dead_servers` needs `min_quorum`", help);

@@ -105,7 +105,8 @@ fn pki(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Pki> {
     let ca = needed(checker, raw, raw.ca.as_ref(), "ca: { common_name: Example Root CA, ttl: 87600h }");
     let example = "role: { name: service, domain: service.example.com, ttl: 24h, max_ttl: 720h }";
     let role = needed(checker, raw, raw.role.as_ref(), example);
-    let (ca, role) = (&ca?.value, &role?.value);
+    let ca = &ca?.value;
+    let role = &role?.value;
     let dead = "the certificate would never be valid";
     let ca_name = checker.not_blank(&ca.common_name, "name");
     let ca_ttl = checker.positive_span(&ca.ttl, dead);
@@ -113,7 +114,9 @@ fn pki(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Pki> {
     let domain = domain(checker, &role.domain);
     let ttl = checker.positive_span(&role.ttl, dead);
     let max_ttl = checker.positive_span(&role.max_ttl, dead);
-    let (ca_ttl, ttl, max_ttl) = (ca_ttl?, ttl?, max_ttl?);
+    let ca_ttl = ca_ttl?;
+    let ttl = ttl?;
+    let max_ttl = max_ttl?;
     max_ttl_fits(checker, &role.max_ttl, max_ttl, ttl)?;
     Some(Pki { ca_name: ca_name?, ca_ttl, role: name?, domain: domain?, ttl, max_ttl })
 }
@@ -124,7 +127,10 @@ fn database(checker: &mut ErrorCollector, raw: &RawMount) -> Option<DatabaseEngi
     let max_ttl = needed(checker, raw, raw.max_ttl.as_ref(), "max_ttl: 24h");
     let example = "roles: [{ name: app-readonly, grants: SELECT ON ALL TABLES IN SCHEMA public }]";
     let roles = needed(checker, raw, raw.roles.as_ref(), example);
-    let (connection, default_ttl, max_text, roles) = (connection?, default_ttl?, max_ttl?, roles?);
+    let connection = connection?;
+    let default_ttl = default_ttl?;
+    let max_text = max_ttl?;
+    let roles = roles?;
     let dead = "the credentials would expire immediately";
     let connection = checker.kebab_case(connection, "name");
     let default_ttl = checker.positive_span(default_ttl, dead);
@@ -137,7 +143,8 @@ fn database(checker: &mut ErrorCollector, raw: &RawMount) -> Option<DatabaseEngi
         let grants = optional(&role.grants, |text| checker.not_blank(text, "grants"));
         Some(DatabaseRole { name: name?, grants: grants? })
     });
-    let (default_ttl, max_ttl) = (default_ttl?, max_ttl?);
+    let default_ttl = default_ttl?;
+    let max_ttl = max_ttl?;
     max_ttl_fits(checker, max_text, max_ttl, default_ttl)?;
     Some(DatabaseEngine { connection: connection?, default_ttl, max_ttl, roles: roles? })
 }

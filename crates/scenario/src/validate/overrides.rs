@@ -20,7 +20,8 @@ pub(crate) fn put_in_place(
     let nodes = optional(&raw.nodes, |text| nodes(checker, text));
     let objectives =
         raw.objectives.as_ref().map_or(Some(Vec::new()), |raw| objective::check(checker, raw, SOURCE));
-    let (nodes, objectives) = (nodes?, objectives?);
+    let nodes = nodes?;
+    let objectives = objectives?;
     let mut replaced = Replaced::default();
     let Some(blueprint) = blueprint else { return Some(replaced) };
     if let Some(nodes) = nodes.filter(|nodes| *nodes != blueprint.nodes) {

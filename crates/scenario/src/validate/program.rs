@@ -39,10 +39,12 @@ pub(crate) fn check(
         codes.value.iter().map(|code| checker.number(code, 1..=u8::MAX)).collect()
     });
     let requires = optional(&raw.requires, |raw| requirement(checker, &raw.value));
-    let (command, timeout) = (command?, timeout?);
+    let command = command?;
+    let timeout = timeout?;
     not_too_many(checker, raw, rate, timeout)?;
     let folder = checker.folder.to_string_lossy().into_owned();
-    let (failed, requires) = (failed?, requires?);
+    let failed = failed?;
+    let requires = requires?;
     Some(Some(Program { command, folder, timeout, failed, requires, found: None, server: None }))
 }
 

@@ -39,7 +39,10 @@ pub(crate) fn check(
         None => Some(vec![(Target::Leader, 1), (Target::Follower, 1)]),
         Some(raw) => weighted(checker, raw, "targets", aim_named),
     };
-    let (lasting, every, lasts, quorum) = (lasting?, every?, lasts?, quorum?);
+    let lasting = lasting?;
+    let every = every?;
+    let lasts = lasts?;
+    let quorum = quorum?;
     let random = RandomFaults { lasting, every, lasts, faults: faults?, targets: targets?, quorum };
     let fits = not_too_many(checker, raw, &random)
         & check_targets(checker, raw, &random)
@@ -68,7 +71,8 @@ fn weighted<T>(
     named: impl Fn(&mut ErrorCollector, &str, &Text) -> Option<T>,
 ) -> Option<Vec<(T, u16)>> {
     let read = |checker: &mut ErrorCollector, word: &String, text: &Text| {
-        let (named, weight) = (named(checker, word, text), checker.number(text, 0..=WEIGHT_MAX));
+        let named = named(checker, word, text);
+        let weight = checker.number(text, 0..=WEIGHT_MAX);
         Some((named?, weight?))
     };
     let all: Vec<Option<(T, u16)>> = raw.value.iter().map(|(word, text)| read(checker, word, text)).collect();

@@ -71,7 +71,8 @@ fn no_request_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Worklo
 }
 
 fn size(checker: &mut ErrorCollector, text: &Text, raw: &RawLoad, load: &Load) -> Option<ByteCount> {
-    let (size, workload) = (checker.quantity::<ByteCount>(text)?, load.workload);
+    let size = checker.quantity::<ByteCount>(text)?;
+    let workload = load.workload;
     let body = raw.body.as_ref().map(|body| body.value.to_string()).unwrap_or_default();
     let has_value = body.contains("{value}") || body.contains("{base64}");
     let (message, help) = if workload.is_user_defined() && !has_value {
@@ -104,7 +105,8 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
     let setup: Vec<_> = setup.map(|write| setup_write(checker, write)).collect();
     let statuses = raw.status.iter().flat_map(|statuses| &statuses.value);
     let statuses: Vec<_> = statuses.map(|text| checker.number(text, 200..=599)).collect();
-    let (path, method) = (path?, method?);
+    let path = path?;
+    let method = method?;
     if *workload == Workload::Request {
         *workload = method.workload(&path);
     }
@@ -121,8 +123,8 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
         Some(text) => Some(checker.not_blank(text, "field")?),
         None => (workload.is_login() && statuses.is_empty()).then(|| "auth.client_token".to_owned()),
     };
-    let (statuses, setup) =
-        (statuses.into_iter().collect::<Option<_>>()?, setup.into_iter().collect::<Option<_>>()?);
+    let statuses = statuses.into_iter().collect::<Option<_>>()?;
+    let setup = setup.into_iter().collect::<Option<_>>()?;
     Some(RequestSpec {
         method,
         path,
@@ -170,7 +172,8 @@ fn body(checker: &mut ErrorCollector, raw: &Spanned<Value>, method: Method) -> O
         return checker.reject(raw, "`body` must be a mapping", help);
     }
     let of_values = if method.has_body() { Place::Hashed } else { Place::InClear };
-    let (mut open, mut fine) = (vec![&raw.value], true);
+    let mut open = vec![&raw.value];
+    let mut fine = true;
     while let Some(value) = open.pop() {
         match value {
             Value::String(text) => fine &= placeholders_fit(checker, raw, text, of_values),
@@ -258,7 +261,9 @@ mod tests {
         ])
         .unwrap();
         let workloads: Vec<_> = scenario.load.iter().map(|load| load.workload).collect();
-        let (read, write, login) = (Workload::RequestRead, Workload::RequestWrite, Workload::RequestLogin);
+        let read = Workload::RequestRead;
+        let write = Workload::RequestWrite;
+        let login = Workload::RequestLogin;
         assert_eq!(workloads[..5], [read, read, write, login, read]);
         assert_eq!(scenario.load_name(1), "request.read two via any");
         assert_eq!(scenario.secret_size(), Some(ByteCount(4096)));

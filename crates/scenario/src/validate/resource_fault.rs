@@ -21,7 +21,8 @@ pub(crate) fn check(
     line: &Spanned<RawStep>,
     given: &RawFault,
 ) -> Option<Option<ResourceFault>> {
-    let (raw, fault) = (&line.value.options, given.kind);
+    let raw = &line.value.options;
+    let fault = given.kind;
     let options = [
         ("writes", &raw.writes, FaultKind::SlowDisk),
         ("cpus", &raw.cpus, FaultKind::LimitCpu),

@@ -98,7 +98,8 @@ impl RuleSet {
                 "name a file of Prometheus with `groups` and their `rules`, or a PrometheusRule object";
             return Err(Diagnostic::of_file(&source.path, "there is no rule in this file", help).into());
         }
-        let (mut checker, file) = (ErrorCollector::new(source), source.path.display().to_string());
+        let mut checker = ErrorCollector::new(source);
+        let file = source.path.display().to_string();
         for group in &groups {
             let of_group = labels(&mut checker, group.labels.as_ref());
             for line in group.rules.iter().flatten() {
@@ -172,7 +173,9 @@ fn alert(
     let why = optional(&raw.why, |text| checker.not_blank(text, "reason"));
     let source =
         raw.source.as_ref().map_or(Some(document.to_owned()), |text| checker.not_blank(text, "source"));
-    let (documented, working, why) = (documented?, working?, why?);
+    let documented = documented?;
+    let working = working?;
+    let why = why?;
     let working = match (working, why) {
         (Some(expr), Some(why)) => Some(WorkingExpression { expr, why }),
         (Some(_), None) => {

@@ -87,8 +87,8 @@ pub(crate) fn fits(checker: &mut ErrorCollector, kind: Option<SealKind>, file: &
 /// Reports what does not work beside `migrate-seal` and `force-restore`.
 pub(crate) fn changes_fit(checker: &mut ErrorCollector, file: &RawScenario, scenario: &Scenario) {
     let aims = |kind| file.steps().iter().filter_map(move |raw| raw.value.aim(kind));
-    let (migrates, restores) =
-        (scenario.has_fault(FaultKind::MigrateSeal), scenario.has_fault(FaultKind::ForceRestore));
+    let migrates = scenario.has_fault(FaultKind::MigrateSeal);
+    let restores = scenario.has_fault(FaultKind::ForceRestore);
     // They set up nodes or use keys as the blueprint says.
     let of_first_seal =
         [FaultKind::Seal, FaultKind::Rekey, FaultKind::Join, FaultKind::Lose, FaultKind::Corrupt];

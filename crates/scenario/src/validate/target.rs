@@ -12,7 +12,8 @@ pub(crate) fn several(
     list: &[Text],
     nodes: Option<u8>,
 ) -> Option<Target> {
-    let (fault, place) = (given.kind, &given.aim);
+    let fault = given.kind;
+    let place = &given.aim;
     if list.is_empty() {
         let help = format!("name the nodes that it hits, such as `{fault}: [leader, follower]`");
         return checker.reject(place, format!("`{fault}` has no target"), help);

@@ -67,9 +67,17 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     let restart_sealed = switch(checker, fault, "restart_sealed", raw.restart_sealed.as_ref())?;
     let source_runs = switch(checker, fault, "source_runs", raw.source_runs.as_ref())?.unwrap_or(false);
     let corruption = corruption::check(checker, raw, given, nodes)?;
-    let (at, jitter, target, heal_after, ttl) = (at?, jitter?, target?, heal_after?, ttl?);
-    let (link, strain, rest) = (link?, strain?, rest?);
-    let (hand_over, when, count) = (hand_over?, when?, count?);
+    let at = at?;
+    let jitter = jitter?;
+    let target = target?;
+    let heal_after = heal_after?;
+    let ttl = ttl?;
+    let link = link?;
+    let strain = strain?;
+    let rest = rest?;
+    let hand_over = hand_over?;
+    let when = when?;
+    let count = count?;
     link::flap_fits(checker, raw, link.as_ref(), heal_after)?;
     let heal_on_failover = heal_on_failover(checker, raw, fault, &target, heal_after)?;
     let plain = Step::plain(at, fault, target, heal_after);
@@ -122,7 +130,8 @@ fn fault<'r>(checker: &mut ErrorCollector, line: &'r Spanned<RawStep>) -> Option
 }
 
 fn target(checker: &mut ErrorCollector, given: &RawFault, nodes: Option<u8>) -> Option<Target> {
-    let (fault, text) = (given.kind, &given.aim);
+    let fault = given.kind;
+    let text = &given.aim;
     let word = match &text.value {
         RawAim::Word(word) => word.as_str(),
         RawAim::List(list) => return target::several(checker, given, list, nodes),
@@ -441,7 +450,8 @@ fn overlap(a: &Step, b: &Step) -> bool {
     if b.fault == FaultKind::Join && a.when.is_due() && !of_links {
         return false;
     }
-    let (of_a, of_b) = (a.target.node_ids(), b.target.node_ids());
+    let of_a = a.target.node_ids();
+    let of_b = b.target.node_ids();
     let are_named = !of_a.is_empty() && !of_b.is_empty();
     if are_named && !of_links && of_a.iter().all(|node| !of_b.contains(node)) {
         return false;

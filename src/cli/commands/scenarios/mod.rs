@@ -89,7 +89,8 @@ fn render(rows: &[&Row]) -> String {
         None => ("suites".to_owned(), row.name.clone()),
     };
     let width = rows.iter().map(|row| split(row).1.len()).max().unwrap_or(0);
-    let (mut text, mut last) = (String::new(), String::new());
+    let mut text = String::new();
+    let mut last = String::new();
     for row in rows {
         let (folder, name) = split(row);
         if folder != last {

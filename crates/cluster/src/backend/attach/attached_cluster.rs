@@ -85,8 +85,11 @@ impl AttachCluster {
             )));
         }
         let cluster_id = first.map(|(_, id)| id.clone()).or(recorded);
-        let (mut version, mut unseals_itself, mut threshold) = (String::new(), false, 0);
-        let (mut product, mut shared_storage) = ("unknown", None);
+        let mut version = String::new();
+        let mut unseals_itself = false;
+        let mut threshold = 0;
+        let mut product = "unknown";
+        let mut shared_storage = None;
         for node in &nodes {
             let Some(health) = health(node).await else { continue };
             version = health["version"].as_str().unwrap_or_default().to_owned();
@@ -180,7 +183,8 @@ impl AttachCluster {
         let failed = |why: &dyn std::fmt::Display| ClusterError::Failed(format!("{setting}: {why}"));
         let unseal_keys = read_unseal_keys(path).map_err(|why| failed(&why))?;
         if unseal_keys.len() < threshold {
-            let (path, given) = (path.display(), unseal_keys.len());
+            let path = path.display();
+            let given = unseal_keys.len();
             let keys = if given == 1 { "unseal key" } else { "different unseal keys" };
             return Err(failed(&format!(
                 "{path} contains {given} {keys}, but {threshold} are needed to unseal a node"
@@ -423,7 +427,8 @@ mod tests {
         let folder = fake.folder.path();
         let mut cluster = AttachCluster::attach(&file, folder, folder, None).await.unwrap();
         cluster.threshold = 2;
-        let (one, other) = ("ab".repeat(33), "cd".repeat(33));
+        let one = "ab".repeat(33);
+        let other = "cd".repeat(33);
         std::fs::write(&path, format!("Unseal Key 1: {one}\nUnseal Key 2: {other}\n")).unwrap();
         assert_eq!(cluster.unseal_keys().unwrap().unseal_keys.len(), 2);
         for (text, why) in [

@@ -146,7 +146,8 @@ mod tests {
         let fake = FakeCluster::of_three().await;
         let cluster = attached(&fake).await;
         let undo_after = Duration::from_secs(99);
-        let (n1, n2) = (NodeId::new("n1"), NodeId::new("n2"));
+        let n1 = NodeId::new("n1");
+        let n2 = NodeId::new("n2");
         let took = cluster.isolate(&n2, undo_after).await.unwrap();
         assert!(took.evidence.contains("n2 answers clients, but stays at index"), "{}", took.evidence);
         assert_eq!(read_to_string(fake.folder.path().join("n2-cut")).unwrap(), "99\n");
@@ -162,7 +163,8 @@ mod tests {
     async fn the_node_itself_shows_its_shifted_clock() {
         let fake = FakeCluster::of_three().await;
         let cluster = attached(&fake).await;
-        let (n3, undo_after) = (NodeId::new("n3"), Duration::from_secs(99));
+        let n3 = NodeId::new("n3");
+        let undo_after = Duration::from_secs(99);
         let took = cluster.shift_clock(&n3, -300, undo_after).await.unwrap();
         assert!(took.evidence.ends_with(" s behind"), "{}", took.evidence);
         match cluster.shift_clock(&n3, 60, undo_after).await {

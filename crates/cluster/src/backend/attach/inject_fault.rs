@@ -261,7 +261,8 @@ async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> 
 }
 
 fn no_hook(spec: &AttachNode, hook: HookName, source: AttachSource) -> String {
-    let (id, hook) = (&spec.id, hook.name());
+    let id = &spec.id;
+    let hook = hook.name();
     source.pick(
         format!("{id} has no `{hook}` hook in the attach file"),
         format!("`{hook}` cannot be done to {id} in this run"),

@@ -238,7 +238,8 @@ mod tests {
     fn unhealed_intents_stay_open_for_later_processes() {
         let folder = tempfile::tempdir().unwrap();
         let path = intents_file(folder.path());
-        let (n1, n2) = (NodeId::new("n1"), NodeId::new("n2"));
+        let n1 = NodeId::new("n1");
+        let n2 = NodeId::new("n2");
         let log = IntentLog::open(&path).unwrap();
         let first = log.intend(&n1, OpenFault::Kill, Some("start it".into()), "c").unwrap();
         log.act_ended(first).unwrap();

@@ -64,7 +64,8 @@ impl<'a> Contact<'a> {
     /// Waits until the node has what the others have now, so that a later lag is the work of the fault. Returns whether
     /// the node leads.
     pub async fn wait_until_caught_up(&self) -> Result<bool> {
-        let (began, goal) = (Instant::now(), self.look().await.others);
+        let began = Instant::now();
+        let goal = self.look().await.others;
         if goal == 0 {
             return Err("no other node reports its Raft index, so nobody could see a cut".into());
         }

@@ -19,7 +19,8 @@ pub async fn unready_of(source: AttachSource, nodes: &[Node]) -> Vec<String> {
 }
 
 async fn why_unready(node: &Node, source: AttachSource) -> Option<String> {
-    let (id, endpoint) = (&node.id, &node.endpoint);
+    let id = &node.id;
+    let endpoint = &node.endpoint;
     let status = async { Client::new(endpoint).ok()?.get("sys/seal-status").await.ok() };
     let status = tokio::time::timeout(ANSWER_WITHIN, status).await.ok().flatten();
     match status.map(|status| (status.body["initialized"].as_bool(), status.body["sealed"].as_bool())) {

@@ -21,8 +21,10 @@ pub async fn check_service(
     patience: Duration,
     source: AttachSource,
 ) -> Result<()> {
-    let (name, url) = (format!("the service `{}`", service.id), &service.endpoint.url);
-    let (began, mut agreed) = (Instant::now(), 0);
+    let name = format!("the service `{}`", service.id);
+    let url = &service.endpoint.url;
+    let began = Instant::now();
+    let mut agreed = 0;
     while agreed < CONNECTIONS {
         match (cluster_behind(service).await, cluster_id) {
             (Some(id), Some(expected)) if id != expected => {

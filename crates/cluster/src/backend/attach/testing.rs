@@ -51,7 +51,8 @@ impl FakeCluster {
     /// `ID-clock` contains how many seconds its clock is ahead.
     pub async fn of_three() -> Self {
         let mut fake = Self::start();
-        let (first, began) = (fake.file.nodes.remove(0), Instant::now());
+        let first = fake.file.nodes.remove(0);
+        let began = Instant::now();
         for id in ["n1", "n2", "n3"] {
             let server = one_of_three(fake.folder.path(), id, began).await;
             let hooks = [
@@ -80,8 +81,10 @@ impl FakeCluster {
 }
 
 async fn one_of_three(folder: &Path, id: &str, began: Instant) -> Scripted {
-    let (cut, clock) = (folder.join(format!("{id}-cut")), folder.join(format!("{id}-clock")));
-    let (leads, mut index) = (id == "n1", 0);
+    let cut = folder.join(format!("{id}-cut"));
+    let clock = folder.join(format!("{id}-clock"));
+    let leads = id == "n1";
+    let mut index = 0;
     Scripted::start(move |_, _| {
         let is_cut = cut.exists();
         if !is_cut {

@@ -36,7 +36,8 @@ impl DockerCluster {
         env: Vec<String>,
         folder: &Path,
     ) -> Result<ApplicationContainer> {
-        let (engine, name) = (self.engine.clone(), self.owner.name(&format!("app-{id}")));
+        let engine = self.engine.clone();
+        let name = self.owner.name(&format!("app-{id}"));
 
         let config = engine.image_config(image).await?;
         let plan = ContainerPlan {
@@ -60,7 +61,9 @@ impl DockerCluster {
 
 impl ApplicationContainer {
     pub fn start(self: &Arc<Self>) -> StartedContainer {
-        let (container, end, (kill, killed)) = (self.clone(), Arc::new(OnceLock::new()), oneshot::channel());
+        let container = self.clone();
+        let end = Arc::new(OnceLock::new());
+        let (kill, killed) = oneshot::channel();
         let started = StartedContainer { end: end.clone(), _kill: kill };
         tokio::spawn(async move { drop(end.set(container.run(killed).await)) });
         started

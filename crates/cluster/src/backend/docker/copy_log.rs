@@ -31,7 +31,9 @@ impl LogCopy {
     /// Must be called after each start of the container.
     pub async fn follow(&self) {
         self.finish().await;
-        let (engine, container, file) = (self.engine.clone(), self.container.clone(), self.file.clone());
+        let engine = self.engine.clone();
+        let container = self.container.clone();
+        let file = self.file.clone();
         let copied = self.copied.clone();
         let task = tokio::spawn(async move {
             // The engine may close the connection while the container runs. It keeps all output, so nothing is lost.

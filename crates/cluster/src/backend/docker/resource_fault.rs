@@ -136,7 +136,8 @@ impl DockerCluster {
                 "it used {used:.2} of a core, but only {cores} are allowed"
             )));
         }
-        let (held_back, periods) = (after.held_back - before.held_back, after.periods - before.periods);
+        let held_back = after.held_back - before.held_back;
+        let periods = after.periods - before.periods;
         Ok(format!(
             "in the next second, it used {used:.2} of a core and was throttled in {held_back} of {periods} \
              periods"

@@ -67,7 +67,8 @@ mod tests {
     #[test]
     fn a_server_does_not_report_the_use_of_its_licence() {
         let folder = tempfile::tempdir().unwrap();
-        let (config, log) = (folder.path().join("server.hcl"), folder.path().join("log"));
+        let config = folder.path().join("server.hcl");
+        let log = folder.path().join("log");
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", "echo $OPTOUT_LICENSE_REPORTING"]);
         as_server(shell, &config, &log).unwrap().status().unwrap();

@@ -477,7 +477,8 @@ impl Cluster for ProcessCluster {
             pid
         };
         let client = Client::new(&node.endpoint)?.for_polling();
-        let (what, within) = (format!("{id} answers"), self.patience(LISTEN_WITHIN));
+        let what = format!("{id} answers");
+        let within = self.patience(LISTEN_WITHIN);
         let listening = wait_until(&what, within, Duration::from_millis(25), || async {
             if let Some(how) = slot.ended() {
                 slot.complete_log().await;

@@ -132,11 +132,13 @@ impl Kms {
             Ok(request) => self.remote.send(request).await,
             Err(error) => Err(error.into()),
         };
-        let (address, asked) = (&self.remote.address, operation.words());
+        let address = &self.remote.address;
+        let asked = operation.words();
         let (status, why) = match sent {
             Ok(response) if response.status().is_success() => return Ok(response.into_body()),
             Ok(response) => {
-                let (status, error) = (response.status().as_u16(), self.error_of(response.body()));
+                let status = response.status().as_u16();
+                let error = self.error_of(response.body());
                 (Some(status), format!("the KMS at {address} does not {asked}: status {status}: {error}"))
             }
             Err(why) => (None, format!("the KMS at {address} cannot be reached: {why}")),
@@ -162,7 +164,8 @@ impl Kms {
             Api::Aws { key, region, credentials } => {
                 // Without it, AWS decrypts with any key that the credentials may use.
                 fields.entry("KeyId").or_insert(key.as_str().into());
-                let (path, body) = (format!("{base_path}/"), Value::Object(fields).to_string());
+                let path = format!("{base_path}/");
+                let body = Value::Object(fields).to_string();
                 headers.insert("x-amz-target", operation.target().to_owned());
                 credentials.sign(&path, &mut headers, &body, region, Timestamp::now());
                 (path, body)

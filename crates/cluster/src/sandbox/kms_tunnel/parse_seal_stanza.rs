@@ -431,11 +431,13 @@ mod tests {
     fn a_token_goes_only_to_the_server_that_it_is_for() {
         const KMS: &str = "http://127.0.0.1:1";
         const OTHER: &str = "http://127.0.0.1:2";
-        let (address, token) = (&*format!("address = \"{KMS}\""), "token = \"hunter2\"");
-        let (both, client) =
-            (&*format!("{address}\n{token}"), [("VAULT_ADDR", OTHER), ("VAULT_TOKEN", "admin")]);
+        let address = &*format!("address = \"{KMS}\"");
+        let token = "token = \"hunter2\"";
+        let both = &*format!("{address}\n{token}");
+        let client = [("VAULT_ADDR", OTHER), ("VAULT_TOKEN", "admin")];
         let beside_client = |more: &[(&'static str, &'static str)]| [&client[..], more].concat();
-        let (seal_token, seal_address) = ("VAULT_TRANSIT_SEAL_TOKEN", "VAULT_TRANSIT_SEAL_ADDR");
+        let seal_token = "VAULT_TRANSIT_SEAL_TOKEN";
+        let seal_address = "VAULT_TRANSIT_SEAL_ADDR";
         for (options, variables, refusal) in [
             ("", beside_client(&[(seal_address, KMS), (seal_token, "hunter2")]), None),
             ("", beside_client(&[("TRANSIT_WRAPPER_ADDR", KMS), ("TRANSIT_WRAPPER_TOKEN", "hunter2")]), None),

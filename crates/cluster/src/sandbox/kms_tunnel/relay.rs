@@ -55,7 +55,8 @@ impl KmsRelay {
             }
         };
         let password = format!("{:032x}", rand::random::<u128>());
-        let (seal, address) = (kms.seal().to_owned(), kms.remote.address.clone());
+        let seal = kms.seal().to_owned();
+        let address = kms.remote.address.clone();
         let (address_option, options) = options_inside(&kms.api, &password);
         let plan =
             SealPlan(Reach::Relay { seal, address, address_option: address_option.to_owned(), options });
@@ -263,7 +264,8 @@ mod tests {
         let post = |path| runtime.block_on(node.post(path, json!({}))).map_err(|error| error.to_string());
 
         assert!(post("t/encrypt/k").unwrap_err().contains("is closed"));
-        let (first, second) = (seal.open(), seal.open());
+        let first = seal.open();
+        let second = seal.open();
         drop(first);
         post("t/encrypt/k").unwrap();
         assert!(post("t/encrypt/other").unwrap_err().contains("refuses another key"));

@@ -106,7 +106,8 @@ mod tests {
             token: "real".into(),
             token_origin: String::new(),
         });
-        let (seal, body) = (("x-vault-token", "word"), r#"{"plaintext":"YQ=="}"#);
+        let seal = ("x-vault-token", "word");
+        let body = r#"{"plaintext":"YQ=="}"#;
         for (line, expected) in [
             ("PUT /v1/transit/encrypt/unseal", Ok(Encrypt)),
             ("POST /v1/transit/decrypt/unseal", Ok(Decrypt)),

@@ -123,7 +123,8 @@ impl CopySeal {
 
     /// What went through it so far; `None` for a seal without a KMS.
     pub fn opening(&self) -> Option<KmsOpening> {
-        let (switch, Report { open_ms, requests, .. }) = (self.switch.as_ref()?, self.order(Order::Report)?);
+        let switch = self.switch.as_ref()?;
+        let Report { open_ms, requests, .. } = self.order(Order::Report)?;
         Some(KmsOpening { seal: switch.seal.clone(), address: switch.address.clone(), open_ms, requests })
     }
 

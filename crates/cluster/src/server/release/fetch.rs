@@ -136,7 +136,9 @@ impl PendingDownload<'_> {
     /// Writes the file and returns its SHA-256. Calls `tick` every five seconds with the number of bytes so far.
     pub fn write_to(mut self, file: &mut File, tick: &mut dyn FnMut(u64)) -> Result<String, Stopped> {
         let Fetcher { runtime, .. } = self.fetcher;
-        let (mut hasher, mut arrived, mut tick_at) = (Sha256::default(), 0, Instant::now() + TICK_EVERY);
+        let mut hasher = Sha256::default();
+        let mut arrived = 0;
+        let mut tick_at = Instant::now() + TICK_EVERY;
         runtime.block_on(async {
             loop {
                 let chunk = self.answer.chunk().await;

@@ -196,7 +196,8 @@ fn download(
         Stopped::Writing(error) => failed("write into", &downloads, error),
     })?;
     if got != expected {
-        let (url, expected) = (fetcher.shown(file), expected.to_owned());
+        let url = fetcher.shown(file);
+        let expected = expected.to_owned();
         return Err(ReleaseError::Damaged { url, expected, got }.into());
     }
     part.persist(slot.package()).map_err(|error| failed("rename", &downloads, error.error))?;

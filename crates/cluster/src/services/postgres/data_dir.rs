@@ -129,7 +129,8 @@ mod tests {
 
     #[test]
     fn a_link_to_somewhere_else_is_left_alone() {
-        let (private, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let private = tempfile::tempdir().unwrap();
+        let other = tempfile::tempdir().unwrap();
         symlink(other.path(), private.path().join(LINK)).unwrap();
         assert!(remove_left(private.path()).is_err());
         assert!(other.path().exists());

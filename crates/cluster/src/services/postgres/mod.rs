@@ -78,7 +78,8 @@ impl Database {
         settings: Vec<String>,
     ) -> Result<Self, PostgresError> {
         tracing::info!("starting PostgreSQL");
-        let (password, server_password) = (secret(), secret());
+        let password = secret();
+        let server_password = secret();
         let mut instance = Instance::make(installation, home, private, gateway, &password).await?;
         instance.settings = settings;
         let port = instance.port();

@@ -45,7 +45,8 @@ impl Database {
     pub async fn scratch(&self) -> Result<TempDatabase, PostgresError> {
         let failed = |error: String| PostgresError::failed("create a separate database", error);
         let number: u64 = rand::rng().random();
-        let (name, password) = (format!("vq_{number:016x}"), secret());
+        let name = format!("vq_{number:016x}");
+        let password = secret();
         let beside = self.operator.clone();
         let mut operator = beside.clone();
         operator.dbname(&name);

@@ -111,7 +111,8 @@ impl Redis {
             file.write_all(text.as_bytes())
         };
         write(&self.password_file, password)?;
-        let (port, folder) = (self.port.port(), self.folder.display());
+        let port = self.port.port();
+        let folder = self.folder.display();
         // Redis is only a cache here: its data is not needed after a crash, and no value may reach the disk.
         let settings = format!(
             "bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly no\ndir \

@@ -69,7 +69,8 @@ impl RedisWatch {
     /// received it. Otherwise it returns an error.
     pub async fn end(self) -> Result<MonitorLog, RedisError> {
         let random: u64 = rand::rng().random();
-        let (channel, mark) = ("vaultquake-watch", format!("vq-end-{random:016x}"));
+        let channel = "vaultquake-watch";
+        let mark = format!("vq-end-{random:016x}");
         let mut session = RedisSession::open(&self.address).await?;
         session.send(&["PUBLISH", channel, &mark]).await?;
         let began = Instant::now();

@@ -42,7 +42,8 @@ impl StorageAccess {
         if store.user == server.server_access().username {
             bail!("Vaultquake itself needs the role {user} of PostgreSQL");
         }
-        let (session, password) = (server.session().await?, store.password.replace('\'', "''"));
+        let session = server.session().await?;
+        let password = store.password.replace('\'', "''");
         let login = format!(
             "CREATE ROLE {user} LOGIN PASSWORD '{password}' IN ROLE {OWNER}; ALTER ROLE {user} SET \
              role = {OWNER}"

@@ -88,7 +88,8 @@ impl Consul {
 
     /// Starts the server, unless it runs, and waits until it serves.
     pub async fn bring_back(&self) -> Done<String> {
-        let (began, log) = (Instant::now(), self.folder.join("consul.log"));
+        let began = Instant::now();
+        let log = self.folder.join("consul.log");
         let pid = match self.pid() {
             Some(pid) => pid,
             None => self

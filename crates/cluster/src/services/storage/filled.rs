@@ -28,7 +28,8 @@ impl FilledStorage {
         let client = &Client::new(&Endpoint::new(&format!("http://{}", consul.address()), None)?)?;
         let written =
             stream::iter(entries).map(Ok).try_for_each_concurrent(AT_ONCE, |(key, value)| async move {
-                let (path, body) = (&format!("kv/vault/{}", percent_encode(key)), Body::Bytes(value.clone()));
+                let path = &format!("kv/vault/{}", percent_encode(key));
+                let body = Body::Bytes(value.clone());
                 match client.exchange(Exchange { method: Method::PUT, path, headers: &[], body }).await {
                     Ok((response, _)) if response.is_success() => Ok(()),
                     Ok((response, _)) => Err(format!(

@@ -81,8 +81,8 @@ impl StorageServer {
     /// `None` with Raft. Downloads nothing.
     pub async fn start(plan: &StoragePlan<'_>) -> Done<Option<Self>> {
         // Beside the data of the nodes, so that it is removed together with that.
-        let (folder, data) =
-            (plan.private.join(STORAGE_FOLDER), plan.private.join("nodes").join(STORAGE_FOLDER));
+        let folder = plan.private.join(STORAGE_FOLDER);
+        let data = plan.private.join("nodes").join(STORAGE_FOLDER);
         let create = || [&folder, &data].into_iter().try_for_each(std::fs::create_dir_all).map_err(failed);
         let (disk, server) = match plan.deployment.storage {
             Storage::Raft => return Ok(None),
@@ -165,7 +165,8 @@ impl StorageServer {
     }
 
     async fn lose_power(&self) -> Done<FaultEvidence> {
-        let (at, pid) = (Instant::now(), self.running()?);
+        let at = Instant::now();
+        let pid = self.running()?;
         let disk = self.disk.clone().ok_or_else(|| failed("the storage has no disk of its own"))?;
         let kill = async {
             // The children of PostgreSQL would outlive it, and could still sync.
@@ -177,7 +178,8 @@ impl StorageServer {
     }
 
     async fn pause(&self) -> Done<FaultEvidence> {
-        let (at, pid) = (Instant::now(), self.running()?);
+        let at = Instant::now();
+        let pid = self.running()?;
         let children = process_tree::pause(pid).await.map_err(failed)? - 1;
         if self.server.query(self.server.address(), SILENT_AFTER).await.is_ok() {
             return Err(failed(format!("process {pid} is stopped, but the storage still serves")));

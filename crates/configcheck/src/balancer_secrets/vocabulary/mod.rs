@@ -24,7 +24,8 @@ pub struct Vocabulary(HashMap<&'static str, Group>);
 
 impl Vocabulary {
     fn read(own: &'static str) -> Self {
-        let (mut words, mut group) = (HashMap::new(), Group::Word);
+        let mut words = HashMap::new();
+        let mut group = Group::Word;
         let lines = own.lines().chain(include_str!("http.txt").lines());
         for word in lines.filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace) {
             match word {

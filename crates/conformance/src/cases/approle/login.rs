@@ -35,7 +35,8 @@ fn logging_in(cases: &mut Cases) {
     let meaning = "every standby accepts logins for a new role within five seconds";
     cases.add("approle/login/at-every-node", Source::AlphaPulse, meaning, |ctx| async move {
         let approle = ctx.approle(json!({})).await?;
-        let (ids, path) = (approle.ids().await?, format!("auth/{}/login", approle.path));
+        let ids = approle.ids().await?;
+        let path = format!("auth/{}/login", approle.path);
         for number in 0..2 {
             let standby = ctx.standby(number)?.anonymous();
             let token = ctx.eventually(KNOWN_WITHIN, || async {

@@ -31,7 +31,8 @@ impl CaseContext {
     /// A new secret id of the role at this path, as a preparation. Vault's tidying, once a minute, can destroy one
     /// that is being created (docs/findings.md). A look-up shows that, and the next one is safe.
     pub(crate) async fn usable_secret_id(&self, role: &str) -> Checked<String> {
-        let (quiet, path) = (self.quietly(), format!("{role}/secret-id"));
+        let quiet = self.quietly();
+        let path = format!("{role}/secret-id");
         let first = quiet.post(&path, json!({})).await?.text("/data/secret_id")?;
         let found = quiet.post(&format!("{path}/lookup"), json!({ "secret_id": first })).await?;
         if found.is(200).is_ok() {

@@ -103,7 +103,8 @@ pub fn register(cases: &mut Cases) {
     let meaning = "a destroyed secret id cannot log in, and other secret ids of the role still can";
     cases.add("approle/secret-id/destroyed-refused", SOURCE, meaning, |ctx| async move {
         let approle = ctx.approle(json!({})).await?;
-        let (gone, kept) = (approle.ids().await?, approle.ids().await?);
+        let gone = approle.ids().await?;
+        let kept = approle.ids().await?;
         let path = format!("{}/secret-id/destroy", approle.role(ROLE));
         ctx.post(&path, json!({ "secret_id": gone["secret_id"] })).await?.succeeds()?;
         approle.login(&gone).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
@@ -116,7 +117,8 @@ pub fn register(cases: &mut Cases) {
         let approle = ctx.approle(json!({})).await?;
         let path = format!("{}/secret-id", approle.role(ROLE));
         let made = ctx.quietly().post(&path, json!({})).await?;
-        let (secret, accessor) = (made.text("/data/secret_id")?, made.text("/data/secret_id_accessor")?);
+        let secret = made.text("/data/secret_id")?;
+        let accessor = made.text("/data/secret_id_accessor")?;
         let role_id = approle.role_id().await?;
         let looked_up = json!({ "secret_id_accessor": accessor });
         let lookup = format!("{}/secret-id-accessor/lookup", approle.role(ROLE));

@@ -70,7 +70,8 @@ pub fn register(cases: &mut Cases) {
     let meaning = "revoking a prefix drops all credentials of that role at once, and none of another role";
     cases.add("database/lease/revoke-prefix", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let (first, second) = (engine.quiet_login(READ_WRITE).await?, engine.quiet_login(READ_WRITE).await?);
+        let first = engine.quiet_login(READ_WRITE).await?;
+        let second = engine.quiet_login(READ_WRITE).await?;
         let other = engine.quiet_login(READ_ONLY).await?;
         let prefix = engine.at(&format!("creds/{READ_WRITE}"));
         ctx.put(&format!("sys/leases/revoke-prefix/{prefix}"), json!({})).await?.succeeds()?;

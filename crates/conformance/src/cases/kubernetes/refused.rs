@@ -17,7 +17,9 @@ async fn is_refused(auth: &KubernetesAuth, jwt: &str, statuses: &[u16], words: &
 /// The token with changed claims and its old signature.
 fn with_claims(jwt: &str, change: impl FnOnce(&mut Value)) -> Option<String> {
     let mut parts = jwt.split('.');
-    let (header, claims, signature) = (parts.next()?, parts.next()?, parts.next()?);
+    let header = parts.next()?;
+    let claims = parts.next()?;
+    let signature = parts.next()?;
     let mut claims: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?).ok()?;
     change(&mut claims);
     Some(format!("{header}.{}.{signature}", URL_SAFE_NO_PAD.encode(claims.to_string())))

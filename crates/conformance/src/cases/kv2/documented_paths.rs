@@ -84,7 +84,8 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "the same path in two mounts holds two secrets, and removing one mount keeps the other's";
     cases.add("kv2/places/mounts-are-apart", Source::VoiceCore, meaning, |ctx| async move {
-        let (secret, voicecore) = (ctx.kv2_at("secret").await?, ctx.kv2_at("voicecore").await?);
+        let secret = ctx.kv2_at("secret").await?;
+        let voicecore = ctx.kv2_at("voicecore").await?;
         secret.put("config", json!({ "color": "red" })).await?.is(200)?.has("/data/version", 1)?;
         voicecore.put("config", json!({ "color": "blue" })).await?.is(200)?.has("/data/version", 1)?;
         secret.get("config").await?.is(200)?.has("/data/data/color", "red")?;

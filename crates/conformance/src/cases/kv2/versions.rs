@@ -89,7 +89,8 @@ fn writing(cases: &mut Cases) {
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         let standby = ctx.standby(0)?;
         // A standby refuses requests to a mount that it does not know yet, so this waits until it does.
-        let (quiet, within) = (kv.by(&standby.quietly()), std::time::Duration::from_secs(5));
+        let quiet = kv.by(&standby.quietly());
+        let within = std::time::Duration::from_secs(5);
         quiet.ctx.eventually(within, || async { quiet.get("a").await?.is(200).map(drop) }).await?;
         let body = json!({ "data": { "color": "blue" } });
         standby.post(&kv.data("a"), body).await?.is(200)?.has("/data/version", 2)?;

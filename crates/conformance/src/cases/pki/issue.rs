@@ -10,7 +10,8 @@ use serde_json::json;
 /// server's.
 fn expect_lifetime(ctx: &CaseContext, issued: &Response, hours: f64) -> Checked {
     let read = x509::read(&issued.text("/data/certificate")?)?;
-    let (from, to) = (read["not_before_s"].as_f64(), read["not_after_s"].as_f64());
+    let from = read["not_before_s"].as_f64();
+    let to = read["not_after_s"].as_f64();
     let life = to.zip(from).map(|(to, from)| to - from);
     let seen = ctx.seen("the certificate's lifetime", json!({ "life_s": life, "not_after_s": to }));
     let words = format!("is {hours} hours");
@@ -69,7 +70,8 @@ pub fn register(cases: &mut Cases) {
     cases.add("pki/issue/key-is-not-kept", source, meaning, |ctx| async move {
         let (pki, _) = ctx.pki_with_service("pki").await?;
         let issued = pki.quietly().issue_to_service().await?;
-        let (certificate, serial) = (issued.text("/data/certificate")?, issued.text("/data/serial_number")?);
+        let certificate = issued.text("/data/certificate")?;
+        let serial = issued.text("/data/serial_number")?;
         let kept = ctx.get(&pki.at(&format!("cert/{serial}"))).await?;
         let fetched = kept.is(200)?.lacks("/data/private_key")?.text("/data/certificate")?;
         ctx.seen("the fetched certificate", json!({ "same": fetched.trim() == certificate.trim() }))

@@ -11,8 +11,10 @@ pub fn register(cases: &mut Cases) {
     let meaning = "the CA's signed revocation list contains a revoked certificate and not a valid one";
     cases.add("pki/revoke/stands-on-the-list", source, meaning, |ctx| async move {
         let (pki, root) = ctx.pki_with_service("pki").await?;
-        let (good, bad) = (pki.quietly().issue_to_service().await?, pki.issue_to_service().await?);
-        let (good, bad) = (good.text("/data/serial_number")?, bad.text("/data/serial_number")?);
+        let good = pki.quietly().issue_to_service().await?;
+        let bad = pki.issue_to_service().await?;
+        let good = good.text("/data/serial_number")?;
+        let bad = bad.text("/data/serial_number")?;
         let before = x509::read_revocation_list(&pki.revocation_list().await?, &root, &[&good, &bad])?;
         ctx.seen("the revocation list before", before).has("/names", json!([false, false]))?;
         let revoked = pki.revoke(&bad).await?;
@@ -27,7 +29,8 @@ pub fn register(cases: &mut Cases) {
     cases.add("pki/revoke/clients-refuse-it", source, meaning, |ctx| async move {
         let (pki, root) = ctx.pki_with_service("pki").await?;
         let issued = pki.issue_to_service().await?;
-        let (certificate, serial) = (issued.text("/data/certificate")?, issued.text("/data/serial_number")?);
+        let certificate = issued.text("/data/certificate")?;
+        let serial = issued.text("/data/serial_number")?;
         let list = pki.revocation_list().await?;
         let judged = x509::judged_by_client(&[&certificate], &root, HOST, Some(&list))?;
         ctx.seen("a client before the revocation", judged).has("/taken", true)?;

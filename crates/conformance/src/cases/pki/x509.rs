@@ -34,7 +34,8 @@ pub fn read(pem: &str) -> Checked<Value> {
             other => other.to_string(),
         })
         .collect();
-    let (from, to) = (certificate.validity().not_before, certificate.validity().not_after);
+    let from = certificate.validity().not_before;
+    let to = certificate.validity().not_after;
     Ok(json!({
         "serial": serial(certificate.raw_serial()),
         "subject": certificate.subject().to_string(),
@@ -169,8 +170,10 @@ mod tests {
 
     #[test]
     fn a_certificate_is_judged_by_its_issuer_name_and_key() {
-        let (ours, others) = (authority(), authority());
-        let (key, other_key) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
+        let ours = authority();
+        let others = authority();
+        let key = KeyPair::generate().unwrap();
+        let other_key = KeyPair::generate().unwrap();
         let mut params = CertificateParams::new(vec!["a.example".to_owned()]).unwrap();
         params.extended_key_usages = vec![rcgen::ExtendedKeyUsagePurpose::ServerAuth];
         let leaf = params.signed_by(&key, &ours).unwrap().pem();

@@ -82,7 +82,8 @@ fn secrets_of_the_service(cases: &mut Cases) {
     let meaning = "a capabilities lookup returns `read` for an allowed secret and `deny` for another";
     cases.add("policy/workflow/capabilities-say-the-same", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let (allowed, denied) = (kv.data("openai"), kv.data("smtp"));
+        let allowed = kv.data("openai");
+        let denied = kv.data("smtp");
         let token = ctx.token(&[&ctx.placed_policy("workflow", WORKFLOW_SERVICE).await?]).await?;
         let body = json!({ "token": token, "paths": [allowed, denied] });
         let response = ctx.post("sys/capabilities", body).await?;

@@ -28,7 +28,8 @@ pub fn register(cases: &mut Cases) {
 
 /// The configuration of the seal. Each call writes a new key into the same file.
 async fn seal_with_new_key(ctx: &CaseContext) -> Checked<String> {
-    let (file, key) = (ctx.folder()?.join("static.key"), rand::random::<[u8; 32]>());
+    let file = ctx.folder()?.join("static.key");
+    let key = rand::random::<[u8; 32]>();
     put_whole(&file, &key, 0o600).map_err(CaseError::broken)?;
     let path = format!("file://{}", file.display());
     Ok(format!("seal \"static\" {{\n  current_key_id = \"first\"\n  current_key = {path:?}\n}}"))

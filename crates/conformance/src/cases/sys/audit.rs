@@ -37,7 +37,8 @@ fn trail(cases: &mut Cases) {
     ] {
         cases.add(id, Source::AlphaPulse, meaning, move |ctx| async move {
             let (audited, kv) = ctx.audited_kv2().await?;
-            let (quiet, path) = (audited.root.quietly(), kv.data("a"));
+            let quiet = audited.root.quietly();
+            let path = kv.data("a");
             kv.quiet_put("a", json!({ "color": "red" })).await?;
             kv.quiet_put("a", json!({ "color": "blue" })).await?;
             quiet.get(&path).await?.is(200)?;
@@ -123,7 +124,8 @@ fn trail(cases: &mut Cases) {
         // The last line may be incomplete.
         let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
         let parsed = |line: &&str| serde_json::from_str::<Value>(line).is_ok_and(|entry| entry.is_object());
-        let (lines, objects) = (whole.lines().count(), whole.lines().filter(parsed).count());
+        let lines = whole.lines().count();
+        let objects = whole.lines().filter(parsed).count();
         let seen =
             audited.root.seen("audit file", json!({ "not_json": lines - objects, "any": objects > 1 }));
         seen.has("/not_json", 0)?.has("/any", true)?;

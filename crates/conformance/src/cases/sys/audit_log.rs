@@ -32,7 +32,8 @@ impl CaseContext {
             Ok((vec![server], keyed.root_token))
         };
         let (spares, token) = self.common_of("audited", start).await?;
-        let (server, root) = (&spares[0], spares[0].context(self, &token));
+        let server = &spares[0];
+        let root = spares[0].context(self, &token);
         Ok(Audited { root, file: server.folder.join("audit.log") })
     }
 

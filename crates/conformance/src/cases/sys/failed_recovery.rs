@@ -179,7 +179,8 @@ fn joining(ctx: &CaseContext, addresses: &[&str]) -> Checked<SpareConfig> {
     let retries =
         addresses.iter().map(|address| format!("  retry_join {{ leader_api_addr = {address:?} }}\n"));
     let retries: String = retries.collect();
-    let (data, node) = (data.display().to_string(), ctx.name("joining"));
+    let data = data.display().to_string();
+    let node = ctx.name("joining");
     let stanza = format!(
         "storage \"raft\" {{\n  path = {data:?}\n  node_id = {node:?}\n  performance_multiplier = \
          1\n{retries}}}"

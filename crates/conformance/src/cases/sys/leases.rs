@@ -109,7 +109,8 @@ pub fn register(cases: &mut Cases) {
     });
     cases.add("sys/leases/list", source, "the leases below a path can be listed", |ctx| async move {
         let leases = ctx.leases("1h", "24h").await?;
-        let (one, two) = (leases.lease("app").await?, leases.lease("app").await?);
+        let one = leases.lease("app").await?;
+        let two = leases.lease("app").await?;
         let listed = leases.listed("app").await?;
         let both = |keys: &Value| {
             let keys: Vec<_> = keys.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
@@ -133,7 +134,8 @@ pub fn register(cases: &mut Cases) {
     cases.add("sys/leases/token-is-renewed-elsewhere", source, meaning, |ctx| async move {
         // The leases below `auth/token` include those of other people.
         let approle = ctx.approle(json!({})).await?;
-        let (client, login) = (approle.logged_in().await?, format!("auth/{}/login", approle.path));
+        let client = approle.logged_in().await?;
+        let login = format!("auth/{}/login", approle.path);
         let listed = ctx.quietly().list(&format!("sys/leases/lookup/{login}")).await?.text("/data/keys/0")?;
         let body = json!({ "lease_id": format!("{login}/{listed}"), "increment": 3600 });
         ctx.put("sys/leases/renew", body).await?.is(400)?.lacks("/auth")?;

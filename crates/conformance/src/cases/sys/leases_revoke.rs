@@ -33,7 +33,8 @@ pub fn register(cases: &mut Cases) {
         let leases = ctx.leases("1h", "24h").await?;
         let credentials = ctx.quietly().get(&format!("{}/creds/app", leases.mount)).await?;
         let lease = credentials.text("/lease_id")?;
-        let (username, password) = (credentials.text("/data/username")?, credentials.text("/data/password")?);
+        let username = credentials.text("/data/username")?;
+        let password = credentials.text("/data/password")?;
         let database = ctx.database().await?;
         let before = works(&database, &username, &password).await?;
         ctx.seen("login before", json!({ "works": before })).has("/works", true)?;
@@ -45,7 +46,8 @@ pub fn register(cases: &mut Cases) {
     let meaning = "revoking one lease does not affect the others";
     cases.add("sys/leases/revoke-leaves-others", source, meaning, |ctx| async move {
         let leases = ctx.leases("1h", "24h").await?;
-        let (one, two) = (leases.lease("app").await?, leases.lease("app").await?);
+        let one = leases.lease("app").await?;
+        let two = leases.lease("app").await?;
         revoked(&leases, &one).await?;
         leases.lookup(&two).await?.is(200)?.has("/data/id", two.as_str())?;
         Ok(())
@@ -63,7 +65,8 @@ pub fn register(cases: &mut Cases) {
     cases.add("sys/leases/revoke-prefix", source, meaning, |ctx| async move {
         let leases = ctx.leases("1h", "24h").await?;
         leases.role("other", "1h", "24h").await?;
-        let (one, two) = (leases.lease("app").await?, leases.lease("app").await?);
+        let one = leases.lease("app").await?;
+        let two = leases.lease("app").await?;
         let beside = leases.lease("other").await?;
         let path = format!("sys/leases/revoke-prefix/{}/creds/app", leases.mount);
         ctx.put(&path, Value::Null).await?.succeeds()?;

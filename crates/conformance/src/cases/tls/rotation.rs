@@ -58,7 +58,8 @@ pub fn register(cases: &mut Cases) {
         };
         let rotated = rotated.await;
         over.store(true, Ordering::Relaxed);
-        let (mut answered, mut failed) = (0, 0);
+        let mut answered = 0;
+        let mut failed = 0;
         for asked in asking {
             let (yes, no) = asked.await.map_err(CaseError::broken)??;
             (answered, failed) = (answered + yes, failed + no);
@@ -102,7 +103,8 @@ async fn another(listener: &Listener, ctx: &CaseContext, before: &str) -> Checke
 /// Sends requests until `over`. Returns how many succeeded and how many failed.
 async fn request_until(listener: Arc<Listener>, keeps: bool, over: Arc<AtomicBool>) -> Checked<(u32, u32)> {
     let mut client = listener.client()?;
-    let (mut answered, mut failed) = (0, 0);
+    let mut answered = 0;
+    let mut failed = 0;
     while !over.load(Ordering::Relaxed) {
         if !keeps {
             client = listener.client()?;

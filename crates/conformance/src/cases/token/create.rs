@@ -101,7 +101,8 @@ fn refused(cases: &mut Cases) {
     let meaning = "a token cannot create tokens with policies that it does not have, nor with `root`";
     cases.add("token/create/not-above-ones-own-policies", SOURCE, meaning, |ctx| async move {
         let rules = r#"path "auth/token/create" { capabilities = ["create", "update"] }"#;
-        let (maker, other) = (ctx.policy("maker", rules).await?, ctx.minimal_policy().await?);
+        let maker = ctx.policy("maker", rules).await?;
+        let other = ctx.minimal_policy().await?;
         let holder = ctx.holder(json!({ "policies": [maker], "ttl": "1h" })).await?;
         for policy in [other.as_str(), "root"] {
             let refused = holder.ctx.create_token(json!({ "policies": [policy] })).await?;

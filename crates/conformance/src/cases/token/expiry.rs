@@ -72,7 +72,8 @@ fn revoked(cases: &mut Cases) {
     let meaning = "the `default` policy lets a token revoke itself, and this revokes no other token";
     cases.add("token/revoke/by-itself", SOURCE, meaning, |ctx| async move {
         let settings = json!({ "policies": [ctx.minimal_policy().await?], "ttl": "1h" });
-        let (one, other) = (ctx.holder(settings.clone()).await?, ctx.holder(settings).await?);
+        let one = ctx.holder(settings.clone()).await?;
+        let other = ctx.holder(settings).await?;
         one.ctx.post("auth/token/revoke-self", json!({})).await?.succeeds()?;
         one.is_dead().await?;
         other.lives().await
@@ -119,10 +120,8 @@ path "auth/token/create-orphan" { capabilities = ["create", "update", "sudo"] }
         let parent = ctx.holder(settings.clone()).await?;
         let child = parent.ctx.holder(settings.clone()).await?;
         let orphan = json!({ "policies": [maker], "ttl": "1h", "no_parent": true });
-        let (by_setting, by_path) = (
-            parent.ctx.create_token(orphan).await?,
-            parent.ctx.post("auth/token/create-orphan", settings).await?,
-        );
+        let by_setting = parent.ctx.create_token(orphan).await?;
+        let by_path = parent.ctx.post("auth/token/create-orphan", settings).await?;
         let mut orphans = Vec::new();
         for made in [by_setting, by_path] {
             let token = made.is(200)?.has("/auth/orphan", true)?.text("/auth/client_token")?;

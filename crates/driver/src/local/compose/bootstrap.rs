@@ -82,7 +82,8 @@ pub async fn bootstrap(
 
 /// Waits until the node responds, and checks that it is not initialised.
 async fn is_new(node: &Node, out: &Path) -> Result<(), ComposeError> {
-    let (id, url) = (node.id.clone(), node.endpoint.url.clone());
+    let id = node.id.clone();
+    let url = node.endpoint.url.clone();
     let client = Client::new(&node.endpoint).map_err(BootstrapError::from)?.for_polling();
     let asked = wait_until("the node answers", LISTEN_WITHIN, EVERY, || async {
         client.get("sys/init").await.map_err(|error| error.to_string())

@@ -38,7 +38,9 @@ services:
 "
     );
     for node in nodes_of(blueprint, first_port) {
-        let (id, container, host_port) = (node.id, node.container, node.host_port);
+        let id = node.id;
+        let container = node.container;
+        let host_port = node.host_port;
         file += &format!(
             r#"  {id}:
     image: ${{VAULTQUAKE_IMAGE:-{image}}}
@@ -118,13 +120,15 @@ pub fn write_cluster_at(
             seal: None,
             collector: None,
         };
-        let (tuning, deployment) = (&ServerTuning::default(), &Default::default());
+        let tuning = &ServerTuning::default();
+        let deployment = &Default::default();
         let config =
             node_config::render(node_config::ServerSettings { blueprint, tuning, deployment }, &plan);
         let path = folder.join("server.hcl");
         fs::write(&path, config).map_err(ComposeError::io("cannot write", &path))?;
     }
-    let (uid, gid) = (rustix::process::getuid(), rustix::process::getgid());
+    let uid = rustix::process::getuid();
+    let gid = rustix::process::getgid();
     let owner = format!("VAULTQUAKE_UID={}\nVAULTQUAKE_GID={}\n", uid.as_raw(), gid.as_raw());
     let env = out.join(".env");
     fs::write(&env, owner).map_err(ComposeError::io("cannot write", &env))?;

@@ -150,13 +150,15 @@ mod tests {
     #[test]
     fn an_interruption_also_ends_the_owner_and_leaves_nothing() {
         let root = tempfile::tempdir().unwrap();
-        let (exe, pid) = (root.path().join("exe"), root.path().join("pid"));
+        let exe = root.path().join("exe");
+        let pid = root.path().join("pid");
         std::fs::write(&exe, format!("#!/bin/sh\necho $$ > '{}'\nexec sleep 60\n", pid.display())).unwrap();
         std::fs::set_permissions(&exe, std::fs::Permissions::from_mode(0o755)).unwrap();
         let folder = UpFolder::at(&root.path().join("up"), "play").unwrap();
         let stop = Stop::default();
         let asking = std::thread::spawn({
-            let (stop, pid) = (stop.clone(), pid.clone());
+            let stop = stop.clone();
+            let pid = pid.clone();
             move || {
                 let until = Instant::now() + Duration::from_secs(10);
                 while !std::fs::read_to_string(&pid).is_ok_and(|text| text.ends_with('\n')) {

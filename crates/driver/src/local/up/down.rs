@@ -131,8 +131,9 @@ mod tests {
                      2: -> FLOCK  ADVISORY  WRITE 99 08:01:5678 0 EOF\n\
                      3: FLOCK  ADVISORY  WRITE 5 08:01:77 0 EOF\n4: FLOCK  ADVISORY  WRITE 6 08:12:77 0 EOF\n\
                      4: FLOCK  ADVISORY  WRITE 6 08:12:77 0 EOF\n";
-        let (layered, on_8_1, on_8_12) =
-            (rustix::fs::makedev(0, 33), rustix::fs::makedev(8, 1), rustix::fs::makedev(8, 0x12));
+        let layered = rustix::fs::makedev(0, 33);
+        let on_8_1 = rustix::fs::makedev(8, 1);
+        let on_8_12 = rustix::fs::makedev(8, 0x12);
         assert_eq!(holder_in(locks, on_8_1, 5678), Some(1234));
         assert_eq!(holder_in(locks, layered, 5678), Some(1234));
         assert_eq!(holder_in(locks, on_8_1, 55), None);

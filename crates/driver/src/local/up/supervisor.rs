@@ -61,8 +61,8 @@ async fn keep(
     ready: &(dyn Fn(&UpCluster) + Sync),
     stop: &Stop,
 ) -> Result<(), UpError> {
-    let (scenario, server) =
-        (request.scenario().map_err(|why| UpError::Failed(why.into()))?, request.server());
+    let scenario = request.scenario().map_err(|why| UpError::Failed(why.into()))?;
+    let server = request.server();
     let mut idle = IdleCluster::prepare(scenario, (&request.binary, &server), folder.root())
         .await
         .map_err(not_started)?;
@@ -132,7 +132,8 @@ async fn tend(cluster: &Arc<dyn Cluster>, folder: &UpFolder, stop: &Stop) -> Res
             if runs || std::fs::remove_file(start_request_file(folder, &node.id)).is_err() {
                 continue;
             }
-            let (cluster, id) = (cluster.clone(), node.id.clone());
+            let cluster = cluster.clone();
+            let id = node.id.clone();
             // `start` waits until the node responds. The loop must go on for the other nodes meanwhile.
             tokio::spawn(async move {
                 if let Err(error) = cluster.start(&id).await {

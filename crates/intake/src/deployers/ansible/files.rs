@@ -226,7 +226,8 @@ pub fn names_server(text: &str) -> bool {
 
 /// Splits at the spaces outside of quotes and braces.
 pub fn words(line: &str) -> impl Iterator<Item = &str> {
-    let (mut quote, mut depth) = (None, 0_usize);
+    let mut quote = None;
+    let mut depth = 0_usize;
     let separates = move |letter: char| {
         match (quote, letter) {
             (_, '{') => depth += 1,

@@ -98,7 +98,8 @@ impl<'v> MissingRole<'v> {
     }
 
     pub fn unread(&self) -> UnreadFile {
-        let (name, place) = (self.task.text(&["name"]), self.task.place());
+        let name = self.task.text(&["name"]);
+        let place = self.task.place();
         let wanted = self
             .requirement
             .as_ref()

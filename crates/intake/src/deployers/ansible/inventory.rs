@@ -137,7 +137,8 @@ impl Inventory {
 
     /// These groups, and all that are reached from them through children or through parents.
     fn reached<'i>(&'i self, mut found: Vec<&'i str>, links: fn(&Group) -> &Vec<String>) -> Vec<&'i str> {
-        let (mut seen, mut next) = (BTreeSet::from_iter(found.clone()), 0);
+        let mut seen = BTreeSet::from_iter(found.clone());
+        let mut next = 0;
         while let Some(name) = found.get(next) {
             for linked in self.groups.get(*name).into_iter().flat_map(links) {
                 if seen.insert(linked) {
@@ -310,7 +311,8 @@ fn expanded(pattern: &str) -> Vec<String> {
 
 fn range(text: &str) -> Option<Vec<String>> {
     let mut parts = text.split(':');
-    let (first, last) = (parts.next()?, parts.next()?);
+    let first = parts.next()?;
+    let last = parts.next()?;
     let step = parts.next().unwrap_or("1").parse().ok().filter(|step| *step > 0)?;
     if let (Ok(start), Ok(end)) = (format!("0{first}").parse::<u32>(), last.parse()) {
         let width = first.len().min(10);

@@ -107,7 +107,8 @@ fn with_unlisted_hosts(
     overrides: &Overrides,
     files: &Files,
 ) -> Vec<Deployed> {
-    let (mut found, mut patterns) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut patterns = Vec::new();
     for play in &playbook.plays {
         let pattern = play.hosts.text();
         if patterns.contains(&pattern) {
@@ -155,11 +156,13 @@ fn assume_templates(visit: &mut Visit) -> usize {
             continue;
         }
         for source in tree.below(&folder_of(role_folder)) {
-            let (templates, name) = (folder_of(&source.file), file_name(&source.file));
+            let templates = folder_of(&source.file);
+            let name = file_name(&source.file);
             let folder = folder_of(&templates);
             let is_beside = folder.parent() == role_folder.parent() && tasks(&folder).count() == 0;
             if templates.ends_with("templates") && (folder == *role_folder || is_beside) {
-                let (path, destination) = (templates.join(name), name.trim_end_matches(".j2"));
+                let path = templates.join(name);
+                let destination = name.trim_end_matches(".j2");
                 let arguments = json!({ "src": path.to_string_lossy(), "dest": destination });
                 let arguments = Node::from_json(&arguments, role.place());
                 visit.tasks.push(Task {

@@ -21,7 +21,8 @@ pub fn installed(tasks: &[&Task]) -> Facts {
     if tasks.iter().any(|task| is_server_container(task)) {
         tasks.retain(|task| task.module == Module::Container);
     }
-    let (mut products, mut versions) = (Vec::new(), Vec::new());
+    let mut products = Vec::new();
+    let mut versions = Vec::new();
     for task in tasks {
         for (release, is_guess) in releases(task) {
             let is_sure = task.runs == Truth::Yes && !is_guess;

@@ -32,7 +32,8 @@ pub fn playbooks(files: &Files) -> Vec<Playbook> {
             && (source.text.contains("hosts:") || source.text.contains("import_playbook"))
             && !source.text.lines().any(|line| line.starts_with("apiVersion:"))
     };
-    let (mut all, mut imported) = (Vec::new(), BTreeSet::new());
+    let mut all = Vec::new();
+    let mut imported = BTreeSet::new();
     for source in files.tree.sources().filter(may_be) {
         let mut reached = Vec::new();
         all.push(Playbook { file: source.file.clone(), plays: plays(source, &[], files, &mut reached) });
@@ -73,7 +74,8 @@ pub fn inventories(files: &Files) -> Vec<Inventory> {
         configs.flat_map(|config| files.configured(&folder_of(&config.file), "inventory")).collect();
     let mut found = BTreeMap::<PathBuf, Inventory>::new();
     for source in files.tree.sources() {
-        let (path, folder) = (normalised(&source.file), folder_of(&source.file));
+        let path = normalised(&source.file);
+        let folder = folder_of(&source.file);
         if configured.contains(&path) || may_be_inventory(source, files) {
             found
                 .entry(if configured.contains(&folder) { folder } else { path })

@@ -58,8 +58,19 @@ impl<'v> AnsibleServer<'v> {
 
     fn new(host: &'v str, task: &'v Task<'v>, exists: Truth) -> Self {
         let names = literal([host.to_owned(), Evaluated::of(&task.scope.get("ansible_host")).text()]);
-        let (texts, facts, variables, cluster_name, peers, unread, role) = Default::default();
-        Self { host, task, exists, texts, facts, variables, cluster_name, names, peers, unread, role }
+        Self {
+            host,
+            task,
+            exists,
+            texts: Default::default(),
+            facts: Default::default(),
+            variables: Default::default(),
+            cluster_name: Default::default(),
+            names,
+            peers: Default::default(),
+            unread: Default::default(),
+            role: Default::default(),
+        }
     }
 
     fn configured(host: &'v str, visit: &'v Visit<'v>) -> Option<Self> {

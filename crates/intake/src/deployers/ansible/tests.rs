@@ -286,7 +286,8 @@ proptest! {
 
     #[test]
     fn no_inventory_panics(text in r"(\[|\]|a|é|:|1|0|=|'| |\n|!|&|\*|\[a:children\]\n|:vars){0,24}") {
-        let (tree, mut inventory) = (Tree::default(), Inventory::default());
+        let tree = Tree::default();
+        let mut inventory = Inventory::default();
         inventory.add_file(&crate::Source::whole("hosts".into(), &text), &Files::new(&tree));
         for host in inventory.select(&text).iter().chain(inventory.hosts.keys()).take(5) {
             inventory.variables(host, Path::new("."), &Files::new(&tree));

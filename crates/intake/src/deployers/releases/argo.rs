@@ -88,7 +88,8 @@ fn check_source(source: &Node, path: &str, found: &Path, files: &Files, origin: 
 fn directory<'f>(source: &'f Node, folder: &'f Path, files: &'f Files) -> impl Iterator<Item = &'f File<'f>> {
     // Here a star also matches a slash.
     let pattern = |key| source.text(key).map(|text| glob(&text.replace("**", "*").replace('*', "**")));
-    let (included, excluded) = (pattern("directory.include"), pattern("directory.exclude"));
+    let included = pattern("directory.include");
+    let excluded = pattern("directory.exclude");
     files.below(folder).iter().filter(|file| file.matters).filter(move |file| {
         let path = file.path.strip_prefix(folder).unwrap_or(&file.path).to_string_lossy();
         (file.folder() == folder || source.is_on("directory.recurse"))

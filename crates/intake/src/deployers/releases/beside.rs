@@ -77,13 +77,15 @@ pub fn neighbours<'f>(server: &HelmServer, found: &'f Found, files: &Files) -> V
 
 /// `None` if they are in different environments or clusters.
 fn tie(object: &Object, server: &HelmServer, files: &Files) -> Option<Tie> {
-    let (ours, theirs) = (&server.origin, &object.origin);
+    let ours = &server.origin;
+    let theirs = &object.origin;
     let is_in_output = server.output == Some(theirs.start);
     if !is_in_output && !agree(ours.cluster.as_ref(), theirs.cluster.as_ref()) {
         return None;
     }
     let has_same_start = ours.start == theirs.start;
-    let (own, other) = (ours.environment(files), theirs.environment(files));
+    let own = ours.environment(files);
+    let other = theirs.environment(files);
     // One build may have several environments, each in its namespace.
     let has_same_namespace =
         object.namespace().is_some() && object.namespace() == server.namespace.as_deref();

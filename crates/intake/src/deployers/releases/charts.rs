@@ -172,7 +172,8 @@ impl Opened {
             _ if is_identified => version,
             _ => version.doubted("no file shows that the chart comes from the official repository"),
         };
-        let (values, hidden) = (self.values.clone(), self.hidden.clone());
+        let values = self.values.clone();
+        let hidden = self.hidden.clone();
         let release = Release { product, version, values, hidden, is_identified, likely_base: None };
         runs_servers(&self.values).then(|| Form::Release(Box::new(release)))
     }
@@ -338,7 +339,8 @@ fn is_pinned(version: &str) -> bool {
 /// The version at which a range such as `0.27.x` or `^0.28.1` begins. An open range ends anywhere.
 fn lowest(range: &str) -> Option<String> {
     let mut numbers = range.trim_start_matches(['^', '~', 'v']).split('.').map(str::parse::<u32>);
-    let (major, minor) = (numbers.next()?.ok()?, numbers.next()?.ok()?);
+    let major = numbers.next()?.ok()?;
+    let minor = numbers.next()?.ok()?;
     Some(format!("{major}.{minor}.{}", numbers.next().and_then(Result::ok).unwrap_or(0)))
 }
 

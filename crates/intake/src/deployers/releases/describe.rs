@@ -187,7 +187,8 @@ fn disputed(likely: &Deployed, certain: &Deployed) -> Option<Code> {
 
 /// Turns every fact into a guess that is not the same in what is certain.
 fn doubt(deployed: &mut Deployed, certain: Deployed, reason: &str) {
-    let (likely, sure) = (with_derived(deployed), with_derived(&certain));
+    let likely = with_derived(deployed);
+    let sure = with_derived(&certain);
 
     if texts(deployed) != texts(&certain) {
         deployed.facts.configuration = Fact::guessed(Configuration::Files, reason);

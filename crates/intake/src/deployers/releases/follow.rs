@@ -120,7 +120,8 @@ fn reconcile(start: &File, first: Bundle, files: &Files, servers: &mut Vec<HelmS
     let mut all = first;
     let mut next = 0;
     // These take their input from objects that may be applied after them.
-    let (mut units, mut releases) = (VecDeque::new(), VecDeque::new());
+    let mut units = VecDeque::new();
+    let mut releases = VecDeque::new();
     let mut followed = HashSet::new();
     let mut steps = 0;
     while steps < STEPS_MAX {

@@ -162,7 +162,8 @@ fn chart(entry: &Node, spec: &Node, folder: &Path) -> Option<Install> {
     let name = entry.text("name")?;
     let home = folder.join(spec.text("helmGlobals.chartHome").unwrap_or("charts"));
     let file = |node: &Node| Some(Layer::file(folder.join(node.as_text()?), &node.place));
-    let (named, inline) = (entry.get("valuesFile").and_then(file), entry.get("valuesInline").cloned());
+    let named = entry.get("valuesFile").and_then(file);
+    let inline = entry.get("valuesInline").cloned();
     let mut origin = Origin::at(&entry.place);
     let layers = match entry.text("valuesMerge").filter(|_| inline.is_some()) {
         Some("replace") => [inline.map(Layer::Inline), None],

@@ -113,7 +113,8 @@ impl Script<'_> {
         if words[..start].iter().any(|word| word.ends_with("echo") || matches!(*word, "printf" | "name:")) {
             return None;
         }
-        let (mut arguments, mut options) = (Vec::new(), Vec::new());
+        let mut arguments = Vec::new();
+        let mut options = Vec::new();
         let mut words = words[start + 1..].iter().copied();
         while let Some(word) = words.next() {
             if !word.starts_with('-') {
@@ -139,7 +140,8 @@ impl Script<'_> {
 
     fn install(&self, name: &str, chart: &str, options: &[(&str, &str)], place: &Place) -> Option<Install> {
         let option = |wanted| options.iter().rfind(|(option, _)| *option == wanted).map(|(_, value)| *value);
-        let (mut layers, mut settings) = (Vec::new(), Vec::new());
+        let mut layers = Vec::new();
+        let mut settings = Vec::new();
         let mut origin = Origin::at(place);
         for (option, value) in options {
             let parts = split(value, |c| c == ',').into_iter();

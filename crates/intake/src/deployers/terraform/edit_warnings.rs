@@ -73,7 +73,8 @@ impl Effect {
     }
 
     fn of_hardware(machines: &Machines, property: Property, stack: &Stack) -> Self {
-        let (kind, is_of_size) = (&machines.resource.kind, property == Property::BurstableMachine);
+        let kind = &machines.resource.kind;
+        let is_of_size = property == Property::BurstableMachine;
         if !machines.is_group() {
             return if is_of_size && kind == "aws_instance" { Self::Restarts } else { Self::Unknown };
         }
@@ -138,7 +139,8 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
         let brought =
             brought.chain(&deployed.installed).filter(|_| of_machines.len() == machines.scripts.len());
         for source in of_machines.iter().chain(brought) {
-            let (start, end) = (source.place(1), source.place(source.text.lines().count().max(1)));
+            let start = source.place(1);
+            let end = source.place(source.text.lines().count().max(1));
             let warning = EditWarning { file: start.file, lines: start.line..=end.line, text: text.clone() };
             push_new(&mut deployed.operations.notes.edit_warnings, warning);
         }

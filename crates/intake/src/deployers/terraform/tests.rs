@@ -126,7 +126,8 @@ fn a_doubtful_word_leaves_the_rest_of_a_script_certain() {
 #[test]
 fn lines_keep_their_places_around_an_inserted_file() {
     let boot = BOOT.replace("storage", "${file(\"seal.hcl\")};storage");
-    let (group, boot) = (GROUP.replace(".tpl", ".tftpl"), boot.replace("= true", "= \"$(plain)\""));
+    let group = GROUP.replace(".tpl", ".tftpl");
+    let boot = boot.replace("= true", "= \"$(plain)\"");
     let found =
         find(&[("p/main.tf", &group), ("p/boot.tftpl", &boot), ("p/seal.hcl", "seal \"awskms\" {;}")]);
     let places = [1, 3, 4].map(|line| found[0].configurations[0][0].source.place(line).to_string());

@@ -22,7 +22,8 @@ struct Tag<'t> {
 pub fn instrument(template: &str) -> Option<String> {
     let tags = tags(template);
     let ends = block_ends(&tags)?;
-    let (mut text, mut done) = (String::new(), 0);
+    let mut text = String::new();
+    let mut done = 0;
     for (index, tag) in tags.iter().enumerate() {
         let lines = format!("{}, {}", tag.line, ends.get(&index).unwrap_or(&tag.line));
         let Some(new) = rewritten(tag, &lines) else {
@@ -64,7 +65,9 @@ fn rewritten(Tag { keyword, rest, .. }: &Tag, lines: &str) -> Option<String> {
             let (names, list) = rest.split_once(" in ")?;
             let (list, filter) =
                 find_outside(list, " if ").map_or((list, "true"), |at| (&list[..at], &list[at + 4..]));
-            let (list, filter, width) = (quoted(list), quoted(filter), names.split(',').count());
+            let list = quoted(list);
+            let filter = quoted(filter);
+            let width = names.split(',').count();
             format!("for {names} in _items({list}, {width}, {lines}) if _holds({filter}, {lines})")
         }
         "include" => {
@@ -76,7 +79,9 @@ fn rewritten(Tag { keyword, rest, .. }: &Tag, lines: &str) -> Option<String> {
 }
 
 fn tags(template: &str) -> Vec<Tag<'_>> {
-    let (mut tags, mut done, mut line) = (Vec::<Tag>::new(), 0, 1);
+    let mut tags = Vec::<Tag>::new();
+    let mut done = 0;
+    let mut line = 1;
     for (at, mark) in template.match_indices(['{', '\n']) {
         line += usize::from(mark == "\n");
         let Some((open, after)) = template[at..].split_at_checked(2).filter(|_| at >= done) else { continue };
@@ -90,7 +95,8 @@ fn tags(template: &str) -> Vec<Tag<'_>> {
         done = at + length + 4;
         let start = at + 2 + usize::from(after.starts_with(['-', '+']));
         let inside = template[start..done - 2].trim_end_matches(['-', '+']);
-        let (range, inside) = (start..start + inside.len(), inside.trim());
+        let range = start..start + inside.len();
+        let inside = inside.trim();
         let word = inside.find(|letter: char| !letter.is_ascii_alphabetic()).unwrap_or(inside.len());
         let (keyword, rest) = inside.split_at(if open == "{%" { word } else { 0 });
         if keyword == "raw" {
@@ -105,7 +111,9 @@ fn tags(template: &str) -> Vec<Tag<'_>> {
 
 /// Where the word first stands outside of strings and brackets.
 fn find_outside(text: &str, word: &str) -> Option<usize> {
-    let (mut quote, mut depth, mut letters) = (None, 0_usize, text.char_indices());
+    let mut quote = None;
+    let mut depth = 0_usize;
+    let mut letters = text.char_indices();
     while let Some((at, letter)) = letters.next() {
         match (quote, letter) {
             (Some(_), '\\') => _ = letters.next(),
@@ -122,7 +130,8 @@ fn find_outside(text: &str, word: &str) -> Option<usize> {
 
 /// The last line of the block of each `if`, `elif` and `for`, by the index of its tag.
 fn block_ends(tags: &[Tag]) -> Option<BTreeMap<usize, usize>> {
-    let (mut ends, mut open) = (BTreeMap::new(), Vec::new());
+    let mut ends = BTreeMap::new();
+    let mut open = Vec::new();
     for (index, tag) in tags.iter().enumerate() {
         match (tag.keyword, open.last_mut()) {
             ("if" | "for", _) => open.push(vec![index]),

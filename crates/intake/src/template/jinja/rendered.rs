@@ -126,7 +126,9 @@ impl Rendered {
     fn joined<'l>(&self, name: &str, lines: impl Iterator<Item = &'l Line>) -> Source {
         let template = &self.templates[name];
         let mut source = template.clone();
-        let (mut texts, mut numbers, mut last) = (Vec::<&str>::new(), Vec::new(), 0);
+        let mut texts = Vec::<&str>::new();
+        let mut numbers = Vec::new();
+        let mut last = 0;
         for line in lines {
             source.is_editable &= line.template == name;
             let number = if line.template == name { line.number } else { last.max(1) };

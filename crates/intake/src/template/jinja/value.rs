@@ -145,7 +145,8 @@ impl Touched {
     /// too.
     pub fn judge(&self, result: &Value, chooses: bool) -> Value {
         let result = rebuilt(result, &mut |part| Some(part.downcast_object_ref::<Watched>()?.value.clone()));
-        let (gap, guessed) = (self.gap.load(Relaxed), self.guess.load(Relaxed));
+        let gap = self.gap.load(Relaxed);
+        let guessed = self.guess.load(Relaxed);
         let is_partial = has_gap(&result) || matches!(result.kind(), ValueKind::Seq | ValueKind::Map);
         let is_choice = chooses && result.as_str().is_some();
         if gap && !is_partial && !is_choice {

@@ -46,7 +46,8 @@ fn lapses<'l>(life: &Life, all: &[&'l Credential], process: &Process) -> Vec<Lap
             && held.entry.t_ms < all[0].entry.t_ms + BEGINNING_MS
     };
     let (first, later) = all.split_at(all.iter().take_while(is_of_pool).count().max(1));
-    let (mut lapses, mut pool) = (Vec::new(), first.to_vec());
+    let mut lapses = Vec::new();
+    let mut pool = first.to_vec();
     for next in later {
         let lost = pool.iter_mut().min_by(|a, b| a.end_ms.total_cmp(&b.end_ms)).expect("it has one");
         lapses.push(Lapse { ms: lost.end_ms..next.entry.t_ms, lost, is_replaced: true });
@@ -77,7 +78,8 @@ fn missed_aims<'f>(life: &Life<'f>) -> Vec<&'f str> {
 }
 
 fn law(life: &Life, found: &mut Findings) {
-    let (mut longest_ms, mut unnoticed_ms) = (0.0_f64, 0.0_f64);
+    let mut longest_ms = 0.0_f64;
+    let mut unnoticed_ms = 0.0_f64;
     for process in &life.processes {
         let mut sources = Vec::from_iter(life.sources(&process.ms));
         sources.sort_by_key(|(_, all)| all[0].issued.kind == HeldKind::Token);
@@ -187,7 +189,8 @@ fn chance_ms(life: &Life, lapse: &Lapse, failed_ms: &[f64]) -> Option<f64> {
 }
 
 fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
-    let (lost, culprit) = (lapse.lost, culprit(life, lapse));
+    let lost = lapse.lost;
+    let culprit = culprit(life, lapse);
     let is_token = lost.issued.kind == HeldKind::Token;
     let has_no_login = culprit.issued.kind == HeldKind::Token && !culprit.is_of_login();
     if has_no_login && life.outages_in(culprit.end_ms - REPLACED_WITHIN_MS..culprit.end_ms).next().is_some() {

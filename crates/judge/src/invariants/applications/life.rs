@@ -113,9 +113,17 @@ impl<'f> Life<'f> {
 
     fn read(facts: &'f Facts<'f>, id: &'f str) -> Self {
         let spec = facts.run.info.scenario.deployment.client_path.applications.iter().find(|it| it.id == id);
-        let (processes, credentials, requests, outages, health) = Default::default();
-        let mut life =
-            Self { id, facts, spec, processes, credentials, requests, outages, health, is_bypassed: false };
+        let mut life = Self {
+            id,
+            facts,
+            spec,
+            processes: Default::default(),
+            credentials: Default::default(),
+            requests: Default::default(),
+            outages: Default::default(),
+            health: Default::default(),
+            is_bypassed: false,
+        };
         for entry in &facts.run.journal {
             match &entry.event {
                 Event::Application { application, seen } if application == id => life.add(entry, seen),
@@ -137,7 +145,8 @@ impl<'f> Life<'f> {
     }
 
     fn add(&mut self, entry: &'f Entry, seen: &'f Seen) {
-        let (t_ms, last_ms) = (entry.t_ms, self.facts.end_ms);
+        let t_ms = entry.t_ms;
+        let last_ms = self.facts.end_ms;
         let after = |ttl_s: u32| t_ms + f64::from(ttl_s) * 1e3;
         match seen {
             Seen::Started { during_fault } => {
@@ -157,7 +166,8 @@ impl<'f> Life<'f> {
                 self.requests.push(Requests { request, count: *count, sent_ms: *sent_ms, entry })
             }
             Seen::Issued(issued) => {
-                let (expires_ms, renewals) = (after(issued.ttl_s), Vec::new());
+                let expires_ms = after(issued.ttl_s);
+                let renewals = Vec::new();
                 self.credentials.push(Credential {
                     issued,
                     entry,
@@ -272,7 +282,9 @@ impl<'f> Life<'f> {
 
     /// The longest time that the application had a serving route. An outage in which it tried in vain starts that time again.
     pub fn chance_ms(&self, ms: Range<f64>) -> f64 {
-        let (mut longest, mut current, mut from_ms) = (0.0_f64, 0.0, ms.start);
+        let mut longest = 0.0_f64;
+        let mut current = 0.0;
+        let mut from_ms = ms.start;
         for outage in self.outages_in(ms.clone()) {
             current += (outage.start - from_ms).max(0.0);
             longest = longest.max(current);

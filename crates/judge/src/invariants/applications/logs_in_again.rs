@@ -37,11 +37,12 @@ fn law(life: &Life, found: &mut Findings) {
         for (token, rejected) in
             by_token.iter().filter_map(|(number, rejected)| Some((life.credential(*number)?, rejected)))
         {
-            let (first, last) = (rejected[0], rejected[rejected.len() - 1]);
+            let first = rejected[0];
+            let last = rejected[rejected.len() - 1];
             let login_ms = logins_ms.iter().copied().find(|t_ms| *t_ms > token.entry.t_ms);
             let until_ms = login_ms.unwrap_or(process.ms.end).max(last.sent_ms);
-            let (length, count) =
-                (seconds(until_ms - first.sent_ms), rejected.iter().map(|it| u64::from(it.count)).sum());
+            let length = seconds(until_ms - first.sent_ms);
+            let count = rejected.iter().map(|it| u64::from(it.count)).sum();
             let how = match token.end {
                 End::Expired => "had expired",
                 End::MaxTtl => "had reached the maximum TTL",

@@ -47,9 +47,13 @@ impl Findings {
 
 /// `untested` says why an application may not have been put to the test.
 fn judge(facts: &Facts, untested: &str, law: fn(&Life, &mut Findings)) -> Checked {
-    let (mut checked, mut violations, mut doubts, mut notes) = (0, Vec::new(), Vec::new(), Vec::new());
+    let mut checked = 0;
+    let mut violations = Vec::new();
+    let mut doubts = Vec::new();
+    let mut notes = Vec::new();
     for life in Life::all(facts) {
-        let (mut found, id) = (Findings::default(), life.id);
+        let mut found = Findings::default();
+        let id = life.id;
         match life.is_bypassed {
             true => found.undecided = Some("was redirected to an address that has no recorder".into()),
             false if !life.requests.iter().any(|it| it.request.is_served()) => {

@@ -19,7 +19,8 @@ pub fn check(facts: &Facts) -> Checked {
 fn law(life: &Life, found: &mut Findings) {
     for process in &life.processes {
         for (source, all) in life.sources(&process.ms) {
-            let (first, ttl_s) = (all[0], all[0].issued.ttl_s);
+            let first = all[0];
+            let ttl_s = all[0].issued.ttl_s;
             found.tested += u64::from(first.entry.t_ms + f64::from(ttl_s) * 1e3 < process.ms.end);
             let mut ends_ms = Vec::from_iter(all.iter().map(|held| held.end_ms));
             ends_ms.sort_by(f64::total_cmp);
@@ -31,7 +32,8 @@ fn law(life: &Life, found: &mut Findings) {
                 .windows(EXCESSES_MIN)
                 .position(|counts| counts.iter().all(|count| *count > 2 * needed + 1))
             {
-                let (most, kind) = (valid.iter().max().unwrap_or(&0), first.issued.kind.name());
+                let most = valid.iter().max().unwrap_or(&0);
+                let kind = first.issued.kind.name();
                 let what = format!(
                     "got {} {kind}s from {source}, and left up to {most} valid at once, with a TTL of {ttl_s} s",
                     all.len()

@@ -54,8 +54,8 @@ impl Script {
             .filter_map(|(_, seen)| if let Seen::Issued(issued) = seen { Some(issued) } else { None });
         let token =
             issued.clone().rfind(|it| it.kind == HeldKind::Token && source == CREDS).map(|it| it.number);
-        let (number, kind) =
-            (issued.count() as u32, if source == CREDS { HeldKind::Lease } else { HeldKind::Token });
+        let number = issued.count() as u32;
+        let kind = if source == CREDS { HeldKind::Lease } else { HeldKind::Token };
         let issued =
             IssuedCredential { number, kind, source: source.into(), ttl_s, token, database_user: None };
         self.send([t_s], source, 200, 1).at(t_s, Seen::Issued(issued))

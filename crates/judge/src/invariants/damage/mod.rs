@@ -118,7 +118,9 @@ fn check_each(
 ) -> Checked {
     /// A long run has hundreds of faults.
     const NOTES_MAX: usize = 8;
-    let (mut notes, mut doubts, mut violations) = (Vec::new(), Vec::new(), Vec::new());
+    let mut notes = Vec::new();
+    let mut doubts = Vec::new();
+    let mut violations = Vec::new();
     for file in files {
         let about = |text| format!("{} of {} ({}): {text}", file.damage(), file.node, file.fault.id);
         for outcome in judge(&file) {

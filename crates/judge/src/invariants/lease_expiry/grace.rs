@@ -156,7 +156,8 @@ fn requests(operations: &[&Operation]) -> Spans<f64> {
 /// The longest delay that the server can have reached when the database comes back after this time. The n-th failure
 /// comes after at least the sum of the shortest delays before it.
 fn next_attempt_within_ms(away_ms: f64) -> f64 {
-    let (mut failed_ms, mut delay_ms) = (0.0, 2.0 * RETRY_BASE_MS);
+    let mut failed_ms = 0.0;
+    let mut delay_ms = 2.0 * RETRY_BASE_MS;
     while failed_ms + 0.5 * delay_ms <= away_ms && away_ms.is_finite() {
         failed_ms += 0.5 * delay_ms;
         delay_ms *= 2.0;
@@ -171,7 +172,8 @@ fn leaderless(facts: &Facts) -> Vec<(f64, f64)> {
     for track in &facts.roles {
         let mut spans = Vec::from_iter(track.seen_as(Role::Active));
         for fault in facts.faults.iter().filter(|fault| fault.down().contains(&track.node)) {
-            let (from_ms, to_ms) = (fault.requested_ms, fault.healed_ms().unwrap_or(f64::INFINITY));
+            let from_ms = fault.requested_ms;
+            let to_ms = fault.healed_ms().unwrap_or(f64::INFINITY);
             let cut = |(start_ms, end_ms): (f64, f64)| {
                 [(start_ms, end_ms.min(from_ms)), (start_ms.max(to_ms), end_ms)]
             };
@@ -180,7 +182,8 @@ fn leaderless(facts: &Facts) -> Vec<(f64, f64)> {
         led.extend(spans);
     }
     led.sort_by(|a, b| a.0.total_cmp(&b.0));
-    let (mut gaps, mut until_ms) = (Vec::new(), None::<f64>);
+    let mut gaps = Vec::new();
+    let mut until_ms = None::<f64>;
     for (from_ms, to_ms) in led {
         if let Some(until_ms) = until_ms.filter(|until_ms| from_ms > *until_ms) {
             gaps.push((until_ms, from_ms));

@@ -142,7 +142,8 @@ fn check_and_tally(facts: &Facts) -> (Checked, Tally) {
     let by_subject: BySubject = leases.iter().rev().map(|lease| (lease.subject, lease)).collect();
     let ends_ms = Vec::from_iter(leases.iter().map(|lease| lease.must_end_ms(0.0)));
     let grace = Grace::new(facts, &watch, &operations, &ends_ms);
-    let (mut tally, mut conflicts) = (Tally::default(), Conflicts::logged_in(facts));
+    let mut tally = Tally::default();
+    let mut conflicts = Conflicts::logged_in(facts);
     let mut violations = Vec::new();
     for lease in &leases {
         violations.extend(check_lease(facts, lease, &watch, &grace, &mut conflicts, &mut tally));
@@ -355,7 +356,8 @@ fn check_refusals(
         let node = op.node.as_ref().map_or("no node", |node| node.as_str());
         let subject = op.subject.as_deref().unwrap_or_default();
         let of_lease = leases.get(subject);
-        let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
+        let sent_ms = op.sent_ms();
+        let done_ms = op.done_ms();
         // A node that is cut off can neither renew nor revoke.
         let is_down = |node| facts.faults.iter().any(|fault| fault.has_down(node, sent_ms, done_ms));
         if op.node.as_ref().is_some_and(is_down) {

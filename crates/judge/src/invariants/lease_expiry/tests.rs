@@ -55,7 +55,8 @@ fn run(fates: &[Fate], more: Vec<Operation>, events: RunBuilder) -> SavedRun {
     let mut left = Vec::new();
     for (number, fate) in (0..).zip(fates) {
         operations.push(op(Workload::DatabaseCreds, &subject(number), fate.asked, Some(5)));
-        let (appeared, gone) = (vec![user(number)], vec![user(number)]);
+        let appeared = vec![user(number)];
+        let gone = vec![user(number)];
         let seen = fate.asked + 50.0;
         builder =
             builder.event(seen, Event::DatabaseRoles { previous_ms: seen - 100.0, appeared, gone: vec![] });
@@ -124,9 +125,10 @@ fn an_objective_limits_how_long_a_user_outlives_its_lease() {
         let mut fates = fates();
         fates[0].gone = gone;
         let run = run(&fates, vec![], quiet().promise("lease.overstay", limit));
-        let (facts, row) = (Facts::of(&run), &crate::invariants::unjudged("", false, String::new()));
-        let (promises, lost) =
-            (crate::objectives::promises(&facts), crate::objectives::LostWrites { row, lost: 0 });
+        let facts = Facts::of(&run);
+        let row = &crate::invariants::unjudged("", false, String::new());
+        let promises = crate::objectives::promises(&facts);
+        let lost = crate::objectives::LostWrites { row, lost: 0 };
         let mut rows = promises.iter().map(|promise| crate::objectives::judge(&facts, promise, &lost));
         let row = rows.find(|row| row.id == "lease.overstay").unwrap();
         assert_eq!(row.verdict, expected, "{row:?}");

@@ -233,8 +233,8 @@ mod tests {
         let mut accesses = Vec::new();
         for n in 0..rng.random_range(1..=8u32) {
             let moment = 100 + u64::from(n) * 4;
-            let (sent_us, done_us) =
-                (moment - rng.random_range(0..=spread), moment + rng.random_range(0..=spread));
+            let sent_us = moment - rng.random_range(0..=spread);
+            let done_us = moment + rng.random_range(0..=spread);
             let value = u64::from(n);
             let (kind, done_us) = match rng.random_range(0..10) {
                 0 => (AccessKind::Refused(value), done_us),
@@ -267,7 +267,8 @@ mod tests {
 
     #[test]
     fn the_decision_is_that_of_trying_every_order_and_the_proof_suffices() {
-        let (histories, mut decided) = (super::super::testing::history_count(60_000), [0; 2]);
+        let histories = super::super::testing::history_count(60_000);
+        let mut decided = [0; 2];
         for seed in 0..histories {
             let mut rng = ChaCha12Rng::seed_from_u64(seed);
             let accesses = history(&mut rng, seed as u32 % 3);

@@ -77,8 +77,9 @@ pub(super) struct Found {
 
 impl Found {
     pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, is_incomplete: bool) {
-        let (mut pieces, mut accesses, mut clashed) =
-            (Pieces::default(), Vec::<Access>::new(), None::<Clash>);
+        let mut pieces = Pieces::default();
+        let mut accesses = Vec::<Access>::new();
+        let mut clashed = None::<Clash>;
         secret.chunks(|chunk| {
             if clashed.is_none() {
                 accesses.extend(chunk.foreign_writes().filter_map(|write| History::default().access(write)));
@@ -149,7 +150,8 @@ impl Found {
 /// A value that no request of a piece sent may have been sent in another one.
 fn with_other_pieces(secret: &KeyHistory, piece: &mut Piece, broken: Counterexample) -> Counterexample {
     let Counterexample::Answers(Contradiction::NeverSent(read)) = broken else { return broken };
-    let (value, mut others) = (piece.steps[read].value(), Vec::new());
+    let value = piece.steps[read].value();
+    let mut others = Vec::new();
     secret.each(|op| {
         others.extend(Some(op).filter(|op| op.value() == value).and_then(|op| History::default().step(op)))
     });

@@ -162,15 +162,16 @@ impl Pieces {
     }
 
     fn cut(&mut self, cut: &Cut) {
-        let (mut before, mut after) = (Vec::with_capacity(self.piece.steps.len()), vec![cut.anchor]);
+        let mut before = Vec::with_capacity(self.piece.steps.len());
+        let mut after = vec![cut.anchor];
         for step in &self.piece.steps {
             (if cut.is_before(step) { &mut before } else { &mut after }).push(*step);
         }
         let is_unseen = |step: &&Step| {
             step.is_unanswered_plain_write() && step.value().is_some_and(|it| !cut.found.contains_key(&it))
         };
-        let (example, unseen) =
-            (before.iter().find(is_unseen).copied(), before.iter().filter(is_unseen).count());
+        let example = before.iter().find(is_unseen).copied();
+        let unseen = before.iter().filter(is_unseen).count();
         let mut piece = Piece { steps: before, base: self.piece.base };
         self.add_spare_writes(&mut piece);
         match piece.decide(true) {
@@ -217,8 +218,8 @@ impl Pieces {
 /// The lowest version that was found with the value of a write without a response, by that value.
 fn versions_of_unanswered(steps: &[Step]) -> HashMap<u64, u64> {
     let unanswered = steps.iter().filter(|step| matches!(step.kind, Kind::Write { version: None, .. }));
-    let (unanswered, mut found): (HashSet<u64>, HashMap<u64, u64>) =
-        (unanswered.filter_map(Step::value).collect(), HashMap::default());
+    let unanswered: HashSet<u64> = unanswered.filter_map(Step::value).collect();
+    let mut found: HashMap<u64, u64> = HashMap::default();
     for step in steps {
         if let Kind::Read { version, value } = step.kind
             && unanswered.contains(&value)
@@ -255,9 +256,11 @@ impl Cut<'_> {
 
     /// Whether the two sides are independent.
     fn is_clean(&self, steps: &[Step], future_us: u64) -> bool {
-        let (mut sent_before_us, mut done_after_us) = (0, self.anchor.done_us);
+        let mut sent_before_us = 0;
+        let mut done_after_us = self.anchor.done_us;
         for step in steps {
-            let (is_before, is_refused) = (self.is_before(step), matches!(step.kind, Kind::Refused { .. }));
+            let is_before = self.is_before(step);
+            let is_refused = matches!(step.kind, Kind::Refused { .. });
             // The refusal of a check-and-set depends on the moment of the next version, too.
             if !is_before || step.conflict() == Some(self.version - 1) {
                 done_after_us = done_after_us.min(step.done_us);
@@ -328,10 +331,12 @@ mod tests {
 
     /// Whether it is linearizable, and how often it was cut.
     fn in_pieces(steps: &[Step], length: usize) -> (bool, usize) {
-        let (mut pieces, mut cuts) = (Pieces::default(), 0);
+        let mut pieces = Pieces::default();
+        let mut cuts = 0;
         for (place, step) in steps.iter().enumerate() {
             pieces.push(*step);
-            let (later, base) = (&steps[place + 1..], pieces.piece.base);
+            let later = &steps[place + 1..];
+            let base = pieces.piece.base;
             if let Some(future_us) =
                 later.iter().map(|step| step.sent_us).min().filter(|_| place % length == 0)
             {
@@ -351,7 +356,8 @@ mod tests {
                 falsify(rng, &mut steps);
             }
             steps.iter_mut().zip(0..).for_each(|(step, at)| step.at = at);
-            let (expected, mut pieces) = (decide(&steps), Pieces::default());
+            let expected = decide(&steps);
+            let mut pieces = Pieces::default();
             steps.sort_by_key(|step| !matches!(step.kind, Kind::Write { .. } | Kind::Refused { .. }));
             pieces.expect_last(steps.len());
             steps.into_iter().for_each(|step| pieces.push(step));
@@ -361,7 +367,9 @@ mod tests {
 
     #[test]
     fn pieces_are_linearizable_exactly_if_the_whole_is() {
-        let (mut cuts, mut violations, count) = (0, 0, history_count(100_000));
+        let mut cuts = 0;
+        let mut violations = 0;
+        let count = history_count(100_000);
         for seed in 0..count {
             let rng = &mut ChaCha12Rng::seed_from_u64(seed);
             let mut steps = right(rng, 30, seed % 8 == 0);

@@ -126,7 +126,9 @@ fn unseen_attempts<'s>(
         steps.iter().filter(|step| step.is_unanswered_plain_write() && !read.contains(&step.value()));
     let mut unknown_us: Vec<u64> = unknown.map(|step| step.sent_us).collect();
     unknown_us.sort_unstable();
-    let (mut attempts, mut from_us, mut used) = (Vec::new(), 0, 0);
+    let mut attempts = Vec::new();
+    let mut from_us = 0;
+    let mut used = 0;
     // A version beyond this is absurd, and would take as many turns.
     let highest =
         times.keys().next_back().map_or(0, |newest| *newest.min(&(steps.len() as u64 * ATTEMPTS_MAX)));
@@ -150,7 +152,8 @@ fn unseen_attempts<'s>(
 pub fn without_attempts(facts: &Facts, secret: &KeyHistory) -> Option<(Vec<Access>, Option<Clash>, Retry)> {
     let mut suspects = suspects(facts, secret);
     suspects.first()?;
-    let (mut accesses, mut first) = (Vec::new(), None);
+    let mut accesses = Vec::new();
+    let mut first = None;
     secret.each(|op| accesses.extend(History::default().access(op)));
     loop {
         let found = clash(&accesses);

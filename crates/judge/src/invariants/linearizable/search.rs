@@ -103,7 +103,9 @@ impl<'k, 's> Order<'k, 's> {
         }
         let mut open: Vec<&Step> = key.steps.iter().filter(|step| step.is_open()).collect();
         open.sort_by_key(|step| step.sent_us);
-        let (mut deletes, mut undeletes, mut destroys) = (vec![], vec![], vec![]);
+        let mut deletes = vec![];
+        let mut undeletes = vec![];
+        let mut destroys = vec![];
         for step in open {
             match step.kind {
                 Kind::Delete => deletes.push(step),

@@ -287,7 +287,8 @@ fn a_search_that_hits_its_bound_gives_up_and_says_neither() {
 
 #[test]
 fn the_decision_is_that_of_trying_every_order() {
-    let (histories, mut decided) = (testing::history_count(150_000), [0; 2]);
+    let histories = testing::history_count(150_000);
+    let mut decided = [0; 2];
     for seed in 0..histories {
         let mut rng = ChaCha12Rng::seed_from_u64(seed);
         let mut steps = testing::right(&mut rng, 9, seed % 2 == 0);

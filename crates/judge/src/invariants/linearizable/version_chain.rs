@@ -41,7 +41,8 @@ pub fn solve(key: &Key) -> Chain {
     let newest = key.newest();
     let (mut earliest, latest, mut conflicts) = bounds(key);
 
-    let (until, mut pool) = (until(newest, &latest), Pool::from_key(key));
+    let until = until(newest, &latest);
+    let mut pool = Pool::from_key(key);
     if let Err(version) = pool.fill(key, &until, &mut earliest) {
         return Chain::NoMaker(version);
     }
@@ -126,7 +127,8 @@ fn bounds(key: &Key) -> (Bounds, Bounds, Vec<Conflict>) {
             }
             Kind::ReadNone => raise(&mut earliest, 1, step.sent_us, i),
             Kind::Refused { conflict: Some(expected), .. } => {
-                let (sent_us, done_us) = (step.sent_us, step.done_us);
+                let sent_us = step.sent_us;
+                let done_us = step.done_us;
                 conflicts.push(Conflict { expected: expected as usize, sent_us, done_us });
             }
             _ => {}

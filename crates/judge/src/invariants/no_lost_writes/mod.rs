@@ -161,7 +161,8 @@ pub(super) fn sum_up<'a>(facts: &Facts<'a>, reads: &Reads<'a>, compared: Vec<Com
 impl<'a> Compared<'a> {
     pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, reads: &Reads<'a>, reused: &ReusedVersions) {
         let reads = reads.get(&secret.key).map_or(&[][..], Vec::as_slice);
-        let (key, is_emptied) = (secret.key, is_emptied(facts, secret));
+        let key = secret.key;
+        let is_emptied = is_emptied(facts, secret);
         if is_emptied {
             self.add_undestroyed(secret, reads);
         }
@@ -240,7 +241,9 @@ impl<'a> Compared<'a> {
     where
         'a: 'r,
     {
-        let (mut compared, mut everywhere, mut is_lost) = (false, true, false);
+        let mut compared = false;
+        let mut everywhere = true;
+        let mut is_lost = false;
         for (place, (read, seen)) in seen.enumerate() {
             everywhere &= matches!(seen, Seen::Kept);
             let code = if matches!(seen, Seen::Behind(_)) { Code::WriteMissing } else { Code::WriteLost };
@@ -347,7 +350,8 @@ fn last_fault_ms(facts: &Facts) -> Option<f64> {
 /// The verdict without violations, and the note that explains it.
 fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
     let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } = *tally;
-    let (acks, incomplete) = (facts.acknowledged_writes(), why_incomplete(facts));
+    let acks = facts.acknowledged_writes();
+    let incomplete = why_incomplete(facts);
     let unclear = acks - clear;
     let failed: BTreeMap<u32, &String> = facts
         .events()

@@ -71,7 +71,8 @@ pub fn check(facts: &Facts) -> Checked {
         facts.read_operations(|kind| matches!(kind, Workload::PkiIssue | Workload::PkiRevoke)).collect();
     let mut issued: BTreeMap<&str, &Operation> = BTreeMap::new();
     let mut shifted: BTreeMap<i64, Shifted> = BTreeMap::new();
-    let (mut checked, mut unseen) = (0, 0);
+    let mut checked = 0;
+    let mut unseen = 0;
     for op in operations.iter().filter(|op| op.op == Workload::PkiIssue && op.is_ok()) {
         let Some(serial) = op.subject.as_deref() else {
             unseen += 1;

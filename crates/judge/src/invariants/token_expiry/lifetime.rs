@@ -56,8 +56,8 @@ impl Moved<'_> {
             (&self.late_ms, "accepted", "late"),
         ];
         kinds.into_iter().filter_map(|(by_node, what, when)| {
-            let (most, nodes) =
-                (seconds(by_node.values().copied().reduce(f64::max)?), names(by_node.keys().copied()));
+            let most = seconds(by_node.values().copied().reduce(f64::max)?);
+            let nodes = names(by_node.keys().copied());
             Some(format!("{what} up to {most} {when} on {nodes} (within the clock offset)"))
         })
     }
@@ -232,7 +232,8 @@ fn sightings<'a>(
     let ends_ms = lifetime.dead_from_ms;
     let mut caught_up_ms: BTreeMap<&NodeId, Option<f64>> = BTreeMap::new();
     for sighting in &subject.sightings {
-        let (node, name) = (sighting.node, subject.name);
+        let node = sighting.node;
+        let name = subject.name;
         let evidence = || vec![line(subject.minted), line(sighting.entry)];
         match sighting.alive {
             Some(false) => {
@@ -303,7 +304,8 @@ fn renewals<'a>(
     moved: &mut Moved<'a>,
 ) -> Vec<Violation> {
     let judge = |acted: &Acted<'a>| {
-        let (name, node) = (subject.name, acted.node);
+        let name = subject.name;
+        let node = acted.node;
         let found = match (acted.granted, subject.end) {
             (Some(true), EndRule::RenewedUntil { max_ttl_ms }) => {
                 let over_ms = acted.sent_ms - (subject.minted.t_ms + max_ttl_ms);
@@ -332,7 +334,8 @@ fn renewals<'a>(
 /// A revocation that a node refused although no fault disturbed it, while the token went on working.
 fn unrevoked(facts: &Facts, subject: &Subject) -> Option<Violation> {
     let is_itself = matches!(subject.end, EndRule::RevokedWith(other) if other == subject.name);
-    let (first, last) = (subject.acts.first()?, subject.acts.last()?);
+    let first = subject.acts.first()?;
+    let last = subject.acts.last()?;
     let lived_on = subject.sightings.iter().any(|s| s.alive == Some(true) && s.sent_ms > last.entry.t_ms);
     let is_disturbed = facts.disturbing_faults().any(|fault| {
         let over_ms = fault.over_ms().unwrap_or(f64::INFINITY) + SETTLED_AFTER_MS;

@@ -81,7 +81,10 @@ impl<'a> Subject<'a> {
         });
         let acts = journal.iter().filter_map(|entry| match &entry.event {
             Event::Acted { subject, act, node, sent_ms, granted, status, .. } if subject == acting => {
-                let (act, sent_ms, granted, status) = (*act, *sent_ms, *granted, *status);
+                let act = *act;
+                let sent_ms = *sent_ms;
+                let granted = *granted;
+                let status = *status;
                 Some(Acted { entry, act, node, sent_ms, granted, status })
             }
             _ => None,

@@ -215,7 +215,8 @@ fn one_use_too_many_or_too_few_fails() {
             .collect();
         subject("s", EndRule::Uses(3), &acts, |_, _| None).build()
     };
-    let (yes, no) = (Some(true), Some(false));
+    let yes = Some(true);
+    let no = Some(false);
     let (passed, found) = verdict(&run(&[yes, yes, yes, no, no, no]));
     assert_eq!(passed, Verdict::Pass);
     assert_eq!(found.note, "s: for 3 uses, 3 granted, 3 rejected, 0 unclear");
@@ -355,7 +356,9 @@ fn no_clock_explains_a_revoked_token_that_works() {
             *end = EndRule::RevokedWith(subject.clone());
         }
     }
-    let (fault, act, granted) = ("f1".into(), CredentialAction::Revoke, Some(true));
+    let fault = "f1".into();
+    let act = CredentialAction::Revoke;
+    let granted = Some(true);
     let event =
         Event::Acted { fault, subject, act, node: node("n1"), sent_ms: 4e3, granted, status: Some(204) };
     run.journal.push(Entry { t_ms: 4.01e3, event });

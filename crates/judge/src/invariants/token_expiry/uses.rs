@@ -19,10 +19,13 @@ pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Checked {
         _ => "uses",
     };
     let mut violations = Vec::new();
-    let (mut granted, mut unclear, mut refused) = (0, 0, 0);
+    let mut granted = 0;
+    let mut unclear = 0;
+    let mut refused = 0;
     let mut may_have_expired = false;
     for acted in acts {
-        let (node, evidence) = (acted.node, || vec![line(subject.minted), line(acted.entry)]);
+        let node = acted.node;
+        let evidence = || vec![line(subject.minted), line(acted.entry)];
         match acted.granted {
             Some(true) => {
                 granted += 1;

@@ -33,7 +33,8 @@ fn failures_without_a_fault_and_invalid_runs_leave_the_month_open() {
 #[test]
 fn every_client_must_be_back() {
     let verdict = |verdict, violations| {
-        let (id, note) = ("clients-recover".into(), String::new());
+        let id = "clients-recover".into();
+        let note = String::new();
         let row = InvariantRow { id, gating: true, verdict, checked: 1, note, violations, metrics: None };
         objection(kill_run(), &[row], true).map(|row| row.verdict)
     };

@@ -26,7 +26,9 @@ fn healthy() -> RunBuilder {
 
 /// The nodes have this role from one second to the other. n1 leads before and after.
 fn away(run: RunBuilder, nodes: &[&str], role: Role, from: f64, until: f64) -> RunBuilder {
-    let (fault, from_ms, until_ms) = (format!("f{from}"), from * 1e3, until * 1e3);
+    let fault = format!("f{from}");
+    let from_ms = from * 1e3;
+    let until_ms = until * 1e3;
     let run = run.requested(from_ms, &fault, FaultKind::Kill, "some", nodes).applied(from_ms + 1.0, &fault);
     nodes.iter().fold(run, |run, node| {
         let back = if *node == "n1" { Role::Active } else { Role::Standby };
@@ -52,7 +54,9 @@ fn watched(mut run: RunBuilder, rules: &[Rule], conditions: &[Condition]) -> Sav
             (*until < END).then_some((*until, AlertState::Inactive)),
         ];
         for (seconds, state) in changes.into_iter().flatten() {
-            let (alert, instance, t_ms) = ((*alert).into(), (*instance).into(), seconds * 1e3);
+            let alert = (*alert).into();
+            let instance = (*instance).into();
+            let t_ms = seconds * 1e3;
             run = run.event(t_ms, Event::AlertChanged { alert, form, instance, state, previous_ms: t_ms });
         }
     }
@@ -161,7 +165,8 @@ fn an_incident_that_the_end_of_the_run_cuts_short_is_undecided() {
 
 #[test]
 fn a_short_rule_about_something_else_does_not_make_an_incident_long_enough() {
-    let (slow, audit) = (("Down", "up == 0", 300), ("Audit", "vault_audit_log_request_failure > 0", 0));
+    let slow = ("Down", "up == 0", 300);
+    let audit = ("Audit", "vault_audit_log_request_failure > 0", 0);
     let down = || away(healthy(), &["n3"], Role::Unreachable, 20.0, 50.0);
     assert_alerts(&watched(down(), &[slow, audit], &[(slow, "n3", 21.0, 51.0)]), Pass, "");
     assert_alerts(&watched(down(), &[audit], &[]), Fail, "n3 down for 30.0 s: it paged nobody");

@@ -9,7 +9,9 @@ fn with_rules(has_own_blueprint: bool) -> SavedRun {
     let run = run.promise("availability", ">= 99.99 %").promise("failover.rto", "< 1 s");
     let mut run = run.promise("failover.mttr", "< 5 s").promise("write.p99", "< 1 ms").build();
     let scenario = &mut run.info.scenario;
-    let (documented, tested, why) = ("awskms".into(), "Shamir's seal".into(), "no account".into());
+    let documented = "awskms".into();
+    let tested = "Shamir's seal".into();
+    let why = "no account".into();
     scenario.blueprint.deviations = vec![Deviation { documented, tested, why }];
     scenario.replaced.objectives.insert("failover.rto".into(), None);
     scenario.deployment.rules.files.push("rules.yml".into());

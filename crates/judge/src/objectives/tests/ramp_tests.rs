@@ -6,7 +6,8 @@ use super::*;
 fn ramp(answer: impl Fn(f64) -> Response) -> RunBuilder {
     let mut run = RunBuilder::new().load("kv2.read", "n1", 400.0).expect(&["throughput.knee"]);
     for stage in 0..4 {
-        let (from_ms, rate) = (5e3 * f64::from(stage), 400.0 * f64::from(stage + 1));
+        let from_ms = 5e3 * f64::from(stage);
+        let rate = 400.0 * f64::from(stage + 1);
         run = run.event(from_ms, Event::Stage { load: 0, rate });
         run = run.traffic_at(0, rate, from_ms, from_ms + 5e3, |_, _| answer(rate));
     }
@@ -69,7 +70,8 @@ fn a_stage_whose_samples_do_not_decide_is_doubtful() {
         row(&run, "throughput.knee")
     };
     // At most one in a hundred requests may be slow. 67 of 6000 are slightly more, and 120 are certainly too many.
-    let (little, many) = (one_slow_in(90), one_slow_in(50));
+    let little = one_slow_in(90);
+    let many = one_slow_in(50);
     assert_eq!((little.verdict, little.interval), (Pass, Some([800.0, 1_600.0])));
     assert!(little.note.contains("too few samples for a verdict"), "{little:?}");
     assert_eq!((many.verdict, many.interval), (Pass, Some([800.0, 1_200.0])));

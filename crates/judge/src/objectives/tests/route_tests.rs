@@ -94,7 +94,8 @@ fn an_outage_that_the_heal_may_have_ended_is_a_lower_limit() {
 
 #[test]
 fn a_balancer_that_returns_with_the_heal_does_not_pass_even_just_after_the_cluster() {
-    let (id, run) = ("failover.rto", healed_at(23.3e3, balanced(23.5e3)));
+    let id = "failover.rto";
+    let run = healed_at(23.3e3, balanced(23.5e3));
     check(run.promise(id, "< 60 s"), id, Inconclusive, Some(11.502), "only after the heal");
 }
 

@@ -123,7 +123,8 @@ impl<'r> Process<'r> {
         self.scripts += 1;
         let commands = shell::commands(script).filter(|_| self.scripts <= SCRIPTS_MAX);
         // `holds` is the result of the command before, if it is known.
-        let (mut depth, mut holds) = (0_usize, None);
+        let mut depth = 0_usize;
+        let mut holds = None;
         for command in commands.iter().flatten() {
             let mut words = self.environment.arguments(&command.words);
             while let Some(keyword) = words.first().map(String::as_str) {
@@ -207,7 +208,8 @@ impl<'r> Process<'r> {
         let path = self.environment.arguments(command.output.as_slice()).pop();
         let Some(path) = path.filter(|path| !path.starts_with("/dev/") && !self.is_started) else { return };
         let of_script = |text: String| {
-            let (object, key) = (self.installation.name().to_owned(), file_name(&path).to_owned());
+            let object = self.installation.name().to_owned();
+            let key = file_name(&path).to_owned();
             Content::File(File { kind: "StatefulSet", object, key, text })
         };
         let added = match words.split_first().filter(|_| is_certain && command.joined_by != Some("|")) {
@@ -260,7 +262,8 @@ impl<'r> Process<'r> {
                     self.unseen.push("the variable LOCAL_CONFIG".to_owned())
                 }
                 Some(text) => {
-                    let (object, key) = (self.installation.name().to_owned(), "local.json".to_owned());
+                    let object = self.installation.name().to_owned();
+                    let key = "local.json".to_owned();
                     self.files.push(File { kind: "StatefulSet", object, key, text });
                 }
                 None => {}

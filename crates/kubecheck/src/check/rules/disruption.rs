@@ -29,7 +29,8 @@ pub fn budget(server: &Server, checked: &mut Checked) {
     if !server.has_read::<PodDisruptionBudget>("the disruption budget", checked) {
         return;
     }
-    let (pods, is_raft) = (server.replicas(), server.election() == Election::Raft);
+    let pods = server.replicas();
+    let is_raft = server.election() == Election::Raft;
     let (can_miss, lost) = match is_raft {
         true => (pods.saturating_sub(1) / 2, "the majority"),
         false => (pods.saturating_sub(1), "the last server"),

@@ -126,7 +126,9 @@ fn account_of<'s>(server: &Server<'s>) -> &'s str {
 
 /// Where it was seen that the servers may not label their pods.
 fn missing_right(server: &Server, checked: &mut Checked) -> Option<String> {
-    let (resources, account, namespace) = (server.resources, account_of(server), server.namespace());
+    let resources = server.resources;
+    let account = account_of(server);
+    let namespace = server.namespace();
     let is_server = |subject: &Subject| match subject.kind.as_str() {
         // A file may leave the namespace to the command that applies it.
         "ServiceAccount" => {
@@ -146,7 +148,8 @@ fn missing_right(server: &Server, checked: &mut Checked) -> Option<String> {
     let bindings = server.near(&resources.role_bindings).map(|it| (&it.subjects, &it.role_ref));
     let bindings =
         bindings.chain(resources.cluster_role_bindings.iter().map(|it| (&it.subjects, &it.role_ref)));
-    let (mut rules, mut has_unseen_role) = (Vec::new(), false);
+    let mut rules = Vec::new();
+    let mut has_unseen_role = false;
     for (_, role) in bindings.filter(|(subjects, _)| items(subjects).iter().any(is_server)) {
         let found = match role.kind.as_str() {
             "Role" => named(server.near(&resources.roles), &role.name).map(|it| items(&it.rules)),
@@ -195,7 +198,8 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
     let prefix = product.name();
     for service in server.services() {
         let Some((selected, value)) = needed_label(server, service) else { continue };
-        let (name, is_of_leader) = (name(service), selected.ends_with("-active") && value == "true");
+        let name = name(service);
+        let is_of_leader = selected.ends_with("-active") && value == "true";
         if !selected.starts_with(prefix) {
             // Then the move is planned, and this service is what it costs.
             let severity =

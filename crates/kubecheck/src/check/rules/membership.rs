@@ -13,7 +13,8 @@ const NEW_STORE: &str =
     "another storage begins empty: move the data with `operator migrate`, and keep your seal";
 
 pub fn replicas(server: &Server, checked: &mut Checked) {
-    let (replicas, election) = (server.replicas(), server.election());
+    let replicas = server.replicas();
+    let election = server.election();
     let seen = format!("StatefulSet {}: replicas {replicas}", server.name());
     if let (Election::None, 2.., Some(storage)) = (election, replicas, server.config.last("storage")) {
         let text =
@@ -83,8 +84,8 @@ pub fn identity(server: &Server, checked: &mut Checked) {
         ]
     };
     let second = Process::new(server, 1);
-    let ([id, address], [second_id, second_address]) =
-        (of(server.process, &server.config), of(&second, &Parsed::new(server, &second).config()));
+    let [id, address] = of(server.process, &server.config);
+    let [second_id, second_address] = of(&second, &Parsed::new(server, &second).config());
     let mut report = |seen: String, fix: Fix| {
         checked
             .error(Code::SameIdentity, server.set, "The servers cannot form a cluster")

@@ -92,7 +92,8 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
 
 pub fn volumes(server: &Server, checked: &mut Checked) {
     const WHAT: &str = "whether volumes can follow their pods";
-    let (resources, templates) = (server.resources, items(&server.spec.volume_claim_templates));
+    let resources = server.resources;
+    let templates = items(&server.spec.volume_claim_templates);
     if templates.is_empty()
         || !server.has_read::<PersistentVolumeClaim>(WHAT, checked)
         || !server.has_read::<PersistentVolume>(WHAT, checked)

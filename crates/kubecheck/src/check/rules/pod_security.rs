@@ -69,10 +69,8 @@ impl Standard {
     }
 
     fn of_container(self, pod: &PodSpec, container: &Container) -> impl Iterator<Item = &'static str> {
-        let (shared, own) = (
-            pod.security_context.clone().unwrap_or_default(),
-            container.security_context.clone().unwrap_or_default(),
-        );
+        let shared = pod.security_context.clone().unwrap_or_default();
+        let own = container.security_context.clone().unwrap_or_default();
         let capabilities = own.capabilities.unwrap_or_default();
         let adds_other_than =
             |allowed: &[&str]| items(&capabilities.add).iter().any(|it| !allowed.contains(&&**it));
@@ -149,7 +147,8 @@ pub fn level(server: &Server, checked: &mut Checked) {
 
 /// A security context in the values replaces the chart's whole, so the fix repeats what the pods have.
 fn harden(server: &Server, standard: Standard) -> Fix {
-    let (mut fix, mut pod) = (Fix::default(), server.pod_spec().clone());
+    let mut fix = Fix::default();
+    let mut pod = server.pod_spec().clone();
     if standard.is_restricted {
         let shared = pod.security_context.get_or_insert_default();
         shared

@@ -335,7 +335,8 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
             .fix(with_names_kept(server, Fix::set("server.readinessProbe.enabled", true)));
     };
     let Some(test) = understood(server, NAME, probe, checked) else { return };
-    let (standbys, unusable) = (standby_states(server), [State::Sealed, State::Uninitialised]);
+    let standbys = standby_states(server);
+    let unusable = [State::Sealed, State::Uninitialised];
     // Where pods start in order, a first one that is not ready without a leader would wait for the others for ever.
     let usable = [&standbys, without_leader(server).as_slice()].concat();
     let fix = with_names_kept(server, Fix::set("server.readinessProbe.path", test.fixed(&usable, &unusable)));

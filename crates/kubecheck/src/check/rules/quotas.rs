@@ -105,7 +105,8 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                     .collect(),
             };
             for (who, place, [request, limit]) in subjects {
-                let (min, max) = (in_map(&item.min, resource), in_map(&item.max, resource));
+                let min = in_map(&item.min, resource);
+                let max = in_map(&item.max, resource);
                 let ratio = in_map(&item.max_limit_request_ratio, resource);
                 let show = |amount: Option<u128>| amount.map_or("none".to_owned(), |it| shown(resource, it));
                 let rule = if min.is_some() && request < min {
@@ -239,7 +240,8 @@ pub fn memory_limit(server: &Server, checked: &mut Checked) {
 }
 
 pub fn resources(server: &Server, checked: &mut Checked) {
-    let (container, name) = (server.container, server.container_name());
+    let container = server.container;
+    let name = server.container_name();
     if Side::Requests.amount(server, container, "memory").is_none() {
         checked
             .warn(

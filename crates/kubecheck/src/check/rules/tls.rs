@@ -13,7 +13,8 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
     };
     let differs_at =
         |address: &Address| address.scheme.as_ref().is_some_and(|scheme| differs(address.port, scheme));
-    let (mut wrong, mut severity) = (Vec::new(), Severity::Warning);
+    let mut wrong = Vec::new();
+    let mut severity = Severity::Warning;
     for (name, probe) in server.probes() {
         let by_request = probe.http_get.as_ref().is_some_and(|get| {
             differs(server.port_number(&get.port), get.scheme.as_deref().unwrap_or("http"))

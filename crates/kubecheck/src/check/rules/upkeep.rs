@@ -8,7 +8,8 @@ use k8s_openapi::api::core::v1::Container;
 
 /// The other containers that run beside the server.
 fn sidecars<'s>(server: &Server<'s>) -> impl Iterator<Item = &'s Container> + use<'s> {
-    let (pod, own) = (server.pod_spec(), server.container_name());
+    let pod = server.pod_spec();
+    let own = server.container_name();
     // Older versions of the API have no `restartPolicy`, which tells a sidecar from a container that ends.
     let lasting =
         items(&pod.init_containers).iter().filter(|it| serde_json::json!(it)["restartPolicy"] == "Always");

@@ -11,7 +11,8 @@ fn pod_security_is_judged_by_level_and_version() {
             "kind: Namespace\nmetadata: {{ name: prod, labels: {{ pod-security.kubernetes.io/{level} }} }}"
         )
     };
-    let (baseline, restricted) = (namespace("enforce: baseline"), namespace("enforce: restricted"));
+    let baseline = namespace("enforce: baseline");
+    let restricted = namespace("enforce: restricted");
     let context = |more| ("allowPrivilegeEscalation: false", more);
     let seccomp = ("fsGroup: 1000", "fsGroup: 1000, seccompProfile: { type: RuntimeDefault }");
     let dropped = context("allowPrivilegeEscalation: false, capabilities: { drop: [ALL] }");

@@ -37,7 +37,8 @@ fn json_is_parsed_and_fixed_as_json() {
 fn the_start_command_and_the_environment_count() {
     let variable =
         |name: &str, value: &str| format!("{ENV}            - {{ name: {name}, value: {value} }}\n");
-    let (seal_type, transit) = (variable("VAULT_SEAL_TYPE", "awskms"), variable("TRANSIT_ADDR", "https://a"));
+    let seal_type = variable("VAULT_SEAL_TYPE", "awskms");
+    let transit = variable("TRANSIT_ADDR", "https://a");
     let placeholder = (SEAL, "seal \"transit\" { address = \"TRANSIT_ADDR\" }");
     let id = |id| ("performance_multiplier = 1", id);
     let read_only = ("allowPrivilegeEscalation: false", "readOnlyRootFilesystem: true");

@@ -39,8 +39,8 @@ fn sidecar(mounts: &str) -> String {
 fn a_certificate_must_reach_the_pod_and_be_loaded() {
     let second = "listener \"tcp\" {\n      address = \"[::]:8300\"\n      tls_cert_file = \"/tls/crt\"\n      \
          tls_key_file = \"/tls/crt\"\n    }\n    storage ";
-    let (listener, volume) =
-        (("storage ", second), ("volumes: [", "volumes: [{ name: tls, secret: { secretName: tls } }, "));
+    let listener = ("storage ", second);
+    let volume = ("volumes: [", "volumes: [{ name: tls, secret: { secretName: tls } }, ");
     let folder = ("volumeMounts: [", "volumeMounts: [{ name: tls, mountPath: /tls }, ");
     let file = ("volumeMounts: [", "volumeMounts: [{ name: tls, mountPath: /tls/crt, subPath: crt }, ");
     let sidecar = sidecar("");

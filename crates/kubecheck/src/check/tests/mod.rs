@@ -163,7 +163,8 @@ fn a_spread_counts_if_it_keeps_a_majority_off_each_node() {
         )
     };
     let pod = |n: u8| format!("kind: Pod\nmetadata: {{ name: openbao-{n} }}\nspec: {{ nodeName: a }}");
-    let (free, five) = (("podAntiAffinity:", "podAffinity:"), ("replicas: 3", "replicas: 5"));
+    let free = ("podAntiAffinity:", "podAffinity:");
+    let five = ("replicas: 3", "replicas: 5");
     expect(&[
         (&[free, ("affinity:", &spread(1))], ""),
         (&[free, ("affinity:", &spread(2))], "risk no-anti-affinity"),

@@ -120,8 +120,9 @@ fn listener_probes_and_clients_must_agree() {
         "tls_disable = true",
         "tls_cert_file = \"/more/crt\" tls_key_file = \"/more/key\" tls_auto_reload = true",
     );
-    let (join, cli, api) =
-        (("http://openbao-0", "https://openbao-0"), ("http://127", "https://127"), ("http://$", "https://$"));
+    let join = ("http://openbao-0", "https://openbao-0");
+    let cli = ("http://127", "https://127");
+    let api = ("http://$", "https://$");
     let with_tls = [tls, SECRET[1], SECRET[2], join, cli, api];
     let client = |address: &str| {
         format!(
@@ -167,10 +168,8 @@ fn a_snapshot_job_must_reach_the_leader() {
              openbao-snapshot-agent, envFrom: [{{ configMapRef: {{ name: job }} }}] }}] }} }} }} }} }}"
         )
     };
-    let (old, own) = (
-        (":2.7.2", ":2.4.4"),
-        ("image: openbao-snapshot-agent", "args: [bao operator raft snapshot save a]"),
-    );
+    let old = (":2.7.2", ":2.4.4");
+    let own = ("image: openbao-snapshot-agent", "args: [bao operator raft snapshot save a]");
     expect(&[
         (&[old, (END, &job("openbao"))], "risk snapshot-from-standby"),
         (&[old, (END, &job("openbao")), own], "risk snapshot-from-standby"),

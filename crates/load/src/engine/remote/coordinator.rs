@@ -66,7 +66,8 @@ impl RemoteRunner {
 
     /// Passes orders on until there are no more, and returns once the runner has reported everything.
     async fn lead(&mut self, lanes: &[Arc<Lane>], mut orders: UnboundedReceiver<Order>) -> Result<()> {
-        let (mut clocks, mut looks) = (interval(CLOCK_EVERY), interval(NODES_EVERY));
+        let mut clocks = interval(CLOCK_EVERY);
+        let mut looks = interval(NODES_EVERY);
         let mut announced = Vec::new();
         loop {
             let view = &self.engine.view;
@@ -161,7 +162,9 @@ impl Shares {
     }
 
     pub fn set_rate(&self, lane: &Lane, rate: Option<Rate>) {
-        let (load, rate, runners) = (lane.index, rate.map(|rate| rate.0), self.runners_of(lane));
+        let load = lane.index;
+        let rate = rate.map(|rate| rate.0);
+        let runners = self.runners_of(lane);
         for runner in self.for_lane(lane) {
             // The loss of a runner is in the journal already.
             let _ = runner.send(Order::Rate { load, rate, runners });

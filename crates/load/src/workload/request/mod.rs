@@ -126,7 +126,8 @@ impl RequestWork {
         of_login: Option<&str>,
         deadline: Duration,
     ) -> Result<RawResponse, Failure> {
-        let (keys, value_bytes) = (&*self.keys, self.value_bytes);
+        let keys = &*self.keys;
+        let value_bytes = self.value_bytes;
         let key = self.key(draw);
         let draw = Draw { keys, key, counter: self.sent.fetch_add(1, Ordering::Relaxed), value_bytes };
         let token = match self.bearer {
@@ -203,7 +204,8 @@ mod tests {
 
     fn outcome(statuses: &[u16], returns: Option<&str>, status: u16, body: &'static str) -> Outcome {
         let keys = Keyspace::new(KeyspacePlan { shared: 1, cas: 0 }, "kv".into(), Vec::new(), String::new());
-        let (statuses, returns) = (statuses.to_vec(), returns.map(str::to_owned));
+        let statuses = statuses.to_vec();
+        let returns = returns.map(str::to_owned);
         let spec = RequestSpec { statuses, returns, ..RequestSpec::default() };
         let response = RawResponse { status, headers: Default::default(), body: body.into() };
         RequestWork::new(Arc::new(keys), &spec, None, None).conclude(Ok(response)).outcome

@@ -26,7 +26,8 @@ impl Preset {
     /// `token_ttl` is that of the tokens that logins give.
     pub async fn new(workload: Workload, token_ttl: Span) -> Result<Self> {
         let ttl = token_ttl.0.as_secs();
-        let (mut certificate, mut kubernetes) = (None, None);
+        let mut certificate = None;
+        let mut kubernetes = None;
         let request = match workload {
             Workload::UserpassLogin => {
                 let password = format!("{:032x}", rand::random::<u128>());
@@ -56,7 +57,8 @@ fn jwt(ttl: u64) -> Result<RequestSpec> {
     let (key, public) = JwtKey::with_public_pem()?;
     let now_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs().cast_signed());
     // The clock of a node may be wrong, by a fault too.
-    let (from, until) = (now_s - VALID_S, now_s + VALID_S);
+    let from = now_s - VALID_S;
+    let until = now_s + VALID_S;
     let jwt = key.sign(&json!({ "sub": NAME, "aud": NAME, "iat": from, "nbf": from, "exp": until }))?;
     let config = json!({ "jwt_validation_pubkeys": [public], "jwt_supported_algs": ["ES256"] });
     let role =

@@ -62,7 +62,8 @@ async fn find_clients(
         uses: **times,
         ..CredentialUse::default()
     }));
-    let (habits, mut foreign) = (Habits::new(uses.iter(), requests.last), BTreeSet::new());
+    let habits = Habits::new(uses.iter(), requests.last);
+    let mut foreign = BTreeSet::new();
     for (((login, _), stored), used) in logins.iter().zip(stored).zip(&uses) {
         let Some(certificate) = stored else {
             foreign.insert(login.common_name.clone());

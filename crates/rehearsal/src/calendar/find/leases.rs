@@ -15,7 +15,8 @@ use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
 
 /// Returns the paths of the roles whose tokens are in use.
 pub fn find(search: &Search, leases: Vec<Lease>) -> HashSet<String> {
-    let (history, mut roles_in_use) = (&search.history, HashSet::new());
+    let history = &search.history;
+    let mut roles_in_use = HashSet::new();
     let log_end = history.requests.last;
     let [mut tokens, mut secrets] =
         [&history.tokens, &history.leases].map(|all| Habits::new(all.values(), log_end));
@@ -73,7 +74,8 @@ struct Clients<'c> {
 
 impl Clients<'_> {
     fn usage(&self, life: &Life, end: Timestamp) -> EndingUsage {
-        let (lease, coverage) = (&life.lease, self.search.coverage);
+        let lease = &life.lease;
+        let coverage = self.search.coverage;
         let supply = supply(lease);
         let logged = match &lease.token {
             Some(token) => self.tokens.usage(token.client, lease.logged.as_ref(), supply),
@@ -136,7 +138,8 @@ impl Clients<'_> {
     fn find_batch_tokens(&self) {
         let search = self.search;
         for (key, ttl_s) in &search.history.batch_ttls_s {
-            let (used, ttl) = (&search.history.tokens[key], SignedDuration::from_secs(ttl_s.cast_signed()));
+            let used = &search.history.tokens[key];
+            let ttl = SignedDuration::from_secs(ttl_s.cast_signed());
             if used.issued.is_none() && ttl > DAY {
                 search.undecided(BATCH_TOKENS, "The log does not say when some batch tokens were issued.");
             }

@@ -75,7 +75,8 @@ pub async fn find(search: &Search<'_>) -> Vec<Certificate> {
 
 impl<'e> Engine<'e> {
     async fn read(search: &'e Search<'e>, mount: &'e Mount) -> Self {
-        let (folder, mut issuers) = (format!("{}issuers", mount.path), Vec::new());
+        let folder = format!("{}issuers", mount.path);
+        let mut issuers = Vec::new();
         let config = search.read(&format!("{}config/issuers", mount.path)).await;
         if config.is_null() {
             search.unread(&folder);
@@ -155,9 +156,10 @@ impl<'e> Engine<'e> {
     }
 
     fn find_refusal(&self, used: &Use) {
-        let (search, [default_ttl, max_ttl]) = (self.search, self.ttls);
-        let (path, issuer_ends) =
-            (format!("{}{}", self.mount.path, used.path), used.issuer.certificate.not_after);
+        let search = self.search;
+        let [default_ttl, max_ttl] = self.ttls;
+        let path = format!("{}{}", self.mount.path, used.path);
+        let issuer_ends = used.issuer.certificate.not_after;
         let of_role = seconds(&used.role["ttl"]).unwrap_or(default_ttl);
         let longest = seconds(&used.role["max_ttl"]).unwrap_or(max_ttl);
         let usage = match used.logged {
@@ -199,7 +201,8 @@ impl<'e> Engine<'e> {
     }
 
     fn issuing(&self, path: String, ttl: Option<SignedDuration>) -> Box<Issuing> {
-        let (namespace, mount) = (self.mount.namespace.clone(), self.mount.path.clone());
+        let namespace = self.mount.namespace.clone();
+        let mount = self.mount.path.clone();
         let role = json!({ "key_type": "any" });
         Box::new(Issuing { namespace, mount, path, role, needs_csr: true, ttl, policies: BTreeSet::new() })
     }
@@ -215,7 +218,8 @@ impl<'e> Engine<'e> {
     }
 
     fn find_expiry(&self, issuer: &Issuer, uses: &[Use], all: &[Certificate]) {
-        let (search, certificate) = (self.search, &issuer.certificate);
+        let search = self.search;
+        let certificate = &issuer.certificate;
         search.count(EndingKind::Issuer);
         // It is there only as a part of the chains of others.
         if !issuer.has_key {
@@ -233,8 +237,8 @@ impl<'e> Engine<'e> {
             false => Replaced,
         };
         let found = |end: (Timestamp, _)| {
-            let (usage, clients) =
-                (usage(end.0), uses.iter().filter_map(|used| search.logged_name(used.client)));
+            let usage = usage(end.0);
+            let clients = uses.iter().filter_map(|used| search.logged_name(used.client));
             Found::new(EndingKind::Issuer, &path, end, usage).used_by(clients).computed(CHECKED_BY_PEERS)
         };
         let expiry = found(certificate.end(&[]));
@@ -253,7 +257,8 @@ impl<'e> Engine<'e> {
 
     /// Most CRLs expire without harm, because nobody fetches them.
     async fn find_crls(&self) {
-        let (search, mount) = (self.search, &self.mount.path);
+        let search = self.search;
+        let mount = &self.mount.path;
         let fetched = search.logged_below(mount).into_iter().map(|(path, ..)| split_issuer(path));
         let fetched = fetched.filter(|(_, rest)| matches!(*rest, "crl" | "crl/pem" | "crl/der" | "cert/crl"));
         let issuers: BTreeSet<_> =

@@ -59,7 +59,8 @@ async fn static_roles(search: &Search<'_>, mount: &Mount, roles: &str, credentia
         }
         for (_, client, used) in readers {
             // Two pools that start together do not read again.
-            let (reads, log) = (&used.succeeded, &search.history.requests);
+            let reads = &used.succeeded;
+            let log = &search.history.requests;
             let reads_again = reads.span() > HOUR.min(log.span() / 4) && !has_stopped(reads, log.last);
             add(if reads_again { Reissued } else { InUse }, client);
         }

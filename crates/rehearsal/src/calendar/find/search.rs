@@ -96,7 +96,8 @@ impl<'s> Search<'s> {
             return Coverage::NoLog;
         }
         if *left_out > 0 {
-            let (left_out, most) = (counted(*left_out, "request"), thousands(CREDENTIALS_MAX as u64));
+            let left_out = counted(*left_out, "request");
+            let most = thousands(CREDENTIALS_MAX as u64);
             self.undecided(
                 "--audit-log#limit",
                 &format!("It has {left_out} without a time, or beyond the limit of {most} credentials."),

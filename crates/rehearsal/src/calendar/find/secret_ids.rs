@@ -33,7 +33,8 @@ struct SecretId<'l> {
 }
 
 pub async fn find(search: &Search<'_>, roles_in_use: &HashSet<String>, progress: &dyn Progress) {
-    let (all, log_end) = (search.history.secret_ids.values(), search.history.requests.last);
+    let all = search.history.secret_ids.values();
+    let log_end = search.history.requests.last;
     let habits = Habits::new(all.clone(), log_end);
     let mut unmatched = HashMap::<_, Vec<_>>::new();
     for used in all.filter(|used| !used.is_issue_logged) {
@@ -75,7 +76,8 @@ pub async fn find(search: &Search<'_>, roles_in_use: &HashSet<String>, progress:
             let used = id.logged.or(in_use.iter().copied().max_by_key(|used| used.renewals.count));
             let used_up = used.and_then(|used| last_use(id.uses_left, &used.renewals, search.snapshot));
             let end = used_up.filter(|(at, _)| *at < id.expires).unwrap_or((id.expires, EndingCause::Ttl));
-            let (mount, stored_role) = (role.mount.path.clone(), stored_role.clone());
+            let mount = role.mount.path.clone();
+            let stored_role = stored_role.clone();
             let found = Found::new(EndingKind::SecretId, &role.path, end, usage)
                 .created_at(id.created)
                 .used_by([role.name.clone()]);
@@ -88,7 +90,9 @@ pub async fn find(search: &Search<'_>, roles_in_use: &HashSet<String>, progress:
 
 /// The role as it is stored, and its secret ids. The one that lives longest is first.
 async fn read<'s>(search: &'s Search<'_>, role: &Role) -> Option<(Rc<Value>, Vec<SecretId<'s>>)> {
-    let (server, history, folder) = (search.server, &search.history, search.store_folder(&role.mount));
+    let server = search.server;
+    let history = &search.history;
+    let folder = search.store_folder(&role.mount);
     let stored = raw_store::read(server, &format!("{folder}role/{}", role.name)).await?;
     let key = hmac::Key::new(hmac::HMAC_SHA256, stored["hmac_key"].as_str()?.as_bytes());
     let prefix =

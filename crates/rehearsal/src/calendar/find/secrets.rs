@@ -37,8 +37,9 @@ fn deletion(metadata: &Value) -> Option<(Timestamp, EndingUsage)> {
     let current = metadata["current_version"].as_i64()?;
     let time = |back: i64, key: &str| timestamp(&metadata["versions"][(current - back).to_string()][key]);
     let was_replaced = |back| {
-        let (created, next, end) =
-            (time(back, "created_time")?, time(back - 1, "created_time")?, time(back, "deletion_time")?);
+        let created = time(back, "created_time")?;
+        let next = time(back - 1, "created_time")?;
+        let end = time(back, "deletion_time")?;
         Some(next < end && next.duration_since(created) >= (end.duration_since(created) / 4).min(HOUR * 20))
     };
     Some((

@@ -79,7 +79,8 @@ fn token(search: &Search, entry: &Value) -> Option<Token> {
     let mut token_policies = strings(&entry["policies"]);
     token_policies.sort_unstable();
     let identity = Identity { entity_id: string(&entry["entity_id"]), token_policies, role, is_batch: false };
-    let (display_name, token_role) = (string(&entry["display_name"]), string(&entry["role"]));
+    let display_name = string(&entry["display_name"]);
+    let token_role = string(&entry["role"]);
     let logged_as =
         search.logged_forms(&string(&entry["accessor"])).find(|key| search.history.tokens.contains_key(key));
     let is_created = string(&entry["path"]).starts_with("auth/token/");
@@ -135,8 +136,10 @@ impl<'r> Reader<'r> {
 
     /// The inner `None` is for a lease that is over, or that never expires.
     fn lease(&self, namespace: &str, key: &str, entry: &Value) -> Option<Option<Lease>> {
-        let (search, is_token) = (self.search, entry["auth"].is_object());
-        let (id, issued) = (entry["lease_id"].as_str()?, timestamp(&entry["issue_time"])?);
+        let search = self.search;
+        let is_token = entry["auth"].is_object();
+        let id = entry["lease_id"].as_str()?;
+        let issued = timestamp(&entry["issue_time"])?;
         let expires = entry["expire_time"].as_str()?.parse().ok()?;
         let owner = self.tokens.get(entry["client_token"].as_str()?).cloned();
         if expires <= search.snapshot || is_token && owner.is_none() {

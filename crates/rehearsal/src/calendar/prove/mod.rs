@@ -89,7 +89,8 @@ async fn prepare_all(
         )
     });
     let counter = Counter::new("prepare the proofs", open.len(), progress);
-    let (mut preparer, mut trials) = (Preparer::new(server), BTreeMap::new());
+    let mut preparer = Preparer::new(server);
+    let mut trials = BTreeMap::new();
     for (index, found) in open {
         let prepared = match &found.subject {
             _ if !has_day_before(found.ending.at, snapshot) => {
@@ -122,12 +123,14 @@ impl Journey<'_> {
             Side::Before => self.trials[index].try_before(server).await,
             Side::After => self.trials[index].try_after(server).await,
         });
-        let (outcomes, now) = (outcomes.await, self.copy.now().await?);
+        let outcomes = outcomes.await;
+        let now = self.copy.now().await?;
         if now.duration_since(stop.time).abs() > HOUR {
             bail!("it reports {now} instead of {}", stop.time);
         }
         for (&(index, side), outcome) in stop.visits.iter().zip(outcomes) {
-            let (request, time) = (self.trials[&index].description(), now.strftime("%Y-%m-%d %H:%M UTC"));
+            let request = self.trials[&index].description();
+            let time = now.strftime("%Y-%m-%d %H:%M UTC");
             let proof = match (side, outcome) {
                 (Side::Before, Outcome::Works) => {
                     self.worked_at.insert(index, now);

@@ -60,7 +60,8 @@ impl<'p> Preparer<'p> {
         for renewed in life.lineage().filter(|life| life.is_renewed) {
             self.keep_alive(renewed).await.ok_or(NOT_PREPARED)?;
         }
-        let (lease, is_own_end) = (&life.lease, life.own_end == Some(date));
+        let lease = &life.lease;
+        let is_own_end = life.own_end == Some(date);
         let cause = life.lineage().find(|life| life.own_end == Some(date)).unwrap_or(life);
         // An end that only we have written would prove nothing.
         if cause.is_renewed && !self.extended[&cause.lease.store_key] {
@@ -184,7 +185,8 @@ impl<'p> Preparer<'p> {
 
     /// Adds a role that trusts a certificate of ours.
     async fn certificate(&self, mount: &str, part: LoginPart, date: Timestamp) -> Result<Trial> {
-        let (name, key) = (random_name(), KeyPair::generate()?);
+        let name = random_name();
+        let key = KeyPair::generate()?;
         let [mut authority, mut client] = [MADE_UP, &name].map(|name| {
             let mut params = CertificateParams::default();
             params.distinguished_name.push(DnType::CommonName, name);

@@ -30,7 +30,8 @@ pub fn stops(dates: impl Iterator<Item = (usize, Timestamp)>, snapshot: Timestam
         windows.push((after(date, MARGIN), after(date, DAY - MARGIN), (index, Side::After)));
     }
     windows.sort_unstable();
-    let (mut stops, mut latest) = (Vec::<Stop>::new(), Timestamp::MIN);
+    let mut stops = Vec::<Stop>::new();
+    let mut latest = Timestamp::MIN;
     for (from, to, visit) in windows {
         match stops.last_mut().filter(|_| from <= latest) {
             Some(stop) => {
@@ -53,7 +54,8 @@ mod tests {
 
     #[test]
     fn many_dates_need_about_one_stop_a_day() {
-        let (mut random, snapshot) = (rand::rngs::ChaCha12Rng::seed_from_u64(1), Timestamp::UNIX_EPOCH);
+        let mut random = rand::rngs::ChaCha12Rng::seed_from_u64(1);
+        let snapshot = Timestamp::UNIX_EPOCH;
         for count in [1, 5, 50, 5_000] {
             let dates =
                 Vec::from_iter((0..count).map(|_| snapshot + MARGIN * random.random_range(1..30 * 144)));

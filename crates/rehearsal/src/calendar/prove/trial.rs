@@ -137,7 +137,8 @@ impl Trial {
     }
 
     fn read(&self, response: &Response) -> Outcome {
-        let (error, data) = (response.error(), &response.body["data"]);
+        let error = response.error();
+        let data = &response.body["data"];
         let ended =
             |how: &str| Outcome::Ended(ResponseSeen { status: response.status, error: how.to_owned() });
         let is_lease = self.request.body["lease_id"].is_string();

@@ -48,7 +48,9 @@ impl CopiedCluster {
         operator: &Client,
         ca_file: Option<&Path>,
     ) -> Result<Joins, BootstrapError> {
-        let (leader, access, mut joins) = (&first_node(cluster)?.endpoint.url, self.access(), Vec::new());
+        let leader = &first_node(cluster)?.endpoint.url;
+        let access = self.access();
+        let mut joins = Vec::new();
         let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
             BootstrapError::Unexpected(format!("cannot read the CA of the sandbox: {error}"))
         })?;

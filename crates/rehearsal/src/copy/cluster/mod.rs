@@ -298,7 +298,8 @@ impl CopiedCluster {
         *stage.lock().unwrap() = CopyStage::Control;
         self.logs.lock().unwrap().begin(CopyStage::Control, cluster.as_ref());
         let began = Instant::now();
-        let (mut steps, version) = (Vec::new(), self.record().from.version.clone());
+        let mut steps = Vec::new();
+        let version = self.record().from.version.clone();
         let restarted = self.with_kms(restart_all(cluster.as_ref(), &access, &version, &mut steps)).await;
         self.record().steps.extend(steps);
         restarted?;

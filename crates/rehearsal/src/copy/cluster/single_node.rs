@@ -77,7 +77,8 @@ pub(crate) fn prepare_nodes(
     blueprint.audit.clear();
     let tuning = copied.tuned(ServerTuning { audit_by_api: server.is_vault(), ..scenario.server.clone() });
     let absolute = |path| std::path::absolute(path).context("cannot find the run folder");
-    let (private, logs) = (absolute(place.private())?, absolute(place.logs())?);
+    let private = absolute(place.private())?;
+    let logs = absolute(place.logs())?;
     let mut deployment = scenario.deployment.clone();
     if let Some(config) = deployment.config.as_mut().filter(|_| deployment.hosts.are_used()) {
         // The nodes on hosts test that option.
@@ -132,7 +133,8 @@ impl CopiedCluster {
         snapshot: &Path,
         progress: &dyn Progress,
     ) -> Result<String, BootstrapError> {
-        let (client, access) = (Client::new(&node.endpoint)?, self.access());
+        let client = Client::new(&node.endpoint)?;
+        let access = self.access();
         let snapshot = self.restorable(snapshot)?;
         let restored = self.with_kms(async {
             cluster.start(&node.id).await?;
@@ -187,7 +189,8 @@ impl CopiedCluster {
         cluster: &dyn Cluster,
         within: Duration,
     ) -> Result<Client, BootstrapError> {
-        let (node, access) = (first_node(cluster)?, self.access());
+        let node = first_node(cluster)?;
+        let access = self.access();
         // It would wait for the other nodes otherwise.
         if let Some(peer) = cluster.raft_peer(&node.id) {
             fs::write(peer.node_id_file(), peer.node.as_str())

@@ -87,7 +87,8 @@ fn thing(reader: &NamespaceReader<'_>, kind: ResourceKind, path: &str, entry: &V
             settings.insert(name.to_owned(), value.clone());
         }
     }
-    let (path, plugin_version) = (path.trim_end_matches('/'), text(&entry["running_plugin_version"]));
+    let path = path.trim_end_matches('/');
+    let plugin_version = text(&entry["running_plugin_version"]);
     Resource { plugin, plugin_version, settings, ..resource(kind, &reader.namespace, path) }
 }
 

@@ -88,7 +88,16 @@ pub(super) fn state(response: Result<Response>) -> ThingState {
 
 /// A resource that works, without a plugin or settings.
 pub(super) fn resource(kind: ResourceKind, namespace: &str, path: &str) -> Resource {
-    let (namespace, path, state) = (namespace.to_owned(), path.to_owned(), ThingState::Works);
-    let (plugin, plugin_version, settings) = Default::default();
-    Resource { kind, namespace, path, plugin, plugin_version, settings, state }
+    let namespace = namespace.to_owned();
+    let path = path.to_owned();
+    let state = ThingState::Works;
+    Resource {
+        kind,
+        namespace,
+        path,
+        plugin: Default::default(),
+        plugin_version: Default::default(),
+        settings: Default::default(),
+        state,
+    }
 }

@@ -26,7 +26,8 @@ pub(super) async fn read(
     let left_out = |template: &str| skip_reason(template, mounts);
     let scope = Scope { namespace: &reader.namespace, left_out: &left_out, names_max };
     let walked = walk_within(reader.client, &scope, |_| true).await?;
-    let (mut things, mut late) = (Vec::new(), 0);
+    let mut things = Vec::new();
+    let mut late = 0;
     let asked = walked.paths.iter().map(|full| async move {
         let path = full.strip_prefix(&reader.namespace).unwrap_or(full);
         let (name, query) = match path.split_once("?list=true") {
@@ -107,8 +108,8 @@ fn thing(reader: &NamespaceReader<'_>, mounts: &[Resource], path: &str, data: &V
         let text = settings.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
         text.filter(|_| kind == ResourceKind::Connection).map(str::to_owned)
     };
-    let (plugin, plugin_version) =
-        (of_connection("plugin_name").unwrap_or_default(), of_connection("plugin_version"));
+    let plugin = of_connection("plugin_name").unwrap_or_default();
+    let plugin_version = of_connection("plugin_version");
     let path = if kind == ResourceKind::Policy { rest.rsplit('/').next()? } else { path };
     Some(Resource { plugin, plugin_version, settings, ..resource(kind, &reader.namespace, path) })
 }

@@ -22,7 +22,8 @@ pub fn group(text: &str) -> Vec<LogGroup> {
             None if is_last_word(&entry) => (LogLevel::Fatal, "", entry.as_str()),
             None => continue,
         };
-        let (logger, message) = (general_logger(logger), without_credentials(&general(raw_message)));
+        let logger = general_logger(logger);
+        let message = without_credentials(&general(raw_message));
         let key = (level, logger, message);
         if let Some(group) = groups.get_mut(&key) {
             group.times += 1;

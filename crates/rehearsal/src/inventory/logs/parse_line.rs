@@ -39,7 +39,9 @@ pub fn from_json(line: &str) -> Option<String> {
             None => format!(" {name}={value}"),
         }
     });
-    let (time, level, message) = (text("@timestamp")?, text("@level")?.to_uppercase(), text("@message")?);
+    let time = text("@timestamp")?;
+    let level = text("@level")?.to_uppercase();
+    let message = text("@message")?;
     Some(format!("{time} [{level}] {logger}{message}:{}", String::from_iter(own)))
 }
 

@@ -104,8 +104,8 @@ impl<'c> Causes<'c> {
     ) -> Option<usize> {
         let role = || self.role_of(client);
         let entity = || self.find(|object| self.is_entity_of(object, client));
-        let (path, mount) =
-            (&request.path, self.rules.old.mount_of(&request.path).map(|(mount, _)| &mount.path));
+        let path = &request.path;
+        let mount = self.rules.old.mount_of(&request.path).map(|(mount, _)| &mount.path);
         let by_path = || {
             let specific =
                 self.find(|object| !matches!(object.subject, Subject::Mount(_)) && object.serves(path));

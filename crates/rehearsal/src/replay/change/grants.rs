@@ -45,7 +45,8 @@ impl Evidence<'_> {
 
     fn reaches_only_new(&self, found: &Difference) -> bool {
         let Some(pattern) = found.rule.as_ref().map(|rule| self.pattern(rule)) else { return false };
-        let (prefix, objects) = (literal_prefix(&pattern), self.rules.objects);
+        let prefix = literal_prefix(&pattern);
+        let objects = self.rules.objects;
         let is_reached = |object: &Object| match &object.subject {
             Subject::Namespace | Subject::Mount(_) => object.serves(prefix) && self.is_self_contained(object),
             Subject::Secret(mount, name) => {

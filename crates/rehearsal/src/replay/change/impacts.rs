@@ -40,7 +40,8 @@ const LIFETIMES: [&str; 8] = [
 
 impl Evidence<'_> {
     pub fn edit(&self, object: &Object) -> Edit {
-        let (path, verb) = (object.path.as_str(), object.verb());
+        let path = object.path.as_str();
+        let verb = object.verb();
         let titled = |kind: &str, name: &str| Phrase::new(&format!("{kind} % was {verb}"), &[name]);
         let mut edit = Edit {
             path: path.to_owned(),
@@ -356,7 +357,8 @@ impl Evidence<'_> {
             side["alias_metadata"] = metadata.filter(|fields| members(fields).next().is_some()).collect();
             (side["aliases"], side["alias"]) = (aliases.map(login).collect(), json!(null));
         }
-        let (mut titles, settings) = (Vec::new(), differing(&sides));
+        let mut titles = Vec::new();
+        let settings = differing(&sides);
         for setting @ Setting { values: [before, after], .. } in &settings {
             let [old, new] = [before, after].map(|ids| BTreeSet::from_iter(strings(ids)));
             let moves = old

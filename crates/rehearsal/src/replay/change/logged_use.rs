@@ -59,8 +59,8 @@ pub struct Lifetime {
 impl Lifetime {
     pub fn from_role(role: &Role) -> Self {
         let number = |name: &str| role.settings[name].as_u64().filter(|number| *number > 0);
-        let (limit, period) =
-            (number("token_max_ttl").unwrap_or(u64::MAX).min(role.mount.max_ttl_s), number("token_period"));
+        let limit = number("token_max_ttl").unwrap_or(u64::MAX).min(role.mount.max_ttl_s);
+        let period = number("token_period");
         let max =
             number("token_explicit_max_ttl").unwrap_or(u64::MAX).min(period.map_or(limit, |_| u64::MAX));
         Self {
@@ -172,7 +172,10 @@ impl LoggedUse {
         }
         tokens.retain(|_, uses| request(uses[0]).role.as_deref() == Some(role));
         let in_us = |seconds: u64| (seconds.min(u32::MAX.into()) as i64) * SECOND_US;
-        let (mut late, mut oldest_us, mut renews_late, mut lives) = (Vec::new(), 0, false, Vec::new());
+        let mut late = Vec::new();
+        let mut oldest_us = 0;
+        let mut renews_late = false;
+        let mut lives = Vec::new();
         let mut is_used_up = false;
         for (token, uses) in &tokens {
             let has_login = request(uses[0]).is_login;
@@ -180,7 +183,8 @@ impl LoggedUse {
             let issued = self.sightings.tokens[*token as usize].issued_us.filter(|_| !has_login);
             let issued = issued.map_or(uses[0].at_us, |issued| (issued + SECOND_US).min(uses[0].at_us));
             let renews = |used: &Sighting| request(used).path.ends_with("token/renew-self");
-            let (is_renewed, mut ends) = (uses.iter().any(|used| renews(used)), issued + in_us(new.ttl));
+            let is_renewed = uses.iter().any(|used| renews(used));
+            let mut ends = issued + in_us(new.ttl);
             for (count, used) in (1..).zip(&uses[usize::from(has_login)..]) {
                 if used.at_us > issued + in_us(new.max)
                     || count > new.uses
@@ -267,7 +271,9 @@ impl LoggedUse {
             new.filter(|_| [old, new].iter().flatten().any(|(name, _)| *name == path))
         };
         let of_request: Vec<_> = self.requests.iter().map(concerned).collect();
-        let (mut windows, mut refused, mut peak) = (BTreeMap::<_, VecDeque<i64>>::new(), Vec::new(), 0);
+        let mut windows = BTreeMap::<_, VecDeque<i64>>::new();
+        let mut refused = Vec::new();
+        let mut peak = 0;
         for sighting in &self.sightings.all {
             let Some((name, quota)) = of_request[sighting.request as usize] else { continue };
             let window = windows.entry((name, sighting.address)).or_default();

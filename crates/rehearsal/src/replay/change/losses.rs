@@ -99,7 +99,8 @@ impl Evidence<'_> {
         let limit = |side: usize, name: &str| {
             role.returned[side][name].as_u64().filter(|seconds| *seconds > 0).unwrap_or(u64::MAX)
         };
-        let (default_s, max_s) = (limit(0, "ttl"), limit(1, "max_ttl"));
+        let default_s = limit(0, "ttl");
+        let max_s = limit(1, "max_ttl");
         max_s < limit(0, "max_ttl")
             && self.is_never(|used| {
                 role.serves(&used.path) && used.path != role.path && used.ttl_s.unwrap_or(default_s) > max_s

@@ -71,7 +71,8 @@ fn flattened(object: &Value) -> BTreeMap<String, Value> {
     };
     let mut flat = BTreeMap::new();
     for (name, value) in fields {
-        let (name, mut value) = (api_name(name), value.clone());
+        let name = api_name(name);
+        let mut value = value.clone();
         if name == "config" && value.is_object() {
             flat.extend(flattened(&value));
             continue;
@@ -222,7 +223,8 @@ impl Setting {
 
     /// What follows from its name and its values alone.
     pub fn impacts(&self, is_of_auth: bool) -> Vec<Impact> {
-        let (name, [before, after]) = (self.name.as_str(), &self.values);
+        let name = self.name.as_str();
+        let [before, after] = &self.values;
         let is_longer = before.as_u64().zip(after.as_u64()).is_some_and(|(before, after)| after > before);
         let impact = match name {
             "description" | "custom_metadata" => Impact::new(Inferred, "No request depends on a description"),

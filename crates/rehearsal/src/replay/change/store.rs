@@ -88,9 +88,16 @@ impl Change {
         let surveys = [Survey::take(old).await?, Survey::take(new).await?];
         let mounts =
             [0, 1].map(|side| surveys[side].mounts.values().map(|mount| (&*mount.uuid, mount)).collect());
-        let (namespaces, objects, parts, approles) = Default::default();
-        let mut reader =
-            Reader { servers: [old, new], surveys: &surveys, mounts, namespaces, objects, parts, approles };
+        let objects = Default::default();
+        let mut reader = Reader {
+            servers: [old, new],
+            surveys: &surveys,
+            mounts,
+            namespaces: Default::default(),
+            objects,
+            parts: Default::default(),
+            approles: Default::default(),
+        };
         reader.read_namespaces().await;
         if touched.entries.iter().any(|entry| entry.key.contains("/secret_id/")) {
             reader.read_approles().await;
@@ -106,7 +113,8 @@ impl Change {
             reader.add(entry, values).await;
         }
         let objects = reader.finish().await;
-        let (mut other_texts, mut scratch) = (String::new(), Survey::default());
+        let mut other_texts = String::new();
+        let mut scratch = Survey::default();
         for mount in surveys[1].mounts.values() {
             if mount.is_auth {
                 other_texts +=
@@ -382,9 +390,10 @@ impl<'r> Reader<'r> {
                 Some(path) => (Subject::Mount(paths), path),
                 None => (Subject::Other(None), format!("sys/audit/{device}")),
             };
-            let (path, exists) =
-                (path.trim_end_matches('/').to_owned(), stored.each_ref().map(Value::is_object));
-            let (entries, returned) = (table.entries.clone(), stored.clone());
+            let path = path.trim_end_matches('/').to_owned();
+            let exists = stored.each_ref().map(Value::is_object);
+            let entries = table.entries.clone();
+            let returned = stored.clone();
             self.insert((*uuid).to_owned(), Object { subject, path, entries, exists, stored, returned });
         }
         if changed.is_empty() {
@@ -423,7 +432,8 @@ impl<'r> Reader<'r> {
                 (false, _) => (Subject::Entity(id.clone()), "entity"),
             };
             let path = format!("{}{kind}/name/{}", mount.path, names.iter().flatten().next().unwrap_or(&id));
-            let (entries, exists) = (bucket.entries.clone(), names.map(|name| name.is_some()));
+            let entries = bucket.entries.clone();
+            let exists = names.map(|name| name.is_some());
             self.insert(id, Object { subject, path, entries, exists, stored, returned: Default::default() });
         }
         if changed.is_empty() {
@@ -451,7 +461,8 @@ impl<'r> Reader<'r> {
                 owners.find(|owner| self.objects.contains_key(*owner)).unwrap_or(&part.entries[0]).clone();
             self.insert(id, part);
         }
-        let (servers, mut objects) = (self.servers, self.objects.into_values().collect::<Vec<_>>());
+        let servers = self.servers;
+        let mut objects = self.objects.into_values().collect::<Vec<_>>();
         for_each(&mut objects, async |object| {
             let by_id =
                 |id: &str| format!("{}/id/{id}", object.path.split("/name/").next().unwrap_or_default());

@@ -54,15 +54,18 @@ impl Authority {
     /// `None` for a role that trusts only one certificate.
     pub fn issue(&self, role: &Role, common_name: &str) -> Option<ClientCertificate> {
         let issuer = self.stand_in(role).filter(|_| is_authority(&role.settings["certificate"]))?;
-        let (key, mut params) = (KeyPair::generate().ok()?, params(&role.name, &role.settings));
+        let key = KeyPair::generate().ok()?;
+        let mut params = params(&role.name, &role.settings);
         params.distinguished_name.push(DnType::CommonName, common_name);
         shown(params.signed_by(&key, issuer).ok()?.pem(), &key)
     }
 
     /// The certificate that the role has to trust, and the logins.
     pub fn logins(&self, role: &Role) -> Option<(String, Vec<Request>)> {
-        let (key, other_key) = (KeyPair::generate().ok()?, KeyPair::generate().ok()?);
-        let (allowed, ours) = (params(&role.name, &role.settings), self.stand_in(role)?);
+        let key = KeyPair::generate().ok()?;
+        let other_key = KeyPair::generate().ok()?;
+        let allowed = params(&role.name, &role.settings);
+        let ours = self.stand_in(role)?;
         let own = allowed.signed_by(&key, ours).ok()?.pem();
         let trusted = if is_authority(&role.settings["certificate"]) { ours.pem() } else { own.clone() };
         let right = Request { certificate: shown(own, &key), ..login(role, json!({ "name": role.name })) };

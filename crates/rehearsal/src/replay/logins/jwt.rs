@@ -58,7 +58,8 @@ impl Issuer {
 }
 
 fn claims(role: &Role, config: &Value) -> Value {
-    let (settings, now_s) = (&role.settings, jiff::Timestamp::now().as_second());
+    let settings = &role.settings;
+    let now_s = jiff::Timestamp::now().as_second();
     let named = |value: &Value| value.as_str().filter(|name| !name.is_empty()).map(str::to_owned);
     // A user of its own for each role, because a login changes the metadata of its entity.
     let user = json!(format!("{MADE_UP}-{}", role.name));

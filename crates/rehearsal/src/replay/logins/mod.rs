@@ -90,7 +90,8 @@ impl Logins {
     /// `None` if the ordinary login of the role is as near to it.
     fn like(&self, logged: &Logged, survey: &Survey) -> Option<Request> {
         let Sender::Role(path) = &logged.sender else { return None };
-        let (role, alias) = (&survey.roles[path], logged.alias(survey));
+        let role = &survey.roles[path];
+        let alias = logged.alias(survey);
         let mut login = self.of_role.get(path)?.first()?.clone();
         match role.mount.plugin.as_str() {
             "cert" => {

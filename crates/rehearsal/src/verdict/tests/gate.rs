@@ -75,8 +75,8 @@ fn an_accepted_edit_cannot_carry_another_grant() {
     let proposed = judged(&change(joins.clone(), &[])).to_accept.remove(0).0;
     let inherits = Edit { policies: [(Effect::Gained, "admin".into())].into(), ..joins.clone() };
     assert_eq!([&joins, &inherits].map(|edit| verdict(edit, &proposed)), [Pass, Fail]);
-    let (by_path, both) =
-        (Accepted::Change { path: "group".into() }, Edit { is_compound: true, ..joins.clone() });
+    let by_path = Accepted::Change { path: "group".into() };
+    let both = Edit { is_compound: true, ..joins.clone() };
     assert_eq!([&joins, &both].map(|edit| verdict(edit, &by_path)), [Pass, Fail]);
 }
 

@@ -60,7 +60,8 @@ fn an_obstacle_counts_unless_it_is_accepted() {
 #[test]
 fn an_error_that_the_new_version_repeats_bars_go() {
     let judged = |message: &str, times| {
-        let (mut facts, text) = (copy_facts(), message.to_owned());
+        let mut facts = copy_facts();
+        let text = message.to_owned();
         let group = LogGroup {
             level: LogLevel::Error,
             logger: "core".into(),

@@ -142,8 +142,8 @@ impl ActionContext {
         for values in fields.into_iter().filter_map(|(path, field)| held.values_of(path, field)) {
             self.context.journal.write(Event::SettingValues(Box::new(values)));
         }
-        let (nodes, settings) =
-            (nodes.iter().map(|node| node.id.clone()).collect(), held.settings.len() as u32);
+        let nodes = nodes.iter().map(|node| node.id.clone()).collect();
+        let settings = held.settings.len() as u32;
         let read = SettingsRead { nodes, settings, wrong, ..read };
         self.context.journal.write(Event::SettingsRead(Box::new(read)));
     }
@@ -161,7 +161,8 @@ impl ActionContext {
         let mut open: Vec<&Setting> = held.settings.iter().collect();
         loop {
             let is_last = began.elapsed() >= within;
-            let (mut wrong, mut again) = (Vec::new(), Vec::new());
+            let mut wrong = Vec::new();
+            let mut again = Vec::new();
             for setting in open {
                 let t_ms = self.context.journal.now_ms();
                 let response = match &client {
@@ -226,7 +227,8 @@ async fn send(
 /// A response that shows the setting, or its absence.
 async fn read(client: &Client, setting: &Setting, state: State) -> Result<Response> {
     let headers: Vec<(&str, &str)> = setting.header(state).into_iter().collect();
-    let (method, path) = (Method::GET, setting.read_path());
+    let method = Method::GET;
+    let path = setting.read_path();
     let exchange = client.exchange(Exchange { method, path, headers: &headers, body: Body::None });
     let (response, _) = answered(exchange).await?;
     // A node that is sealed, has no leader or enforces a quota shows neither a setting nor its absence.
@@ -282,7 +284,8 @@ mod tests {
     #[tokio::test]
     async fn a_node_that_does_not_learn_of_a_change_is_recorded() {
         let store = Store::default();
-        let (leader, follower) = (node(&store, "").await, node(&store, "cors").await);
+        let leader = node(&store, "").await;
+        let follower = node(&store, "cors").await;
         let (context, folder) = context(&[&leader, &follower], None);
         let acting = ActionContext::new(context, Names::default(), None, RunFolder::at(folder.path()));
         let client = Client::new(&leader.endpoint).unwrap();

@@ -23,7 +23,8 @@ fn is_left_out(template: &str, catalogue: &Catalogue) -> bool {
 /// Whether the template describes the path or a part of it: `sys/policies/acl/{name}` describes
 /// `sys/policies/acl/settings`, and `role/{name}/token-ttl` is a part of `role/settings`.
 fn fits(template: &str, path: &str) -> bool {
-    let (template, path) = (template.split('/'), path.split('/'));
+    let template = template.split('/');
+    let path = path.split('/');
     template.clone().count() >= path.clone().count()
         && template.zip(path).all(|(described, part)| described.starts_with('{') || described == part)
 }

@@ -29,13 +29,16 @@ pub async fn serve(socket: UdpSocket, records: Vec<Record>) {
 }
 
 fn respond(query: &[u8], records: &[Record]) -> Option<Vec<u8>> {
-    let (mut labels, mut at) = (Vec::new(), HEADER);
+    let mut labels = Vec::new();
+    let mut at = HEADER;
     while let length @ 1.. = usize::from(*query.get(at)?) {
         labels.push(String::from_utf8_lossy(query.get(at + 1..=at + length)?).to_lowercase());
         at += 1 + length;
     }
-    let (question, name) = (query.get(HEADER..at + 5)?, labels.join("."));
-    let (kind, named) = (query[at + 2], Vec::from_iter(records.iter().filter(|record| record.name == name)));
+    let question = query.get(HEADER..at + 5)?;
+    let name = labels.join(".");
+    let kind = query[at + 2];
+    let named = Vec::from_iter(records.iter().filter(|record| record.name == name));
     let answers =
         Vec::from_iter(named.iter().filter_map(|Record { address, target: (host, port), .. }| {
             let data = match (kind, address) {

@@ -117,7 +117,8 @@ fn client_hosts(needs: &Needs, nodes: &HostedNodes) -> Result<Vec<(Arc<Host>, Op
 
 impl Entrance {
     fn open(address: &Address, bind: &Bind, from: &Arc<Host>, nodes: &HostedNodes) -> Result<Self> {
-        let (port, scheme) = (address.port_or_default(), address.scheme.as_deref().unwrap_or("https"));
+        let port = address.port_or_default();
+        let scheme = address.scheme.as_deref().unwrap_or("https");
         let literal =
             [&address.host].into_iter().chain(&bind.host).find_map(|host| host.parse::<Ipv4Addr>().ok());
         let to = SocketAddr::new(literal.map_or(nodes.front.address, Into::into), port);

@@ -26,8 +26,8 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
     let lines = || sections.0.iter().flat_map(|section| [&section.head].into_iter().chain(&section.lines));
     let base = |keyword| lines().find_map(|line| line.values(keyword).next()).unwrap_or_default();
     let arguments = ["-db", "-f", PATH, "-f", ADDED].map(String::from).into();
-    let (mut needs, bases) =
-        (Needs { path: PATH, arguments, ..Needs::default() }, ["crt-base", "ca-base"].map(base));
+    let mut needs = Needs { path: PATH, arguments, ..Needs::default() };
+    let bases = ["crt-base", "ca-base"].map(base);
     for line in lines() {
         if let Some(word) = line.words.iter().find(|word| is_in(NOT_HOSTED, word)) {
             bail!("`{word}` in line {} needs something outside the sandbox", line.number);
@@ -95,7 +95,8 @@ fn word(line: &Line, index: usize) -> String {
 }
 
 fn add_line(needs: &mut Needs, line: &Line, [crt_base, ca_base]: [&str; 2]) {
-    let (second, third) = (word(line, 1), word(line, 2));
+    let second = word(line, 1);
+    let third = word(line, 2);
     let socket = |text: &str| text.contains('/').then(|| text.trim_start_matches("unix@").to_owned());
     match line.word(0) {
         "chroot" => needs.folders.push(second),
@@ -144,8 +145,9 @@ fn add_line(needs: &mut Needs, line: &Line, [crt_base, ca_base]: [&str; 2]) {
 }
 
 fn binds(line: &Line) -> Vec<Bind> {
-    let (ends_tls, expects_proxy, verifies_clients) =
-        (line.has("ssl"), line.has("accept-proxy"), line.has("required"));
+    let ends_tls = line.has("ssl");
+    let expects_proxy = line.has("accept-proxy");
+    let verifies_clients = line.has("required");
     let with_options = |bind| Bind { ends_tls, expects_proxy, verifies_clients, ..bind };
     word(line, 1).split(',').filter_map(Bind::at).map(with_options).collect()
 }

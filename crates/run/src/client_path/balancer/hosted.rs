@@ -63,7 +63,8 @@ pub(super) async fn start(
     nodes: &HostedNodes,
     setting: &Setting<'_>,
 ) -> Result<(Running, Node)> {
-    let (mut hosting, front) = (Hosting::read(balancer, nodes)?, &nodes.front);
+    let mut hosting = Hosting::read(balancer, nodes)?;
+    let front = &nodes.front;
     if balancer.kind.is_nginx() {
         nginx::Build::of(&balancer.program).await?.provide(front, &mut hosting.file, &mut hosting.needs)?;
     }
@@ -74,8 +75,8 @@ pub(super) async fn start(
         bail!("the balancer's file names no port on which it listens");
     }
     let folder = setting.folder(&balancer.id, None, &[("balancer.conf", &hosting.file.text)])?;
-    let (program, log) =
-        (balancer.program.found.as_deref().ok_or("its program was not looked for")?, folder.join("log"));
+    let program = balancer.program.found.as_deref().ok_or("its program was not looked for")?;
+    let log = folder.join("log");
     let mut command = front.command(program, &log)?;
     command.args(&hosting.needs.arguments);
     let mut process = Process::start(command, &folder, Some(Redactor::new(setting.access)), Vec::new())?;
@@ -131,7 +132,8 @@ impl<'h> Hosting<'h> {
     }
 
     fn api(&self) -> RuntimeApi {
-        let (host, backend) = (Some(self.nodes.front.clone()), Some(self.backend.name.clone()));
+        let host = Some(self.nodes.front.clone());
+        let backend = Some(self.backend.name.clone());
         RuntimeApi { host, socket: haproxy::STATS.into(), backend }
     }
 
@@ -140,8 +142,9 @@ impl<'h> Hosting<'h> {
     }
 
     fn name_servers(&self, scenario: &Scenario) -> Result<()> {
-        let (network, hosts, servers) =
-            (&self.nodes.site.network, &scenario.deployment.hosts, &self.backend.servers);
+        let network = &self.nodes.site.network;
+        let hosts = &scenario.deployment.hosts;
+        let servers = &self.backend.servers;
         if !servers.is_empty() && servers.iter().all(|server| is_local(&server.host)) {
             bail!("the balancer shares its host with the nodes");
         }
@@ -188,7 +191,8 @@ impl<'h> Hosting<'h> {
 
     /// The nodes' certificates are for these names too.
     fn name_front(&self) -> Result<()> {
-        let (network, front) = (&self.nodes.site.network, &self.nodes.front);
+        let network = &self.nodes.site.network;
+        let front = &self.nodes.front;
         let sources = self
             .needs
             .sources
@@ -222,7 +226,8 @@ impl<'h> Hosting<'h> {
     }
 
     fn install(&self) -> Result<()> {
-        let (HostedNodes { site, front, .. }, needs) = (self.nodes, &self.needs);
+        let HostedNodes { site, front, .. } = self.nodes;
+        let needs = &self.needs;
         needs.users.iter().try_for_each(|user| front.files.add_user(user))?;
         needs.folders.iter().try_for_each(|folder| front.files.create_folder(folder))?;
         needs.created.iter().chain(&needs.error_logs).try_for_each(|file| front.files.create_parent(file))?;
@@ -237,7 +242,8 @@ impl<'h> Hosting<'h> {
     }
 
     fn start_dns(&self) -> Result<JoinSet<()>> {
-        let (network, mut records) = (&self.nodes.site.network, Vec::new());
+        let network = &self.nodes.site.network;
+        let mut records = Vec::new();
         let pools = self.backend.servers.iter().filter(|server| {
             server.is_pool && !is_a_node(self.nodes, &server.host) || network.find(&server.host).is_none()
         });
@@ -274,7 +280,9 @@ struct Trial<'t> {
 impl Trial<'_> {
     /// Returns the index of the first way by which requests get through.
     async fn find_working(&self, process: &mut Process, ways: &[Entrance]) -> Result<usize> {
-        let (began, mut failing_since, mut patience) = (Instant::now(), None, REFUSED_FOR);
+        let began = Instant::now();
+        let mut failing_since = None;
+        let mut patience = REFUSED_FOR;
         loop {
             sleep(ASK_EVERY).await;
             if process.ended().is_some() {

@@ -79,8 +79,10 @@ fn path_on_host(path: &str) -> String {
 }
 
 fn add_directive(needs: &mut Needs, directive: &Directive) {
-    let (value, values) = (directive.word(1), directive.words.iter().skip(1).cloned());
-    let (path, file_name) = (path_on_host(value), value.rsplit('/').next().unwrap_or(value));
+    let value = directive.word(1);
+    let values = directive.words.iter().skip(1).cloned();
+    let path = path_on_host(value);
+    let file_name = value.rsplit('/').next().unwrap_or(value);
     match directive.name().trim_start_matches("proxy_") {
         "user" => needs.users.extend(values),
         "error_log" | "access_log" if value.starts_with("syslog:") => {

@@ -26,7 +26,8 @@ pub(super) async fn start(
     trust: &Trust,
 ) -> Result<(Running, Node)> {
     let ports = ports::reserve(2)?;
-    let (listen, stats) = (ports[0].addr().to_string(), ports[1].addr());
+    let listen = ports[0].addr().to_string();
+    let stats = ports[1].addr();
     // A file of the user does not know the nodes that join later. Only an upgrade and a twin add them.
     let file = balancer.kind.file().map(|(file, _)| file);
     let known = file.map_or(usize::MAX, |_| setting.scenario.blueprint.nodes.into());

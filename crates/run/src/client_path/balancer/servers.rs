@@ -34,7 +34,9 @@ pub fn match_servers(servers: &[Server], nodes: &[NodeNames]) -> Matching {
             distinct.push(server);
         }
     }
-    let (mut found, mut open, mut free) = (Matching::default(), Vec::new(), Vec::from_iter(0..nodes.len()));
+    let mut found = Matching::default();
+    let mut open = Vec::new();
+    let mut free = Vec::from_iter(0..nodes.len());
     for server in &distinct {
         let host = &server.host;
         let is_form_of =

@@ -65,7 +65,8 @@ impl ClientFile {
         replace_agent_secrets(&mut edited);
         let hcl = Hcl::parse(&edited.text)?;
         for option in hcl.descendants() {
-            let (name, value) = (option.name(), option.value.text().unwrap_or_default());
+            let name = option.name();
+            let value = option.value.text().unwrap_or_default();
             let marks = if name == "contents" { ["{{ '{{", "{{ \"{{"] } else { ["{{", "${"] };
             if UNSUPPORTED_OPTIONS.contains(&&*name) && option.value != Hcl::Scalar("".into()) {
                 bail!("a client's `{name}` is not supported");

@@ -23,7 +23,8 @@ pub fn furnish(site: &Site, host: &Host, identity: &Identity, file: &mut ClientF
         let cause = format!("several of them render {path}");
         return Err(site.account.fail(&file.edited.given.path, "the templates overwrite each other", &cause));
     }
-    let (sinks, mut seen) = (file.sinks().into_iter().map(|(path, _)| path), BTreeSet::new());
+    let sinks = file.sinks().into_iter().map(|(path, _)| path);
+    let mut seen = BTreeSet::new();
     for path in
         destinations.into_iter().chain(sinks).chain(file.texts("pid_file")).chain(file.texts("log_file"))
     {

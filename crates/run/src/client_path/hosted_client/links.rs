@@ -123,9 +123,12 @@ impl Links<'_> {
             let identity = Some((&*own.cert_file, &*own.key_file));
             tls = Some(connector(&TlsMaterial::from_files(&self.site.ca.ca_file(), identity)?)?);
         }
-        let (host, is_unix) = (self.host.clone(), kind == "unix");
+        let host = self.host.clone();
+        let is_unix = kind == "unix";
         let connect = move || {
-            let (host, address, tls) = (host.clone(), address.clone(), tls.clone());
+            let host = host.clone();
+            let address = address.clone();
+            let tls = tls.clone();
             async move {
                 if is_unix {
                     return secured(connect_unix(&host.files.outside(address)).await?, tls).await;

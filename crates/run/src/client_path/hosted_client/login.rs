@@ -148,7 +148,8 @@ impl Login<'_> {
     }
 
     async fn wrapped_secret_id(&self, role: &str) -> Result<String> {
-        let (path, headers) = (&format!("{role}/secret-id"), &[("x-vault-wrap-ttl", "1h")]);
+        let path = &format!("{role}/secret-id");
+        let headers = &[("x-vault-wrap-ttl", "1h")];
         let exchange = Exchange { method: Method::POST, path, headers, body: Body::Json(json!({})) };
         let response = self.operator.exchange(exchange).await?.0.expect_success(path)?;
         Ok(response.body["wrap_info"]["token"].as_str().unwrap_or_default().to_owned())
@@ -156,7 +157,8 @@ impl Login<'_> {
 
     async fn jwt(&self, mount: &str, role: &str) -> Result<String> {
         const VALID_S: i64 = 365 * 24 * 3600;
-        let ((key, public), now_s) = (JwtKey::with_public_pem()?, jiff::Timestamp::now().as_second());
+        let (key, public) = JwtKey::with_public_pem()?;
+        let now_s = jiff::Timestamp::now().as_second();
         self.enable(mount, "jwt").await?;
         let config = json!({ "jwt_validation_pubkeys": [public], "jwt_supported_algs": "ES256" });
         self.write(&format!("{mount}/config"), config).await?;

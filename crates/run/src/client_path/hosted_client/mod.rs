@@ -161,7 +161,8 @@ impl Start<'_> {
         login.provide(file, has_mount).await?;
 
         let counter = Counter::start(operator, host, &targets).await?;
-        let (process, restarts) = (starter()?.into(), client.setup.restart);
+        let process = starter()?.into();
+        let restarts = client.setup.restart;
         let subject = Subject::Process { process, token_file, delivery, starter, restarts };
         let watch = Arc::new(Watch::new(&client.id, subject, self.secret_path(), nodes, setting));
         watching.spawn(watch.clone().run());
@@ -204,7 +205,8 @@ impl Start<'_> {
         let mut routes = scenario.load.iter().map(|load| &load.route).chain(of_clients);
         let serves =
             |(_, listener): &(String, &Hcl)| text(listener, &["role"]).as_deref() != Some("metrics_only");
-        let (own, mut added) = (file.stanzas("listener").into_iter().find(serves), String::new());
+        let own = file.stanzas("listener").into_iter().find(serves);
+        let mut added = String::new();
         if let Some((kind, listener)) = own {
             links.expose(&kind, listener, port.addr())?;
         } else if routes.any(|route| *route == Route::Service(self.client.id.clone())) {
@@ -229,7 +231,8 @@ impl Start<'_> {
         listener: Option<&Node>,
         mut added: String,
     ) -> Result<(Delivery, PathBuf)> {
-        let (sinks, adds_token) = (file.sinks(), file.adds_token());
+        let sinks = file.sinks();
+        let adds_token = file.adds_token();
         let renders = self.client.kind == ClientKind::Agent && !file.templates.is_empty();
         let plain = sinks.iter().find(|(_, is_wrapped)| !is_wrapped).map(|(path, _)| path.as_str());
         if plain.is_none() && (renders || adds_token || !sinks.is_empty()) {
@@ -257,7 +260,8 @@ impl Start<'_> {
 
     /// Writes the user's policies, and returns the options of the role.
     async fn create_policies(&self, operator: &Client, file: &mut ClientFile) -> Result<Value> {
-        let (mut names, policies) = (vec![json!(self.name())], &self.client.setup.policies);
+        let mut names = vec![json!(self.name())];
+        let policies = &self.client.setup.policies;
         for (number, policy) in (1..).zip(policies) {
             let name = format!("{}.{number}", self.name());
             let body = json!({ "policy": policy.text });
@@ -295,7 +299,9 @@ impl Start<'_> {
 
     fn starter(&self, file: &ClientFile, host: &Arc<Host>, recorder: Option<&Recorder>) -> Result<Starter> {
         let program = self.client.program.found.clone().ok_or("its program was not looked for")?;
-        let (host, folder, kind) = (host.clone(), self.folder()?, self.client.kind);
+        let host = host.clone();
+        let folder = self.folder()?;
+        let kind = self.client.kind;
         let address =
             text(&file.hcl, &["vault", "address"]).is_none().then(|| self.route.endpoint.url.clone());
         let recorder = recorder.map(|recorder| (recorder.url.clone(), recorder.ledger.clone()));
@@ -324,9 +330,11 @@ impl Start<'_> {
         watch: &Watch,
         counter: &Counter<'_>,
     ) -> Result<()> {
-        let (began, mut first_error) = (Instant::now(), None);
+        let began = Instant::now();
+        let mut first_error = None;
         let (what, cause) = loop {
-            let (missing, errors) = (unrendered(file, host), watch.errors());
+            let missing = unrendered(file, host);
+            let errors = watch.errors();
             first_error = first_error.or((!errors.is_empty()).then(Instant::now));
             let is_late =
                 began.elapsed() > DELIVERS_WITHIN || first_error.is_some_and(|at| at.elapsed() > ERRORS_MAX);

@@ -67,7 +67,8 @@ impl<'c> Counter<'c> {
 
     /// `None` unless it has fetched its certificates again and again.
     pub async fn repetition(&self) -> Result<Option<Repetition>> {
-        let (certificates, seconds) = (self.certificates().await?, self.began.elapsed().as_secs());
+        let certificates = self.certificates().await?;
+        let seconds = self.began.elapsed().as_secs();
         let commands = self.host.files.counted_calls().saturating_sub(self.before[1]);
         // Templates with the same request share one certificate.
         let requests =

@@ -118,8 +118,8 @@ impl Target {
         self.enable(operator).await?;
         let entry = if self.request.function == "secrets" { "/stand-in" } else { "" };
         let path = format!("{}{entry}", self.path).replacen("/metadata/", "/data/", 1);
-        let (has_versions, before) =
-            (self.engine == "kv-v2", operator.call(Method::GET, &path, None).await?.body);
+        let has_versions = self.engine == "kv-v2";
+        let before = operator.call(Method::GET, &path, None).await?.body;
         let before = if has_versions { &before["data"]["data"] } else { &before["data"] };
         before.as_object().into_iter().flatten().for_each(|(key, value)| fields[key] = value.clone());
         let body = if has_versions { json!({ "data": fields }) } else { fields };

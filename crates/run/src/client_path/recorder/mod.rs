@@ -67,7 +67,8 @@ impl Recorder {
             );
         }
 
-        let (ledger, mut tasks) = (Arc::new(Ledger::new(id, setting.journal)), JoinSet::new());
+        let ledger = Arc::new(Ledger::new(id, setting.journal));
+        let mut tasks = JoinSet::new();
         for (index, node) in targets.iter().enumerate() {
             let upstream =
                 Upstream::new(&node.endpoint, Some(trust.acceptor()?), redirects.clone(), ledger.clone())?;

@@ -37,7 +37,8 @@ pub struct Port {
 impl Port {
     /// Listens at once. The task never ends, unless the port is lost.
     pub fn serve(self, upstream: Upstream) -> io::Result<impl Future<Output = ()> + use<>> {
-        let (listener, upstream) = (self.listen()?, Arc::new(upstream));
+        let listener = self.listen()?;
+        let upstream = Arc::new(upstream);
         Ok(async move {
             if let Err(error) = self.accept(listener, &upstream).await {
                 let reason = format!("the recorder of {} lost its port: {error}", upstream.ledger.id);

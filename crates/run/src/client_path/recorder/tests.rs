@@ -39,7 +39,8 @@ async fn misbehave(listener: TcpListener) {
 
 async fn get(address: SocketAddr, path: &str) -> Result<String, ErrorKind> {
     let exchange = async {
-        let (mut stream, mut response) = (TcpStream::connect(address).await?, String::new());
+        let mut stream = TcpStream::connect(address).await?;
+        let mut response = String::new();
         stream.write_all(format!("GET {path} HTTP/1.1\r\n\r\n").as_bytes()).await?;
         stream.read_to_string(&mut response).await.map(|_| response)
     };
@@ -48,8 +49,10 @@ async fn get(address: SocketAddr, path: &str) -> Result<String, ErrorKind> {
 
 #[tokio::test]
 async fn every_failure_reaches_the_application() {
-    let ((_folder, ledger), ports) = (ledger(), ports::reserve(2).unwrap());
-    let (node, address) = (ports[0].addr(), ports[1].addr());
+    let (_folder, ledger) = ledger();
+    let ports = ports::reserve(2).unwrap();
+    let node = ports[0].addr();
+    let address = ports[1].addr();
     let server = tokio::spawn(misbehave(TcpListener::bind(node).await.unwrap()));
     let endpoint = Endpoint::new(&format!("http://{node}"), None).unwrap();
     let upstream =

@@ -41,7 +41,8 @@ async fn defect(file: &File) -> io::Result<Option<String>> {
 }
 
 pub(super) async fn inspect(context: &FaultContext, injection: &Injection) -> Result<DamageEvent> {
-    let (file, intact) = (take(context, &injection.node).await?, injection.secret.ciphertext.clone());
+    let file = take(context, &injection.node).await?;
+    let intact = injection.secret.ciphertext.clone();
     Ok(DamageEvent::BackedUp { is_intact: blocking(move || contains(GzDecoder::new(file), &intact)).await? })
 }
 

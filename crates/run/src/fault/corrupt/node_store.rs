@@ -16,7 +16,8 @@ pub(super) async fn stop_and_damage(context: &FaultContext, injection: &Injectio
         bail!("{node} has not stored the test secret as the leader has");
     }
     let at_ms = context.signal(node, Signal::Stop).await?.at_ms;
-    let (folder, is_log) = (context.store(node)?.data, corruption.file == StoreFile::Log);
+    let folder = context.store(node)?.data;
+    let is_log = corruption.file == StoreFile::Log;
     let path = folder.join(if is_log { store::LOG_FILE } else { store::DATA_FILE });
     let find = || match is_log {
         true => store::find_in_log(&folder, &secret.storage_key, secret.indexes),

@@ -39,7 +39,8 @@ async fn committed_index(leader: &Client) -> Result<u64> {
 
 impl TestSecret {
     pub async fn create(context: &FaultContext, name: &str, leader: &NodeId) -> Result<Self> {
-        let (client, mount) = (context.operator(leader)?, format!("{}{MOUNT}", context.prefix));
+        let client = context.operator(leader)?;
+        let mount = format!("{}{MOUNT}", context.prefix);
         let uuid = wait_until("the test secret has a mount", WITHIN, EVERY, || async {
             if let Some(uuid) =
                 client.get("sys/mounts").await?.body["data"][format!("{mount}/")]["uuid"].as_str()
@@ -50,7 +51,8 @@ impl TestSecret {
             Err("it was just requested".to_owned())
         });
         let storage_key = format!("logical/{}/{name}", uuid.await?);
-        let (path, control) = (format!("{mount}/{name}"), format!("{mount}/control"));
+        let path = format!("{mount}/{name}");
+        let control = format!("{mount}/control");
         let before = committed_index(&client).await?;
         client.post(&path, content()).await?;
         let indexes = (before, committed_index(&client).await?);

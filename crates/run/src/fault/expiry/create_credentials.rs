@@ -205,7 +205,8 @@ impl Expire {
         let at_most = lives + WATCH_AFTER;
         let overtime =
             if self.credential == Credential::SecretId { SECRET_ID_OVERTIME } else { Duration::ZERO };
-        let (fault, control) = (mint.fault, Arc::default());
+        let fault = mint.fault;
+        let control = Arc::default();
         Watch { fault, subject, question, every, at_least: lives, at_most, overtime, control }
             .start(mint.context)
     }

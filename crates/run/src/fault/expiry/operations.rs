@@ -146,21 +146,23 @@ mod tests {
     async fn a_limited_token_is_used_until_every_node_has_rejected_it_twice() {
         let count = Arc::default();
         let response = |nth| if nth < 3 { 200 } else { 403 };
-        let (a, b) = (counting(&count, response).await, counting(&count, response).await);
+        let a = counting(&count, response).await;
+        let b = counting(&count, response).await;
         let (context, folder) = context(&[&a, &b], None);
         let acts =
             CredentialClient::new(&context, "f1", "f1-limited-token", ProbeRequest::token("t")).unwrap();
         acts.use_up(3, Duration::from_millis(300)).await;
         let grants: Vec<_> = acted(&folder).into_iter().map(|(_, granted)| granted).collect();
-        let (yes, no) = (Some(true), Some(false));
+        let yes = Some(true);
+        let no = Some(false);
         assert_eq!(grants, [yes, yes, yes, no, no, no, no]);
     }
 
     #[tokio::test]
     async fn a_silent_node_is_skipped_and_a_rejection_ends_the_renewals() {
         let count = Arc::default();
-        let (silent, other) =
-            (counting(&count, |_| 0).await, counting(&count, |nth| if nth < 3 { 200 } else { 403 }).await);
+        let silent = counting(&count, |_| 0).await;
+        let other = counting(&count, |nth| if nth < 3 { 200 } else { 403 }).await;
         let (context, folder) = context(&[&silent, &other], None);
         let acts =
             CredentialClient::new(&context, "f1", "f1-renewed-token", ProbeRequest::renewal("t")).unwrap();
@@ -174,8 +176,8 @@ mod tests {
     #[tokio::test]
     async fn a_revocation_is_repeated_through_the_same_node_until_it_succeeds() {
         let count = Arc::default();
-        let (first, other) =
-            (counting(&count, |nth| if nth == 0 { 500 } else { 204 }).await, counting(&count, |_| 204).await);
+        let first = counting(&count, |nth| if nth == 0 { 500 } else { 204 }).await;
+        let other = counting(&count, |_| 204).await;
         let (context, folder) = context(&[&first, &other], None);
         let revocation =
             ProbeRequest::revocation("sys/leases/revoke", json!({ "lease_id": "l" }), "operator");

@@ -53,10 +53,16 @@ impl Watch<'_> {
     pub fn start(self, context: &FaultContext) -> Result<(), FaultError> {
         for node in context.running_nodes() {
             let client = Client::new(&node.endpoint)?;
-            let (journal, question, node) = (context.journal.clone(), self.question.clone(), node.id.clone());
-            let (fault, subject) = (self.fault.to_owned(), self.subject.to_owned());
-            let (control, view) = (self.control.clone(), context.view.clone());
-            let (every, at_least, at_most) = (self.every, self.at_least, self.at_most);
+            let journal = context.journal.clone();
+            let question = self.question.clone();
+            let node = node.id.clone();
+            let fault = self.fault.to_owned();
+            let subject = self.subject.to_owned();
+            let control = self.control.clone();
+            let view = context.view.clone();
+            let every = self.every;
+            let at_least = self.at_least;
+            let at_most = self.at_most;
             let overtime = self.overtime;
             context.background.lock().unwrap().spawn(async move {
                 let mut ticks = tokio::time::interval(every);
@@ -71,7 +77,9 @@ impl Watch<'_> {
                     }
                     let sent_ms = journal.now_ms();
                     let alive = question.ask(&client, ANSWER_WITHIN).await.granted;
-                    let (fault, subject, node) = (fault.clone(), subject.clone(), node.clone());
+                    let fault = fault.clone();
+                    let subject = subject.clone();
+                    let node = node.clone();
                     journal.write(Event::Sighting { fault, subject, node, sent_ms, alive });
                     if alive == Some(true) {
                         let prolonged = at_most + overtime + view.clock_spread().min(FOR_CLOCKS_MAX);
@@ -118,7 +126,8 @@ mod tests {
         tokio::time::sleep(DEAD_FOR + Duration::from_millis(500)).await;
         let sightings = journal(&folder).len();
         let is_watched = || async { (journal(&folder).len() > sightings).then_some(()).ok_or(String::new()) };
-        let (within, every) = (Duration::from_secs(10), Duration::from_millis(50));
+        let within = Duration::from_secs(10);
+        let every = Duration::from_millis(50);
         vaultquake_client::wait_until("another sighting", within, every, is_watched).await.unwrap();
     }
 }

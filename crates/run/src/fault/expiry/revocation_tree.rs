@@ -132,7 +132,9 @@ impl Revoke {
             documented_ttl_ms: None,
             end,
         });
-        let (at_least, at_most, control) = (REVOKE_AFTER, WATCH_AT_MOST, control.clone());
+        let at_least = REVOKE_AFTER;
+        let at_most = WATCH_AT_MOST;
+        let control = control.clone();
         let overtime = Duration::ZERO;
         Watch { fault, subject, question, every: ASK_EVERY, at_least, at_most, overtime, control }
             .start(context)

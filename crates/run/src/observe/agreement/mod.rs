@@ -54,7 +54,9 @@ pub async fn compare_nodes(
     listed: &Listed,
     journal: &Journal,
 ) -> Result<(), ClientError> {
-    let (mut there, mut clients, mut absent) = (Vec::new(), Vec::new(), Vec::new());
+    let mut there = Vec::new();
+    let mut clients = Vec::new();
+    let mut absent = Vec::new();
     for node in nodes {
         let client = Client::new(&node.endpoint)?.with_token(token);
         let reason = match client.get("sys/seal-status").await {
@@ -81,7 +83,8 @@ pub async fn compare_nodes(
     let asked_ms = journal.now_ms();
     let mut asked: Vec<TimedResponses> =
         paths.into_iter().map(|path| TimedResponses { path, rounds: Vec::new() }).collect();
-    let (mut late, mut short_lists) = (Vec::new(), Vec::new());
+    let mut late = Vec::new();
+    let mut short_lists = Vec::new();
     for attempt in 0..=AGAIN {
         let paths: Vec<&str> = asked.iter().map(|asked| asked.path.as_str()).collect();
         let began_ms = journal.now_ms();
@@ -140,7 +143,8 @@ impl TimedResponses {
 
     /// For a path on which the nodes agreed only in the last round.
     fn late(&self, nodes: &[&Node]) -> Option<LateAgreement> {
-        let (first, last) = (self.rounds.first()?, self.rounds.last()?);
+        let first = self.rounds.first()?;
+        let last = self.rounds.last()?;
         let agreed = last.1.first()?;
         let mut behind = BTreeSet::new();
         let mut was_seen = first.1.contains(agreed);
@@ -229,7 +233,8 @@ fn differing_fields(a: &Value, b: &Value, at: &str, found: &mut Vec<String>) {
     match (a, b) {
         (Value::Object(a), Value::Object(b)) => {
             for key in a.keys().chain(b.keys()) {
-                let (a, b) = (a.get(key).unwrap_or(&Value::Null), b.get(key).unwrap_or(&Value::Null));
+                let a = a.get(key).unwrap_or(&Value::Null);
+                let b = b.get(key).unwrap_or(&Value::Null);
                 differing_fields(a, b, &format!("{at}/{key}"), found);
             }
         }
@@ -250,7 +255,8 @@ mod tests {
 
     /// A server with a role and a secret. `ttl` is the time to live that it reports for the role.
     async fn server(ttl: u64) -> Scripted {
-        let (mut requests, mut asked) = (0, 0);
+        let mut requests = 0;
+        let mut asked = 0;
         Scripted::start(move |what, _| {
             requests += 1;
             asked += u64::from(what == "GET auth/approle/role/reader");

@@ -180,7 +180,9 @@ impl Join {
         if let Some(request) = &operation.request {
             let is_login = operation.op == Workload::ApproleLogin;
             let is_of_tenant = !operation.op.is_user_defined() && !operation.op.is_preset();
-            let (done_us, has_request, has_answer) = (operation.done_us, false, false);
+            let done_us = operation.done_us;
+            let has_request = false;
+            let has_answer = false;
             let known = ByRequest { operation: id, done_us, is_login, is_of_tenant, has_request, has_answer };
             match self.by_request.entry(request.clone()) {
                 Entry::Vacant(free) => drop(free.insert(known)),
@@ -383,7 +385,8 @@ mod tests {
                     ..NodeFiles::default()
                 },
             };
-            let (kv_mount, stored) = ("secret".into(), String::new());
+            let kv_mount = "secret".into();
+            let stored = String::new();
             let remains = RunFiles { nodes: vec![node("n1"), node("n2")], kv_mount, stored };
             read(&history, &remains, &|| false).unwrap()
         }

@@ -85,7 +85,9 @@ impl Digest {
         for index in 0..self.logs.len() {
             let (node, log) = &self.logs[index];
             let Some(end) = log.end_of_older_part(limit)? else { continue };
-            let (node, file, older) = (node.clone(), name(&log.path), log.older_part(end)?);
+            let node = node.clone();
+            let file = name(&log.path);
+            let older = log.older_part(end)?;
             self.search(PlaceKind::ServerLog, &node, &format!("a removed part of {file}"), older)?;
             self.logs[index].1.shorten(end, |defects| {
                 note_defects(&node, defects, self.started_at, &self.journal);

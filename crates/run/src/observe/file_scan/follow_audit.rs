@@ -55,7 +55,8 @@ struct Followed {
 impl AuditFollower {
     /// Entries that exist already are skipped.
     pub fn new(files: &RunFiles) -> Self {
-        let (mut devices, mut unread) = (Vec::<Device>::new(), Vec::new());
+        let mut devices = Vec::<Device>::new();
+        let mut unread = Vec::new();
         for node in &files.nodes {
             if node.files.audit.is_empty() {
                 let reason = "the path of the audit files is not known".into();
@@ -158,7 +159,8 @@ impl AuditFollower {
         let mut read = self.join.so_far();
         read.unread.clone_from(&self.unread);
         for Device { counted, files, error, .. } in &self.devices {
-            let (node, file) = (counted.node.clone(), &counted.file);
+            let node = counted.node.clone();
+            let file = &counted.file;
             let reason = match error {
                 Some(error) => Some(format!("{file}: {error}")),
                 None => files.is_empty().then(|| format!("{file}: there is no {file}")),

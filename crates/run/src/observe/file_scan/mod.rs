@@ -83,7 +83,8 @@ pub async fn look_at_what_is_left(
     journal: &Journal,
     is_cancelled: impl Fn() -> bool + Send + Sync + 'static,
 ) -> io::Result<()> {
-    let (folder, journal) = (folder.clone(), journal.clone());
+    let folder = folder.clone();
+    let journal = journal.clone();
     blocking(move || {
         let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(()) };
         let is_cheap = find_files::total_bytes(&remains) <= CHEAP_BYTES;

@@ -67,7 +67,8 @@ impl<'a> Searching<'a> {
         let controls = controls(remains, &secrets.tenants);
         let words: Vec<String> = controls.iter().map(|(_, word)| word.clone()).collect();
         let search = Search::new(&secrets.secrets, &words)?;
-        let (secrets, forms) = (secrets.secrets.len() as u64, search.forms());
+        let secrets = secrets.secrets.len() as u64;
+        let forms = search.forms();
         let found = PlaintextSearch { secrets, forms, ..PlaintextSearch::default() };
         Ok(Self { search, controls, is_cancelled, found })
     }
@@ -212,7 +213,8 @@ mod tests {
                 data: Some(at("data")),
             },
         };
-        let (kv_mount, stored) = ("secret".into(), "sys/policy/tenant-".into());
+        let kv_mount = "secret".into();
+        let stored = "sys/policy/tenant-".into();
         let remains = RunFiles { nodes: vec![node], kv_mount, stored };
         let canary = Secret { name: "canary".into(), bytes: b"vqc0123456789ab".to_vec() };
         let secrets = RunSecrets { secrets: vec![canary], tenants: vec!["t1".into()] };
@@ -253,7 +255,8 @@ mod tests {
     fn a_hit_has_its_place_but_never_its_value() {
         let found = searched("no tenant, but dnFjMDEyMzQ1Njc4OWFi", "vqc0123456789ab");
         assert_eq!(found.hits_total, 2);
-        let (ours, audit) = (&found.hits[0], &found.hits[1]);
+        let ours = &found.hits[0];
+        let audit = &found.hits[1];
         assert_eq!((ours.kind, ours.file.as_str(), ours.offset), (PlaceKind::RunFolder, "journal.jsonl", 0));
         assert_eq!((audit.kind, audit.form.as_str(), audit.offset), (PlaceKind::Audit, "base64", 15));
         assert!(!serde_json::to_string(&found).unwrap().contains("vqc0123456789ab"));

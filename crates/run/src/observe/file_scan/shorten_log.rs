@@ -71,7 +71,9 @@ impl NodeLog {
             )?;
         }
         io::copy(&mut self.part(0, self.kept)?, &mut shorter)?;
-        let (mut older, mut line, mut search) = (self.older_part(end)?, Vec::new(), DefectSearch::default());
+        let mut older = self.older_part(end)?;
+        let mut line = Vec::new();
+        let mut search = DefectSearch::default();
         while older.read_until(b'\n', &mut line)? > 0 {
             packed.write_all(&line)?;
             let text = String::from_utf8_lossy(&line);

@@ -75,7 +75,8 @@ impl Sampler {
     }
 
     async fn sample(&self, earlier: &mut Earlier) -> Option<NodeUsage> {
-        let (node, role) = (self.view.id(self.index), self.view.role(self.index));
+        let node = self.view.id(self.index);
+        let role = self.view.role(self.index);
         if earlier.role.replace(role) != Some(role) {
             earlier.refusals = 0;
         }
@@ -91,7 +92,8 @@ impl Sampler {
             new_leases: Vec::new(),
             no_metrics: None,
         };
-        let (pid, data) = (self.cluster.pid(node), self.cluster.files(node).data);
+        let pid = self.cluster.pid(node);
+        let data = self.cluster.files(node).data;
         let local = blocking(move || Ok(kernel::read(pid, data.as_deref()))).await.ok()?;
         let scraped = if earlier.refusals < REFUSALS_MAX { Some(self.scrape(earlier).await) } else { None };
         if self.view.role(self.index) != role || self.cluster.pid(node) != pid {

@@ -94,7 +94,10 @@ impl<'a> Contents<'a> {
     ) -> Result<Value, RunError> {
         let mut responses =
             stream::iter(0..count).map(|number| self.post(request(number))).buffer_unordered(AT_ONCE);
-        let (began, mut reported_at, mut done, mut last) = (Instant::now(), Instant::now(), 0, None);
+        let began = Instant::now();
+        let mut reported_at = Instant::now();
+        let mut done = 0;
+        let mut last = None;
         while let Some(response) = responses.try_next().await? {
             (done, last) = (done + 1, Some(response));
             if reported_at.elapsed() >= PROGRESS_EVERY {
@@ -179,8 +182,8 @@ mod tests {
         })
         .await;
         let (faults, _folder) = context(&[&server], None);
-        let (blueprint, fill) =
-            (steady_run().build().info.scenario.blueprint, Fill { secrets: 1001, leases: 5, ..Fill::EMPTY });
+        let blueprint = steady_run().build().info.scenario.blueprint;
+        let fill = Fill { secrets: 1001, leases: 5, ..Fill::EMPTY };
         let contents = Contents::new(&faults.cluster.nodes()[0], "token", &blueprint, &fill).unwrap();
         assert_eq!(contents.count().await.unwrap(), Fill { secrets: 3, leases: 0, ..fill });
     }

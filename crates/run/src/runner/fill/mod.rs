@@ -128,7 +128,8 @@ async fn fill_and_save(
 ) -> Result<(), RunError> {
     let blueprint = &run.request.scenario.blueprint;
     let access = alone.form(&blueprint.seal, &Quiet).await?.access;
-    let (node, began) = (&alone.cluster.nodes()[0], Instant::now());
+    let node = &alone.cluster.nodes()[0];
+    let began = Instant::now();
     let expires =
         Contents::new(node, &access.root_token, blueprint, fill)?.create(run.progress.as_ref()).await?;
     step(run, &format!("fill the store with {}", fill.words()), began);
@@ -157,7 +158,8 @@ pub(super) async fn complete(run: &Run<'_>, access: &Credentials) -> Result<(), 
         }
     };
     check_life(&request.scenario, expires)?;
-    let (began, counted) = (Instant::now(), contents.count().await?);
+    let began = Instant::now();
+    let counted = contents.count().await?;
     if counted.counts().into_iter().zip(fill.counts()).any(|(held, wanted)| held < wanted) {
         saved.into_iter().for_each(SavedState::remove);
         return Err(RunError::SetUp(format!(

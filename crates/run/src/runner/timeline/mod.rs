@@ -185,7 +185,8 @@ impl Timeline {
         let nodes = match self.resolve(&step.target, &mut rng).await {
             Ok(_) if step.corrupts_a_snapshot() => Vec::new(),
             Ok(_) if step.fault == FaultKind::Stop && step.version.is_some() => {
-                let (leads, running) = (step.target == Target::Leader, self.faults.view.running());
+                let leads = step.target == Target::Leader;
+                let running = self.faults.view.running();
                 match step.version.and_then(|side| self.faults.node_with(side, leads, &running)) {
                     Some(node) => vec![node],
                     None => return self.skip(&id, &step, "no node runs that version".into()),
@@ -216,7 +217,8 @@ impl Timeline {
             if self.stop.is_asked() {
                 return;
             }
-            let (id, node) = (format!("{id}.{number}"), next().unwrap_or(node.clone()));
+            let id = format!("{id}.{number}");
+            let node = next().unwrap_or(node.clone());
             if !self.one(&id, &step, vec![node], rng.random()).await || !self.settle().await {
                 self.progress
                     .note(&format!("no further node is disturbed: the cluster did not recover after {id}"));
@@ -257,7 +259,8 @@ impl Timeline {
 
     /// Asks the last leader with more patience than a poll has. On a starved machine it may miss every poll, and still lead.
     async fn confirm_leader(&self) -> Option<()> {
-        let (view, index) = (&self.faults.view, self.faults.view.followed());
+        let view = &self.faults.view;
+        let index = self.faults.view.followed();
         let client = Client::new(&self.faults.cluster.nodes().get(index)?.endpoint).ok()?;
         let response = tokio::time::timeout(CONFIRMED_WITHIN, client.get("sys/leader")).await.ok()?.ok()?;
         (response.body["is_self"] == true).then(|| view.saw(index, Role::Active))

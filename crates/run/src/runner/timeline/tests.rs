@@ -72,7 +72,8 @@ async fn a_long_run_keeps_its_length_and_reports_a_cluster_that_stays_broken_onc
         when: When::Whole,
         ..Step::plain(Span::from_ms(at), FaultKind::StepDown, Target::Leader, None)
     };
-    let (length, began) = (Duration::from_millis(600), Instant::now());
+    let length = Duration::from_millis(600);
+    let began = Instant::now();
     timeline(faults).run_long(occurrences(&[0, 10, 20].map(step), 1), &LongRun::default(), length).await;
     assert!(began.elapsed() >= length);
     let events: Vec<_> = journal(&folder).into_iter().map(|entry| entry.event).collect();

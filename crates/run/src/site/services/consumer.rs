@@ -74,7 +74,8 @@ impl<'c> Consumer<'c> {
             let cluster = listener.text("cluster_address").and_then(|text| address(&text)?.port);
             ports.extend([api, cluster.unwrap_or(api.wrapping_add(1))]);
         }
-        let (account, first) = (site.account.clone(), shared.first.clone());
+        let account = site.account.clone();
+        let first = shared.first.clone();
         let assumptions = Assumptions { account, file: config.path().into(), first };
         Self { site, host, front, shared, assumptions, ports }
     }
@@ -82,7 +83,8 @@ impl<'c> Consumer<'c> {
     /// The host at this address, which is added if it is new. `None` if the cluster itself has the address.
     pub fn locate(&self, service: &str, at: &Address) -> Result<Option<Arc<Host>>> {
         let is_own = at.is_loopback() || at.is_unspecified() || self.host.names().contains(&at.host);
-        let (name, port) = (if is_own { "localhost" } else { &at.host }, at.port_or_default());
+        let name = if is_own { "localhost" } else { &at.host };
+        let port = at.port_or_default();
         // A service on one node has the same name for all, and an agent beside each node has that node's.
         let agreements = [("name", &*at.host), ("place", name)].map(|(kind, host)| {
             self.assumptions
@@ -108,7 +110,8 @@ impl<'c> Consumer<'c> {
     where
         F: Future<Output = io::Result<()>> + Send + 'static,
     {
-        let (shared, local) = (self.shared.clone(), host.address);
+        let shared = self.shared.clone();
+        let local = host.address;
         let is_https = at.scheme.as_deref() == Some("https");
         self.site.serve_on(host, at, |listener| {
             let tls = self.site.tls_acceptor(&[std::slice::from_ref(&at.host), names].concat())?;

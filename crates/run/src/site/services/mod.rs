@@ -56,7 +56,9 @@ impl Services {
         binary: &Path,
         private: &Path,
     ) -> Self {
-        let (server, binary, private) = (server.clone(), binary.into(), private.into());
+        let server = server.clone();
+        let binary = binary.into();
+        let private = private.into();
         Self {
             collector,
             copied: None,

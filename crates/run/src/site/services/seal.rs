@@ -52,7 +52,8 @@ pub fn provide(node: &Consumer, config: &mut NodeConfig, kms: &SealKms) -> Resul
         let name = seal.text("tls_server_name").or(config.variable("TLS_SERVER_NAME"));
         let front = Arc::new(kms.front_for_hosts()?);
         node.serve(&host, &at, name.as_slice(), move |connection| {
-            let (front, (peer, _)) = (front.clone(), connection.node);
+            let front = front.clone();
+            let (peer, _) = connection.node;
             async move { front.serve(connection.decrypted().await?, peer).await }
         })?;
     }
@@ -107,7 +108,8 @@ pub fn provide_static_keys(node: &Consumer, config: &mut NodeConfig) -> Result<(
         let variable = format!("BAO_STATIC_SEAL_{}", option.to_uppercase());
         let id =
             config.environment.get(&format!("{variable}_ID")).cloned().or(seal.text(&format!("{option}_id")));
-        let (id, in_file) = (id.unwrap_or_default(), seal.text(option));
+        let id = id.unwrap_or_default();
+        let in_file = seal.text(option);
         let key = Sha256::of(&id);
         let in_variable = config.environment.contains_key(&variable).then(|| format!("env://{variable}"));
         let Some(source) = in_variable.or(in_file) else { continue };

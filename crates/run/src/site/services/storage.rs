@@ -24,7 +24,8 @@ pub async fn provide(
     access: Option<&StorageAccess>,
     is_vault: bool,
 ) -> Result<()> {
-    let (given, consul) = (config.clone(), access.filter(|access| access.is_consul()));
+    let given = config.clone();
+    let consul = access.filter(|access| access.is_consul());
     if let Some(storage) = given.stanzas("storage").pop() {
         match (&*storage.kind, access) {
             ("raft" | "file" | "inmem", _) => {}
@@ -106,8 +107,8 @@ async fn provide_postgresql(
     {
         parameter(name).map_or(Ok(()), |path| node.host.files.write(path, pem))?;
     }
-    let (user, product) =
-        (parameter("user").unwrap_or("root".into()), if is_vault { "vault" } else { "openbao" });
+    let user = parameter("user").unwrap_or("root".into());
+    let product = if is_vault { "vault" } else { "openbao" };
     let store = PostgresStore {
         password: parameter("password").unwrap_or_default(),
         database: parameter("dbname").unwrap_or(user.clone()),
@@ -118,7 +119,8 @@ async fn provide_postgresql(
     };
     access.create(&store).await?;
     let port = parameter("port").and_then(|port| port.parse().ok()).or(Some(5432));
-    let (at, links) = (Address { scheme: None, host, port }, access.addresses.clone());
+    let at = Address { scheme: None, host, port };
+    let links = access.addresses.clone();
     let Some(host) = node.locate("PostgreSQL", &at)? else { return Ok(()) };
     node.serve(&host, &at, &[], move |Connection { mut stream, tls, node: (_, index), .. }| {
         let link = links[index];

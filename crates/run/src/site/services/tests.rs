@@ -19,7 +19,8 @@ fn aws(region: &str, key: &str) -> String {
 
 /// The edited files of the last node, and the decisive differences.
 fn prepared(nodes: &[&str]) -> Result<(NodeConfig, String)> {
-    let (assumptions, mut last) = (Assumptions::default(), config(""));
+    let assumptions = Assumptions::default();
+    let mut last = config("");
     for text in nodes {
         last = config(text);
         cloud::replace_auto_join(&assumptions, &mut last, [10, 0, 0, 1].into())?;

@@ -47,11 +47,15 @@ impl Host {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("{scheme}://{}/vault", listener.local_addr().unwrap());
         let host = Self { address, files: Arc::default(), asked: Arc::default() };
-        let (files, asked, wrap) = (host.files.clone(), host.asked.clone(), Arc::new(wrap));
+        let files = host.files.clone();
+        let asked = host.asked.clone();
+        let wrap = Arc::new(wrap);
         // The thread ends with the process of the tests.
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (files, asked, wrap) = (files.clone(), asked.clone(), wrap.clone());
+                let files = files.clone();
+                let asked = asked.clone();
+                let wrap = wrap.clone();
                 std::thread::spawn(move || wrap(stream).and_then(|stream| serve(stream, &files, &asked)));
             }
         });

@@ -46,7 +46,8 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let (host, zip) = (Host::start(), zip("vault", "Vault v1.21.1 (0)"));
+        let host = Host::start();
+        let zip = zip("vault", "Vault v1.21.1 (0)");
         host.put(LIST, Reply::Whole(list_of(&zip, "1.21.1")));
         let root = tempfile::tempdir().unwrap();
         fs::create_dir(root.path().join("bin")).unwrap();
@@ -228,7 +229,8 @@ fn an_earlier_download_is_used_only_if_its_hash_is_right() {
 
 #[test]
 fn a_redirect_of_a_mirror_is_followed() {
-    let (world, other) = (World::new(), Host::start());
+    let world = World::new();
+    let other = Host::start();
     other.put("blob", Reply::Whole(world.zip.clone()));
     world.put_zip(|_| Reply::Moved(format!("{}/blob", other.address)));
     world.provision("1.21.1").0.unwrap();

@@ -99,7 +99,8 @@ pub fn visits<'f>(
         .with(literal(Layer::of([("groups", inventory.groups())])));
     let facts = Scope::default().with(overrides.facts.clone());
     for play in plays {
-        let (mut hosts, folder) = (inventory.select(&play.hosts.text()), folder_of(&play.node.place.file));
+        let mut hosts = inventory.select(&play.hosts.text());
+        let folder = folder_of(&play.node.place.file);
         // A play on the controller installs nothing, but may change the inventory.
         let is_local = hosts.is_empty() && matches!(&*play.hosts.text(), "localhost" | "127.0.0.1");
         hosts.extend(is_local.then(|| play.hosts.text()));
@@ -136,18 +137,17 @@ pub fn visits<'f>(
             let variables = inventory.variables(&host, &folder, files);
             let magic = magic.clone().with(inventory.identity(&host));
             let visit = if is_local { &mut controller } else { visits.entry(host).or_default() };
-            let (defaults, may_have_ended, handlers, completed, imported) = Default::default();
             let walk = Walk {
                 files,
                 play,
                 overrides,
-                defaults,
+                defaults: Default::default(),
                 variables,
                 magic,
-                may_have_ended,
-                handlers,
-                completed,
-                imported,
+                may_have_ended: Default::default(),
+                handlers: Default::default(),
+                completed: Default::default(),
+                imported: Default::default(),
                 visit,
             };
             Budget::for_file(&play.node.place.file, || walk.play());
@@ -181,7 +181,9 @@ impl<'f> Walk<'_, 'f> {
         imports.iter().for_each(|import| self.inherit(import, &mut frame));
         self.enter_block(node, &mut frame);
         let Visit { tasks, roles, lost, included, facts, .. } = &*self.visit;
-        let (tasks, roles, lost) = (tasks.len(), roles.len(), lost.len());
+        let tasks = tasks.len();
+        let roles = roles.len();
+        let lost = lost.len();
         let scopes = [included, facts, &self.defaults, &self.variables].map(Scope::clone);
         self.sections(&frame);
         if !self.imported.is_empty() {
