@@ -28,9 +28,6 @@ fn list(folder: &Path, before: &str, names: &mut Vec<String>) {
             continue;
         }
         let name = format!("{before}{name}");
-        match path.is_dir() {
-            true => list(&path, &format!("{name}/"), names),
-            false => names.push(name),
-        }
+        if path.is_dir() { list(&path, &format!("{name}/"), names) } else { names.push(name) }
     }
 }

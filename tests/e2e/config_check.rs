@@ -110,9 +110,10 @@ fn try_case(case: &Case, release: &str, program: &Path) -> Result<(), Failed> {
     let ignored = logs.split("unsupported field ").skip(1).filter_map(|rest| rest.split(' ').next());
     // OpenBao warns of `disable_mlock = true`, although it does what that says.
     let is_reported = |name: &str| name == "disable_mlock" || report["findings"].to_string().contains(name);
-    match is_up != has_error && (has_error || ignored.into_iter().all(is_reported)) {
-        true => Ok(()),
-        false => Err(Failed::from(format!("the server came up: {is_up}\n{}\n{logs}", report["findings"]))),
+    if is_up != has_error && (has_error || ignored.into_iter().all(is_reported)) {
+        Ok(())
+    } else {
+        Err(Failed::from(format!("the server came up: {is_up}\n{}\n{logs}", report["findings"])))
     }
 }
 

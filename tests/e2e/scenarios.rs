@@ -31,13 +31,12 @@ pub fn run_all(group: &mut Group) {
             continue;
         }
         let name = name_of(&file, &root.join("scenarios"));
-        trials.push(match name == IN_CONTAINERS {
-            true => {
-                let prepare = || default_server().and_then(|_| docker_engine());
-                let test = move |()| run(&file, &["--backend", "docker"]);
-                group.trial(format!("{name}@docker"), prepare, test)
-            }
-            false => group.trial(name, default_server, move |_| run(&file, &[])),
+        trials.push(if name == IN_CONTAINERS {
+            let prepare = || default_server().and_then(|_| docker_engine());
+            let test = move |()| run(&file, &["--backend", "docker"]);
+            group.trial(format!("{name}@docker"), prepare, test)
+        } else {
+            group.trial(name, default_server, move |_| run(&file, &[]))
         });
     }
     assert!(trials.len() > 1, "no scenario is tagged `{TAG}`");

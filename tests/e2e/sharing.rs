@@ -52,10 +52,7 @@ pub fn take_machine() -> Option<MachineLock> {
 
 /// Keeps a command from waiting for the lock that this program holds on its behalf.
 pub fn admit(command: &mut Command) -> &mut Command {
-    match is_shared() {
-        true => OWN_LOCK.with(|file| command.env(lock::PATH_VARIABLE, file.path())),
-        false => command,
-    }
+    if is_shared() { OWN_LOCK.with(|file| command.env(lock::PATH_VARIABLE, file.path())) } else { command }
 }
 
 /// Starting servers fills the machine for a moment, so tests that share it start one by one.

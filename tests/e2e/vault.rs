@@ -75,9 +75,10 @@ fn watch_sees() -> Result<(), Failed> {
         command.args(["bash", "-c", calls]);
     })?;
     let seen = |call: &str| called.lines().any(|line| line == call);
-    match seen("192.0.2.1 . 80") && seen("127.0.0.1 . 53") && !seen("127.0.0.1 . 8200") {
-        true => Ok(()),
-        false => Err(Failed::from(called)),
+    if seen("192.0.2.1 . 80") && seen("127.0.0.1 . 53") && !seen("127.0.0.1 . 8200") {
+        Ok(())
+    } else {
+        Err(Failed::from(called))
     }
 }
 
@@ -102,9 +103,10 @@ impl Vault {
             command.arg(env!("CARGO_BIN_EXE_vaultquake")).args(arguments);
             command.arg("--server").arg(server).arg("--out").arg(reports);
         })?;
-        match called.is_empty() {
-            true => Ok(output),
-            false => Err(Failed::from(format!("these addresses and ports were called:\n{called}"))),
+        if called.is_empty() {
+            Ok(output)
+        } else {
+            Err(Failed::from(format!("these addresses and ports were called:\n{called}")))
         }
     }
 

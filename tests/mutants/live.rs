@@ -84,9 +84,10 @@ pub fn run_alone(
     out: &Path,
 ) -> Result<(RunFolder, SavedRun)> {
     let is_upgraded = scenario(mutant.scenario)?.replaces_versions();
-    let (binary, upgrade_to) = match is_upgraded {
-        true => (before.path.clone(), Some(server.path.clone())),
-        false => (server.path.clone(), None),
+    let (binary, upgrade_to) = if is_upgraded {
+        (before.path.clone(), Some(server.path.clone()))
+    } else {
+        (server.path.clone(), None)
     };
     let backend = Box::new(BackendChoice::Process { binary, upgrade_to });
     // Known findings apply only if the run names the version.

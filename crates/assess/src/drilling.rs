@@ -301,9 +301,10 @@ impl Session<'_> {
         let apply_in = vaultquake_intake::patch_root(&trials.edits);
         let diff = vaultquake_intake::patch(&trials.edits, &apply_in)?;
         let folder = RunFolder::at(&self.folder);
-        let written = match diff.has_secret {
-            true => RunFolder::make(&self.folder)?.write_secret(PATCH, diff.text.as_ref())?,
-            false => folder.write_whole(PATCH, diff.text.as_ref())?,
+        let written = if diff.has_secret {
+            RunFolder::make(&self.folder)?.write_secret(PATCH, diff.text.as_ref())?
+        } else {
+            folder.write_whole(PATCH, diff.text.as_ref())?
         };
         let not_tried = Vec::from_iter(patched.events().filter(|event| {
             current.events().any(|drilled| drilled == *event)

@@ -202,9 +202,10 @@ impl Entry<'_> {
 
     /// The name of the token that was sent or that a login made, and when it was issued.
     pub fn token(&self) -> Option<(&str, Option<jiff::Timestamp>)> {
-        match self.is_login() {
-            true => self.returned_token().map(|token| (token.name(), self.time())),
-            false => self.sent_token().map(|token| (token.name(), token.issued())),
+        if self.is_login() {
+            self.returned_token().map(|token| (token.name(), self.time()))
+        } else {
+            self.sent_token().map(|token| (token.name(), token.issued()))
         }
     }
 

@@ -25,9 +25,10 @@ pub(crate) fn unquote(text: &str) -> Option<(String, usize)> {
             (_, false) => end += 2,
         }
     }
-    let plain = match is_csv {
-        true => text[..end].replace("\"\"", "\""),
-        false => serde_json::from_str(&format!("\"{}\"", &text[..end])).ok()?,
+    let plain = if is_csv {
+        text[..end].replace("\"\"", "\"")
+    } else {
+        serde_json::from_str(&format!("\"{}\"", &text[..end])).ok()?
     };
     Some((plain, end + 1))
 }

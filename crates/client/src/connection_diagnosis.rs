@@ -73,9 +73,10 @@ impl ConnectProblem {
     #[doc(hidden)]
     pub fn in_words(&self, node: &str, url: &str, settings: TlsSettings) -> String {
         let has_file = matches!(settings, TlsSettings::Of(AttachSource::File));
-        let proxy = match has_file && !crate::ProxySettings::of_this_process().variables().is_empty() {
-            true => " An attach file uses the proxy of the environment only with `use_proxy: true`",
-            false => "",
+        let proxy = if has_file && !crate::ProxySettings::of_this_process().variables().is_empty() {
+            " An attach file uses the proxy of the environment only with `use_proxy: true`"
+        } else {
+            ""
         };
         match self {
             ConnectProblem::Refuses => {

@@ -131,9 +131,12 @@ impl Proxy {
     }
 
     pub(super) async fn connect(&self) -> io::Result<TcpStream> {
-        TcpStream::connect(self.address).await.map_err(|error| match crate::is_exhaustion(&error) {
-            true => error,
-            false => self.failure(format!("cannot be reached: {error}")).into(),
+        TcpStream::connect(self.address).await.map_err(|error| {
+            if crate::is_exhaustion(&error) {
+                error
+            } else {
+                self.failure(format!("cannot be reached: {error}")).into()
+            }
         })
     }
 

@@ -54,9 +54,10 @@ impl ProxySettings {
         port: u16,
     ) -> Result<Option<Proxy>, EndpointError> {
         let proxy = |(variable, value): &(&'static str, String)| {
-            let way_around = match FOR_ALL.contains(variable) {
-                true => format!("unset {variable}"),
-                false => format!("add {host} to NO_PROXY"),
+            let way_around = if FOR_ALL.contains(variable) {
+                format!("unset {variable}")
+            } else {
+                format!("add {host} to NO_PROXY")
             };
             Proxy::new(variable, value, way_around)
                 .map_err(|why| EndpointError::Unresolved((*variable).to_owned(), why.into()))

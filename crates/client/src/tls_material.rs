@@ -24,9 +24,10 @@ pub(super) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, 
     let bytes = read_bytes(path)?;
     if bytes.first() == Some(&DER) {
         let certificate = CertificateDer::from(bytes);
-        return match TlsMaterial::is_certificate(&certificate) {
-            true => Ok(vec![certificate]),
-            false => Err(InputError::new(path, "it is not a certificate in PEM or DER format")),
+        return if TlsMaterial::is_certificate(&certificate) {
+            Ok(vec![certificate])
+        } else {
+            Err(InputError::new(path, "it is not a certificate in PEM or DER format"))
         };
     }
     let text = pem(path, &bytes)?;

@@ -106,8 +106,9 @@ impl Checked {
 pub fn quoted(name: &str) -> String {
     let is_word = |word: &str| word.len() <= 20 && word.bytes().filter(u8::is_ascii_digit).count() <= 3;
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
-    match is_plain && name.len() <= 64 && name.split(['_', '-']).all(is_word) {
-        true => format!("`{name}`"),
-        false => "this name".to_owned(),
+    if is_plain && name.len() <= 64 && name.split(['_', '-']).all(is_word) {
+        format!("`{name}`")
+    } else {
+        "this name".to_owned()
     }
 }

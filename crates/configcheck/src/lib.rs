@@ -84,9 +84,10 @@ pub fn check_texts_in(
         match Hcl::parse(text) {
             Ok(hcl) => files.push(ConfigFile { path: path.clone(), hcl }),
             Err(error) => {
-                let what = match text.trim_start().starts_with('{') {
-                    true => "this is not valid JSON, so the server refuses it or silently drops a part",
-                    false => "this is not valid HCL",
+                let what = if text.trim_start().starts_with('{') {
+                    "this is not valid JSON, so the server refuses it or silently drops a part"
+                } else {
+                    "this is not valid HCL"
                 };
                 let fix = format!("correct it: {}", error.why);
                 checked.error(Code::Syntax, Place { path, line: error.line }, what, fix);

@@ -165,12 +165,11 @@ impl ServerUnderTest {
         self.wait_until_active().await?;
         if self.cluster.is_none() && self.counts_clients().await {
             self.spares_clients = !self.may_disturb;
-            let what = match self.may_disturb {
-                true => "each login and token of a case adds one to the month's count",
-                false => {
-                    "cases that need a login or a token of their own are not judged; --allow-disturbing runs \
+            let what = if self.may_disturb {
+                "each login and token of a case adds one to the month's count"
+            } else {
+                "cases that need a login or a token of their own are not judged; --allow-disturbing runs \
                      them"
-                }
             };
             progress.step(&format!("this Vault counts clients, so {what}"), Duration::ZERO);
         }

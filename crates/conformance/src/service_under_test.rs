@@ -233,9 +233,12 @@ impl ServiceUnderTest {
         let response = request.send().await.map_err(innermost)?;
         let status = response.status().as_u16();
         let bytes = response.bytes().await.map_err(innermost)?;
-        let body = serde_json::from_slice(&bytes).unwrap_or_else(|_| match bytes.is_empty() {
-            true => Value::Null,
-            false => Value::String(String::from_utf8_lossy(&bytes).into_owned()),
+        let body = serde_json::from_slice(&bytes).unwrap_or_else(|_| {
+            if bytes.is_empty() {
+                Value::Null
+            } else {
+                Value::String(String::from_utf8_lossy(&bytes).into_owned())
+            }
         });
         Ok((status, body))
     }

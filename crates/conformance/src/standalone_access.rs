@@ -65,9 +65,10 @@ impl CaseContext {
         let server = self.subject.spares.prepare(&SpareConfig::new(Storage::Memory).with(seal))?;
         // The server may exit because it cannot reach the key's system. That does not matter here.
         let _ = server.start().await;
-        match UNKNOWN.iter().any(|words| server.said().contains(words)) {
-            true => Err(CaseError::NotApplicable(server.gist())),
-            false => Ok(server.said()),
+        if UNKNOWN.iter().any(|words| server.said().contains(words)) {
+            Err(CaseError::NotApplicable(server.gist()))
+        } else {
+            Ok(server.said())
         }
     }
 

@@ -160,9 +160,10 @@ impl StandaloneServer {
     pub async fn start(&self) -> Result<(), String> {
         let config = self.folder.join("server.hcl");
         let run = self.folder.join(RUN);
-        let spawned = match run.is_dir() {
-            true => spawn_server_with_run(&self.binary, &config, &self.log, &run),
-            false => spawn_server(&self.binary, &config, &self.log),
+        let spawned = if run.is_dir() {
+            spawn_server_with_run(&self.binary, &config, &self.log, &run)
+        } else {
+            spawn_server(&self.binary, &config, &self.log)
         };
         *self.process.lock().unwrap() = Some(spawned.map_err(|error| error.to_string())?);
         let listening = wait_until("it answers", LISTENS_WITHIN, ASK_EVERY, || async {

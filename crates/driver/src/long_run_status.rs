@@ -17,9 +17,10 @@ pub fn describe(status: &RunStatus) -> String {
         Some(left) => format!("{percent} %, {} left", in_seconds(left)),
         None => "finishing".to_owned(),
     }];
-    parts.extend(budget.map(|ErrorBudget { used, month }| match month.is_zero() {
-        true => format!("{} down, and no error budget", in_seconds(used)),
-        false => {
+    parts.extend(budget.map(|ErrorBudget { used, month }| {
+        if month.is_zero() {
+            format!("{} down, and no error budget", in_seconds(used))
+        } else {
             let share = 100.0 * used.as_secs_f64() / month.as_secs_f64();
             format!(
                 "{share:.1} % of the month's error budget used ({} of {})",

@@ -132,9 +132,10 @@ fn keep_fitting(
     planned.retain_mut(|planned| {
         step(planned).inspect_err(|why| errln!("skipped {}: {why}", planned.scenario.name)).is_ok()
     });
-    match planned.is_empty() {
-        true => Err(usage(format!("no scenario is left: name another one, or remove {flag}"))),
-        false => Ok(()),
+    if planned.is_empty() {
+        Err(usage(format!("no scenario is left: name another one, or remove {flag}")))
+    } else {
+        Ok(())
     }
 }
 
@@ -326,9 +327,10 @@ fn untagged(options: &RunOptions, tag: &str) -> String {
     let all = load_scenarios(&options.paths, None).unwrap_or_default();
     let tags: BTreeSet<_> =
         all.iter().flat_map(|planned| &planned.scenario.tags).map(String::as_str).collect();
-    match tags.is_empty() {
-        true => format!("has the tag `{tag}`; there are no tags"),
-        false => format!("has the tag `{tag}`; possible tags: {}", Vec::from_iter(tags).join(", ")),
+    if tags.is_empty() {
+        format!("has the tag `{tag}`; there are no tags")
+    } else {
+        format!("has the tag `{tag}`; possible tags: {}", Vec::from_iter(tags).join(", "))
     }
 }
 

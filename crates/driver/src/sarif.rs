@@ -71,9 +71,10 @@ fn uri(path: &Path) -> String {
     let path = path.strip_prefix(".").unwrap_or(path);
     let mut uri = if path.is_absolute() { "file://" } else { "" }.to_owned();
     for byte in path.to_string_lossy().bytes() {
-        let _ = match byte.is_ascii_alphanumeric() || b"/-._~".contains(&byte) {
-            true => write!(uri, "{}", char::from(byte)),
-            false => write!(uri, "%{byte:02X}"),
+        let _ = if byte.is_ascii_alphanumeric() || b"/-._~".contains(&byte) {
+            write!(uri, "{}", char::from(byte))
+        } else {
+            write!(uri, "%{byte:02X}")
         };
     }
     uri

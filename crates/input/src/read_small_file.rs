@@ -58,9 +58,10 @@ pub fn read_bytes(path: &Path) -> Result<Vec<u8>, InputError> {
     // The limit applies to the bytes that are read, because some files report a wrong length.
     let read = File::open(path).and_then(|file| file.take(BYTES_MAX + 1).read_to_end(&mut bytes));
     read.map_err(|error| InputError::of_io(path, &error))?;
-    match bytes.len() as u64 > BYTES_MAX {
-        true => Err(InputError::new(path, "it is larger than 1 MiB; is this the right file?")),
-        false => Ok(bytes),
+    if bytes.len() as u64 > BYTES_MAX {
+        Err(InputError::new(path, "it is larger than 1 MiB; is this the right file?"))
+    } else {
+        Ok(bytes)
     }
 }
 

@@ -33,10 +33,7 @@ pub fn decode(bytes: &[u8]) -> Result<String, NotText> {
         }
         _ => utf8(bytes)?,
     };
-    Ok(match text.contains('\r') {
-        true => text.replace("\r\n", "\n").replace('\r', "\n"),
-        false => text,
-    })
+    Ok(if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text })
 }
 
 fn utf8(bytes: &[u8]) -> Result<String, NotText> {

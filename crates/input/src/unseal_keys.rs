@@ -151,13 +151,14 @@ fn is_recovery(label: &str) -> bool {
 }
 
 fn none(has_recovery: bool) -> String {
-    match has_recovery {
-        true => "it contains recovery keys, which cannot unseal a node; a cluster with such keys unseals \
+    if has_recovery {
+        "it contains recovery keys, which cannot unseal a node; a cluster with such keys unseals \
                  itself, so leave this file out"
-            .to_owned(),
-        false => "it contains no unseal key; write one unseal key per line, or save the output of `operator \
+            .to_owned()
+    } else {
+        "it contains no unseal key; write one unseal key per line, or save the output of `operator \
                   init`"
-            .to_owned(),
+            .to_owned()
     }
 }
 

@@ -103,9 +103,10 @@ fn release_in(line: &str) -> Option<Release> {
     MARKERS.into_iter().find_map(|(marker, product, follows_at_once)| {
         let (before, after) = line.split_once(marker)?;
         let is_whole_word = !before.ends_with(|c: char| c.is_alphanumeric() || matches!(c, '_' | '-'));
-        let follows = match follows_at_once {
-            true => after.trim_start_matches('v').starts_with(|c: char| c.is_ascii_digit()),
-            false => after.trim_start_matches([' ', '"']).starts_with([':', '=']),
+        let follows = if follows_at_once {
+            after.trim_start_matches('v').starts_with(|c: char| c.is_ascii_digit())
+        } else {
+            after.trim_start_matches([' ', '"']).starts_with([':', '='])
         };
         // After `vault:`, a port may stand where a tag does.
         let text = if follows_at_once { after.split([' ', '/']).next()? } else { after };

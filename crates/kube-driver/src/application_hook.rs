@@ -13,11 +13,14 @@ pub fn applications(context: Option<&str>, namespace: &str, server: &str) -> Exi
         let served = async {
             serve(&KubeApi::open(context, namespace).await?, server, runner.as_deref(), input, output).await
         };
-        served.await.map_err(|error| match error.is_code(403) {
-            true => Error::from(error).explain(|error| {
-                format!("{error}; `vaultquake kube role SCENARIO` prints the rights that are needed")
-            }),
-            false => error.into(),
+        served.await.map_err(|error| {
+            if error.is_code(403) {
+                Error::from(error).explain(|error| {
+                    format!("{error}; `vaultquake kube role SCENARIO` prints the rights that are needed")
+                })
+            } else {
+                error.into()
+            }
         })
     })
 }

@@ -72,11 +72,14 @@ pub fn relay(pod: &str) -> Exit {
     on_standard_streams(async |input, output| {
         let api = open().await.map_err(|error| error.why)?;
         let talked = api.talk_with(pod, CONTAINER, &["sh", "-c", &script], input, output).await;
-        talked.map_err(|error| match error.is_code(403) {
-            true => Error::from(error).explain(|error| {
-                format!("{error}; `vaultquake kube role --runners N` prints the right that is missing")
-            }),
-            false => error.into(),
+        talked.map_err(|error| {
+            if error.is_code(403) {
+                Error::from(error).explain(|error| {
+                    format!("{error}; `vaultquake kube role --runners N` prints the right that is missing")
+                })
+            } else {
+                error.into()
+            }
         })
     })
 }

@@ -102,11 +102,10 @@ impl Resources {
         }
         let mut resources = Self::default();
         for (origin, document) in documents {
-            match document["kind"].is_string() {
-                true => resources.add(origin, document),
-                false => {
-                    resources.unreadable.push(format!("the document in line {} has no `kind`", origin.line))
-                }
+            if document["kind"].is_string() {
+                resources.add(origin, document)
+            } else {
+                resources.unreadable.push(format!("the document in line {} has no `kind`", origin.line))
             }
         }
         Ok(resources)

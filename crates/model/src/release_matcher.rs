@@ -108,9 +108,10 @@ pub struct InheritedFinding {
 impl fmt::Display for InheritedFinding {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
         let Self { id, from, fixed } = self;
-        match fixed {
-            true => write!(out, "known finding `{id}` of {from} did not occur: fixed in this version"),
-            false => write!(out, "known finding `{id}` is inherited from {from}: this version is not listed"),
+        if *fixed {
+            write!(out, "known finding `{id}` of {from} did not occur: fixed in this version")
+        } else {
+            write!(out, "known finding `{id}` is inherited from {from}: this version is not listed")
         }
     }
 }

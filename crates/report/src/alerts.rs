@@ -104,13 +104,14 @@ const LABELS: &str = "nodes are scraped with job=\"vault\" and instance=\"n1\" a
                       scenario sets labels: `alerts: { labels: { job: NAME } }`";
 
 fn row(row: &AlertRow, firings: &[Firing]) -> Row {
-    let wait = match row.wait_ms < row.documented_wait_ms {
-        true => format!(
+    let wait = if row.wait_ms < row.documented_wait_ms {
+        format!(
             "{} of {}",
             number_format::duration(row.wait_ms),
             number_format::duration(row.documented_wait_ms)
-        ),
-        false => number_format::duration(row.wait_ms),
+        )
+    } else {
+        number_format::duration(row.wait_ms)
     };
     let expected = match row.within_ms {
         Some(ms) => format!("within {} after the fault", number_format::duration(ms)),

@@ -99,9 +99,10 @@ fn name(result: &RunResult) -> String {
     };
     let backend = Some(result.backend.clone()).filter(|backend| backend != SuiteBackend::Process.name());
     let apart: Vec<_> = backend.into_iter().chain(pair).collect();
-    match apart.is_empty() {
-        true => result.scenario.clone(),
-        false => format!("{} ({})", result.scenario, apart.join(", ")),
+    if apart.is_empty() {
+        result.scenario.clone()
+    } else {
+        format!("{} ({})", result.scenario, apart.join(", "))
     }
 }
 

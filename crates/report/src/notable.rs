@@ -33,9 +33,12 @@ pub fn faults(result: &RunResult, most: usize) -> Vec<&FaultRow> {
         let longest = longest_ms.entry(outage.fault.as_deref()).or_default();
         *longest = longest.max(length_ms(outage));
     }
-    highest(&result.faults, most, |fault| match went_wrong(fault) {
-        true => f64::INFINITY,
-        false => longest_ms.get(&Some(fault.id.as_str())).copied().unwrap_or(0.0),
+    highest(&result.faults, most, |fault| {
+        if went_wrong(fault) {
+            f64::INFINITY
+        } else {
+            longest_ms.get(&Some(fault.id.as_str())).copied().unwrap_or(0.0)
+        }
     })
 }
 

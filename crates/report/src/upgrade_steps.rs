@@ -53,9 +53,10 @@ pub fn headline(result: &RunResult, rehearsal: &Rehearsal) -> String {
 }
 
 pub fn meaning(rehearsal: &Rehearsal) -> &'static str {
-    match rehearsal.go {
-        true => "The rows that decide the verdict found nothing against the upgrade.",
-        false => "This rehearsal does not show that the upgrade is safe: see the reasons above.",
+    if rehearsal.go {
+        "The rows that decide the verdict found nothing against the upgrade."
+    } else {
+        "This rehearsal does not show that the upgrade is safe: see the reasons above."
     }
 }
 

@@ -87,9 +87,10 @@ fn unlisted(row: &InvariantRow, known: bool) -> u64 {
 
 /// The oldest results call known findings differences.
 fn unlisted_in_old_note(row: &InvariantRow, known: bool) -> u64 {
-    let starts: &[&str] = match known {
-        true => &["known findings not listed: ", "known differences not listed: "],
-        false => &["violations not listed: "],
+    let starts: &[&str] = if known {
+        &["known findings not listed: ", "known differences not listed: "]
+    } else {
+        &["violations not listed: "]
     };
     let missing = |part: &str| starts.iter().find_map(|start| part.strip_prefix(*start))?.parse::<u64>().ok();
     row.note.split("; ").filter_map(missing).sum()
@@ -149,9 +150,10 @@ fn pattern(violation: &Violation, nodes: &BTreeSet<String>) -> (String, String) 
         }
         pattern.push(' ');
     }
-    let node = match named.is_empty() {
-        true => occasions(violation).rev().find_map(|occasion| occasion.node).unwrap_or_default(),
-        false => named.join(", "),
+    let node = if named.is_empty() {
+        occasions(violation).rev().find_map(|occasion| occasion.node).unwrap_or_default()
+    } else {
+        named.join(", ")
     };
     (pattern, node)
 }

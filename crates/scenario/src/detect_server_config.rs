@@ -37,9 +37,12 @@ fn is_of_benchmark(text: &str) -> bool {
 }
 
 fn is_one(text: &str) -> bool {
-    let has = |name: &&str| match text.trim_start().starts_with('{') {
-        true => has_key(text, name),
-        false => text.lines().any(|line| opens(line, name)),
+    let has = |name: &&str| {
+        if text.trim_start().starts_with('{') {
+            has_key(text, name)
+        } else {
+            text.lines().any(|line| opens(line, name))
+        }
     };
     STANZAS.iter().all(|names| names.iter().any(has))
 }

@@ -201,9 +201,10 @@ impl<'a> ErrorCollector<'a> {
         let mut first_lines = HashMap::new();
         for text in texts {
             if let Some(line) = first_lines.insert(text.value.as_str(), text.referenced.line()) {
-                let named = match self.source.confidential {
-                    true => format!("this {what}"),
-                    false => format!("the {what} `{}`", shorten(&text.value)),
+                let named = if self.source.confidential {
+                    format!("this {what}")
+                } else {
+                    format!("the {what} `{}`", shorten(&text.value))
                 };
                 let message = format!("{named} appears twice");
                 self.error(text, message, format!("it is already in line {line}"));

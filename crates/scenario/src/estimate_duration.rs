@@ -38,12 +38,11 @@ const FILLED: Duration = Duration::from_millis(2);
 pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
     let nodes = scenario.blueprint.nodes;
     let each = scenario.timeline.iter().filter(|step| step.target == Target::Each).count() as u32;
-    let faults = match scenario.timeline.is_empty() {
-        true => Duration::ZERO,
-        false => {
-            let planned = timeline::length(&expected_steps(scenario), nodes).0;
-            planned + TURN * each * u32::from(nodes) + SETTLE
-        }
+    let faults = if scenario.timeline.is_empty() {
+        Duration::ZERO
+    } else {
+        let planned = timeline::length(&expected_steps(scenario), nodes).0;
+        planned + TURN * each * u32::from(nodes) + SETTLE
     };
     let faults = faults.max(scenario.actions_over().0) + scenario.hold_after_actions().0;
     let drawn = scenario.random.as_ref().map_or(Duration::ZERO, |random| random.lasting.0 + SETTLE);

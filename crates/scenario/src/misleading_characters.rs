@@ -114,9 +114,10 @@ pub(super) fn name_in_errors<T>(
             read(&changed).err().as_ref().map(gist).unwrap_or_default()
         };
         let guilty = culprits(&suspects, &gist(&errors), &errors_without);
-        match guilty.is_empty() {
-            true => errors,
-            false => FileErrors { diagnostics: guilty.iter().map(|it| it.diagnostic(source)).collect() },
+        if guilty.is_empty() {
+            errors
+        } else {
+            FileErrors { diagnostics: guilty.iter().map(|it| it.diagnostic(source)).collect() }
         }
     })
 }

@@ -69,9 +69,10 @@ pub fn section(detail: Detail, heading: &str, entries: Vec<String>) -> String {
 
 fn cluster(scenario: &Scenario) -> Vec<String> {
     let blueprint = &scenario.blueprint;
-    let source = match scenario.deployment.borrows_blueprint {
-        true => "without its promises, because the scenario has your files",
-        false => &blueprint.source,
+    let source = if scenario.deployment.borrows_blueprint {
+        "without its promises, because the scenario has your files"
+    } else {
+        &blueprint.source
     };
     let tls = match (blueprint.tls.enabled, blueprint.tls.min_version.as_str()) {
         (false, _) => "without TLS",

@@ -157,9 +157,8 @@ fn is_a_name(key: &str) -> bool {
 
 /// Message and help text. The last arm handles errors that only a bug of the parser can cause.
 fn describe_error(error: &Error, confidential: bool, example: Option<&str>) -> (String, String) {
-    let named = |key: &str| match confidential && !is_a_name(key) {
-        true => String::new(),
-        false => format!(" `{}`", shorten(key)),
+    let named = |key: &str| {
+        if confidential && !is_a_name(key) { String::new() } else { format!(" `{}`", shorten(key)) }
     };
     match error {
         Error::SerdeUnknownField { field, expected, .. } => {

@@ -16,9 +16,10 @@ use vaultquake_test_support::Unmet;
 
 /// Needed for disks. The engine does everything else.
 pub fn root() -> Result<(), Unmet> {
-    match rustix::process::geteuid().is_root() {
-        true => Ok(()),
-        false => Err(Unmet::Missing("mounting a disk, and throttling one, need root".to_owned())),
+    if rustix::process::geteuid().is_root() {
+        Ok(())
+    } else {
+        Err(Unmet::Missing("mounting a disk, and throttling one, need root".to_owned()))
     }
 }
 

@@ -2,14 +2,13 @@
 
 use crate::harness::{Running, fast, finish, place, result};
 
-pub const TESTS: &[(&str, fn())] = match cfg!(target_arch = "x86_64") {
-    true => &[("clock::a_restarted_follower_that_is_ahead_leads", a_restarted_follower_that_is_ahead_leads)],
-    false => &[],
+pub const TESTS: &[(&str, fn())] = if cfg!(target_arch = "x86_64") {
+    &[("clock::a_restarted_follower_that_is_ahead_leads", a_restarted_follower_that_is_ahead_leads)]
+} else {
+    &[]
 };
-pub const WEEKLY: &[&str] = match cfg!(target_arch = "x86_64") {
-    true => &["clock::a_restarted_follower_that_is_ahead_leads"],
-    false => &[],
-};
+pub const WEEKLY: &[&str] =
+    if cfg!(target_arch = "x86_64") { &["clock::a_restarted_follower_that_is_ahead_leads"] } else { &[] };
 
 /// The token ends early only if the offset outlives the restart.
 fn a_restarted_follower_that_is_ahead_leads() {

@@ -20,8 +20,9 @@ pub async fn dropped(asked: Asked, ctx: Arc<State>) -> Answer {
 pub async fn undone(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     let is_read_back = asked.kind == Kind::Operator && asked.method == Method::GET;
-    match is_read_back && asked.is_of_key(2) {
-        true => ctx.read_before(&asked.path, AGE, &response).or(Some(response)),
-        false => Some(response),
+    if is_read_back && asked.is_of_key(2) {
+        ctx.read_before(&asked.path, AGE, &response).or(Some(response))
+    } else {
+        Some(response)
     }
 }

@@ -17,9 +17,10 @@ pub async fn shows_clock(node: &Node, by_s: i64, within: Duration) -> Result<Str
     let what = format!("the clock of {id} is {}", ahead(by_s as f64));
     let shown = wait_until(&what, within, EVERY, || async {
         let ahead_s = ahead_s(node).await.ok_or("it reports no time")?;
-        match (ahead_s - by_s as f64).abs() <= SLACK_S {
-            true => Ok(ahead_s),
-            false => Err(format!("it is {}", ahead(ahead_s))),
+        if (ahead_s - by_s as f64).abs() <= SLACK_S {
+            Ok(ahead_s)
+        } else {
+            Err(format!("it is {}", ahead(ahead_s)))
         }
     });
     Ok(format!("the clock of {id} is {}", ahead(shown.await?)))

@@ -30,9 +30,10 @@ impl DataDir {
             let held = held_below(&data)?;
             for entry in fs::read_dir(&data)? {
                 let entry = entry?;
-                match entry.file_type()?.is_dir() {
-                    true => fs::remove_dir_all(entry.path())?,
-                    false => fs::remove_file(entry.path())?,
+                if entry.file_type()?.is_dir() {
+                    fs::remove_dir_all(entry.path())?
+                } else {
+                    fs::remove_file(entry.path())?
                 }
             }
             Ok(held)

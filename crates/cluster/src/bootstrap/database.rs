@@ -34,9 +34,10 @@ pub async fn set_up_database(
         });
         operator.post(&format!("{mount}/roles/{}", role.name), made).await?;
     }
-    let scaled = match ttl == engine.default_ttl {
-        true => String::new(),
-        false => format!(" (documented: {})", engine.default_ttl),
+    let scaled = if ttl == engine.default_ttl {
+        String::new()
+    } else {
+        format!(" (documented: {})", engine.default_ttl)
     };
     let step = format!("{mount}/ with {} roles, leases of {ttl}{scaled}", names.len());
     progress.step(&step, began.elapsed());

@@ -160,9 +160,12 @@ mod tests {
     async fn counted(scripts: [Script; 2]) -> Option<(usize, String)> {
         let mut nodes = Vec::new();
         for (number, (standby, cluster_id, health, status, listed)) in (1..).zip(scripts) {
-            let server = Scripted::start(move |what, _| match what.starts_with("GET sys/health") {
-                true => Some((health, json!({ "standby": standby, "cluster_id": cluster_id }))),
-                false => Some((status, json!({ "data": { "nodes": vec![0; listed] } }))),
+            let server = Scripted::start(move |what, _| {
+                if what.starts_with("GET sys/health") {
+                    Some((health, json!({ "standby": standby, "cluster_id": cluster_id })))
+                } else {
+                    Some((status, json!({ "data": { "nodes": vec![0; listed] } })))
+                }
             });
             nodes.push(Node { id: NodeId(format!("n{number}")), endpoint: server.await.endpoint });
         }

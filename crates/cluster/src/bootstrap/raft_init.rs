@@ -273,9 +273,10 @@ async fn initialise(
     let client = Client::new(&first.endpoint)?;
     tracing::info!("initialising {}", first.id);
     let opens_itself = seal.kind.opens_itself();
-    let body = match opens_itself {
-        false => json!({ "secret_shares": seal.shares, "secret_threshold": seal.threshold }),
-        true => json!({ "recovery_shares": seal.shares, "recovery_threshold": seal.threshold }),
+    let body = if opens_itself {
+        json!({ "recovery_shares": seal.shares, "recovery_threshold": seal.threshold })
+    } else {
+        json!({ "secret_shares": seal.shares, "secret_threshold": seal.threshold })
     };
     let response = client.call(reqwest::Method::PUT, "sys/init", Some(&body)).await?;
     if !response.is_success() {

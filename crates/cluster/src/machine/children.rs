@@ -30,9 +30,10 @@ pub fn die_with_parent_by(command: &mut Command, signal: Signal) {
         command.pre_exec(move || {
             rustix::process::set_parent_process_death_signal(Some(signal))?;
             // If the parent died before the line above, the kernel no longer sends the signal.
-            match rustix::process::getppid() == Some(parent) {
-                true => Ok(()),
-                false => Err(io::ErrorKind::Interrupted.into()),
+            if rustix::process::getppid() == Some(parent) {
+                Ok(())
+            } else {
+                Err(io::ErrorKind::Interrupted.into())
             }
         });
     }

@@ -34,12 +34,10 @@ impl DiskThrottle {
         let (group, is_first_version) =
             group_of(&groups).ok_or("it is in no control group that can limit disk writes")?;
         let throttle = Self { group, is_first_version, device: device_of(folder)? };
-        match throttle.file().exists() {
-            true => Ok(throttle),
-            false => Err(format!(
-                "{} does not exist: this kernel cannot limit disk writes",
-                throttle.file().display()
-            )),
+        if throttle.file().exists() {
+            Ok(throttle)
+        } else {
+            Err(format!("{} does not exist: this kernel cannot limit disk writes", throttle.file().display()))
         }
     }
 

@@ -106,10 +106,8 @@ impl Direction {
     fn read(&mut self) {
         let map = self.seen.borrow_and_update().clone();
         self.there = map.between(&self.link.0, &self.link.1);
-        self.back = match self.is_one_way {
-            true => Impairment::default(),
-            false => map.between(&self.link.1, &self.link.0),
-        };
+        self.back =
+            if self.is_one_way { Impairment::default() } else { map.between(&self.link.1, &self.link.0) };
     }
 
     /// Reads the map again. Returns whether it has changed since the last time.

@@ -18,13 +18,14 @@ fn judge(found: Vec<String>) -> Result<Vec<String>, String> {
         return Ok(found);
     }
     let others: Vec<_> = found.iter().filter(|name| *name != LOOPBACK).map(String::as_str).collect();
-    Err(match others.is_empty() {
-        true => "the network interface lo is missing".to_owned(),
-        false => format!(
+    Err(if others.is_empty() {
+        "the network interface lo is missing".to_owned()
+    } else {
+        format!(
             "there are other network interfaces than lo: {}; if the kernel adds them to every new \
              namespace, prevent it with sysctl net.core.fb_tunnels_only_for_init_net=2",
             others.join(", ")
-        ),
+        )
     })
 }
 

@@ -49,11 +49,12 @@ pub fn set_up_rootfs_with(spec: &SandboxSpec, moved: &[(PathBuf, PathBuf)]) -> R
         let from = Path::new("/").join(name);
         let to = root.join(name);
         let Ok(about) = fs::symlink_metadata(&from) else { continue };
-        match about.file_type().is_symlink() {
-            true => fs::read_link(&from)
+        if about.file_type().is_symlink() {
+            fs::read_link(&from)
                 .and_then(|target| symlink(target, &to))
-                .map_err(SandboxError::path("cannot link", &from))?,
-            false => show(&from, root, Access::Read)?,
+                .map_err(SandboxError::path("cannot link", &from))?
+        } else {
+            show(&from, root, Access::Read)?
         }
     }
     for name in EMPTY {

@@ -45,11 +45,10 @@ impl Expected {
                 let of_here =
                     options.pins.iter().filter(|pin| pin.product == product && pin.platform == platform);
                 let known: Vec<_> = of_here.map(|pin| pin.version.to_owned()).collect();
-                Err(match known.is_empty() {
-                    true => ServerError::Platform { product, platform },
-                    false => {
-                        ServerError::UnknownVersion { product, version, platform, known, on_path_version }
-                    }
+                Err(if known.is_empty() {
+                    ServerError::Platform { product, platform }
+                } else {
+                    ServerError::UnknownVersion { product, version, platform, known, on_path_version }
                 })
             }
         }

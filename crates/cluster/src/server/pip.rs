@@ -166,9 +166,10 @@ fn explain(output: &str, command: String) -> DownloadTrouble {
         let detail = system_reason(output).unwrap_or(detail);
         return DownloadTrouble::Network { detail, command };
     }
-    match output.contains("No matching distribution found") {
-        true => DownloadTrouble::NoSuchDownload { detail, command },
-        false => DownloadTrouble::Other { detail, command },
+    if output.contains("No matching distribution found") {
+        DownloadTrouble::NoSuchDownload { detail, command }
+    } else {
+        DownloadTrouble::Other { detail, command }
     }
 }
 
@@ -188,10 +189,10 @@ fn output_tail(output: &str) -> String {
         .find(|line| line.starts_with("ERROR: ") && !line.ends_with("Exception:"))
         .or_else(|| lines().next_back())
         .unwrap_or("it printed nothing");
-    let words = line.trim_start_matches("ERROR: ").split(' ').map(|word| match word.contains("://") {
-        true => "<address>",
-        false => word,
-    });
+    let words = line
+        .trim_start_matches("ERROR: ")
+        .split(' ')
+        .map(|word| if word.contains("://") { "<address>" } else { word });
     words.collect::<Vec<_>>().join(" ").chars().take(300).collect()
 }
 

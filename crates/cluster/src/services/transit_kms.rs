@@ -204,9 +204,10 @@ impl TransitServer {
     pub async fn ask(&self, method: Method, path: &str, body: Value) -> Done<Response> {
         let operator = self.client.with_token(&self.root_token);
         let response = operator.call(method, path, Some(&body)).await.map_err(failed)?;
-        match response.is_success() {
-            true => Ok(response),
-            false => Err(failed(format!("{path} answered {}: {}", response.status, response.errors()))),
+        if response.is_success() {
+            Ok(response)
+        } else {
+            Err(failed(format!("{path} answered {}: {}", response.status, response.errors())))
         }
     }
 }

@@ -123,9 +123,10 @@ pub fn pem(config: &Config, checked: &mut Checked) {
         }
         let has_pair = keys[1..].iter().all(|key| text(key).is_some());
         for key in keys.into_iter().filter(|key| text(key).is_some_and(|text| !text.contains("-----BEGIN"))) {
-            let (severity, effect) = match has_pair && key != keys[0] {
-                true => (Severity::Error, "the server does not start"),
-                false => (Severity::Warning, "it has no effect on the join"),
+            let (severity, effect) = if has_pair && key != keys[0] {
+                (Severity::Error, "the server does not start")
+            } else {
+                (Severity::Warning, "it has no effect on the join")
             };
             let at = join.get(key).map_or(join.at, |it| it.at);
             let fix = format!("for a path, write `{key}_file`");

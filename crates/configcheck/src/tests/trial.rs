@@ -37,9 +37,12 @@ fn unverified(checked: &Checked) -> String {
 
 fn refuses_if(is_bad: impl Fn(&str) -> bool) -> impl Host {
     let message = "error loading /trial/0.hcl: unknown word hunter2 in \"other\"";
-    Scripted(move |text: &str| match is_bad(text) {
-        true => Outcome::Refused { has_started: false, message: message.to_owned() },
-        false => Outcome::Accepted,
+    Scripted(move |text: &str| {
+        if is_bad(text) {
+            Outcome::Refused { has_started: false, message: message.to_owned() }
+        } else {
+            Outcome::Accepted
+        }
     })
 }
 

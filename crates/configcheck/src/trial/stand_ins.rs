@@ -96,9 +96,10 @@ impl<'h> StandIns<'h> {
             }
             ("retry_join", _) if stanza.section == Section::Raft => self.joins_in_string(setting),
             (_, Hcl::Scalar(Value::String(text))) if text.is_empty() => {
-                match is_store || stanza.name.is_empty() && matches!(&*key, "api_addr" | "cluster_addr") {
-                    true => (neutral, Some(Doubt::Environment)),
-                    false => (Edit::Keep, None),
+                if is_store || stanza.name.is_empty() && matches!(&*key, "api_addr" | "cluster_addr") {
+                    (neutral, Some(Doubt::Environment))
+                } else {
+                    (Edit::Keep, None)
                 }
             }
             (_, Hcl::Scalar(Value::String(text))) => {
@@ -109,9 +110,10 @@ impl<'h> StandIns<'h> {
                     _ if is_store => (neutral, unless_here(path)),
                     ("", key) if is_among(key, FOLDERS) => (replace("/tmp"), unless_here(path)),
                     (_, key) if is_socket || matches!(key, "pid_file" | "log_file") => {
-                        let doubt = match self.host.has_folder(path) {
-                            true => Some(Doubt::Path),
-                            false => unless_here(Path::new(".").join(path).parent().unwrap_or(path)),
+                        let doubt = if self.host.has_folder(path) {
+                            Some(Doubt::Path)
+                        } else {
+                            unless_here(Path::new(".").join(path).parent().unwrap_or(path))
                         };
                         (replace(format!("/run/{number}")), doubt)
                     }

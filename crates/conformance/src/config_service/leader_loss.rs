@@ -170,9 +170,10 @@ struct Status {
 impl Key {
     /// Encrypted and plain values begin differently, so that a search can tell them apart.
     fn canary_of(&self, number: u64) -> String {
-        match (self.is_encrypted)(number) {
-            true => format!("encrypted-{}", self.canary),
-            false => format!("plain-{}", self.canary),
+        if (self.is_encrypted)(number) {
+            format!("encrypted-{}", self.canary)
+        } else {
+            format!("plain-{}", self.canary)
         }
     }
 

@@ -102,13 +102,12 @@ impl Connection {
                 }
             })
         })?;
-        let tls = match addr.starts_with("https:") {
-            true => TlsSettings::resolve(options, variable, &mut take)?,
+        let tls = if addr.starts_with("https:") {
+            TlsSettings::resolve(options, variable, &mut take)?
+        } else {
             // The cluster may list its nodes with https.
-            false => TlsSettings::resolve(options, variable, &mut |name, _| {
-                first_set(variable, name).map(|set| set.1)
-            })
-            .unwrap_or_default(),
+            TlsSettings::resolve(options, variable, &mut |name, _| first_set(variable, name).map(|set| set.1))
+                .unwrap_or_default()
         };
         let proxies = ProxySettings::read(variable);
         let endpoint = tls.endpoint(&proxies, &addr).map_err(|error| match error {

@@ -62,9 +62,10 @@ fn checked(
 }
 
 fn from_file(file: &Path, namespace: Option<&str>) -> Result<Resources> {
-    let (name, input): (String, std::io::Result<Box<dyn Read>>) = match file == Path::new("-") {
-        true => ("standard input".to_owned(), Ok(Box::new(std::io::stdin()))),
-        false => (shown(file), std::fs::File::open(file).map(|file| Box::new(file) as _)),
+    let (name, input): (String, std::io::Result<Box<dyn Read>>) = if file == Path::new("-") {
+        ("standard input".to_owned(), Ok(Box::new(std::io::stdin())))
+    } else {
+        (shown(file), std::fs::File::open(file).map(|file| Box::new(file) as _))
     };
     let mut bytes = Vec::new();
     let read = input.and_then(|input| input.take(BYTES_MAX + 1).read_to_end(&mut bytes));

@@ -30,9 +30,10 @@ pub async fn connect(
         CommandError::setup(format!("the token in {} is not accepted: {error}", shown(token_file)))
     })?;
     let health = asked.call(reqwest::Method::GET, "sys/health", None).await.map_err(CommandError::setup)?;
-    let endpoint = match health.body["standby"] == true {
-        true => active_behind(&asked, addr, &connection, progress).await?,
-        false => endpoint,
+    let endpoint = if health.body["standby"] == true {
+        active_behind(&asked, addr, &connection, progress).await?
+    } else {
+        endpoint
     };
     let product = options.product.as_deref().unwrap_or(product_of(&health.body));
     let reported = health.body["version"].as_str().unwrap_or("unknown");

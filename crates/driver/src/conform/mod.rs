@@ -239,9 +239,10 @@ fn columns(
                 return Err(CommandError::setup("containers were requested"));
             };
             // An image that was named by the user comes without a binary for the servers beside the cluster.
-            let binary = match choice.server.starts_with("image:") {
-                true => None,
-                false => Some(server_binary(&choice, &mut |_| {})?.path),
+            let binary = if choice.server.starts_with("image:") {
+                None
+            } else {
+                Some(server_binary(&choice, &mut |_| {})?.path)
             };
             let choice = SubjectChoice::Docker { image, program, binary };
             Ok(Column { choice: Some(choice), server: subject.server })

@@ -37,9 +37,10 @@ impl ApplicationOptions {
         while path.services().chain(path.clients.iter().map(|client| &*client.id)).any(|taken| taken == id) {
             id += "-2";
         }
-        let command = match line.starts_with("image:") {
-            true => line.split_whitespace().map(str::to_owned).collect(),
-            false => ["sh", "-c", line].map(str::to_owned).into(),
+        let command = if line.starts_with("image:") {
+            line.split_whitespace().map(str::to_owned).collect()
+        } else {
+            ["sh", "-c", line].map(str::to_owned).into()
         };
         let program = Program {
             command,

@@ -102,9 +102,12 @@ impl AutoSeal {
             ));
         }
         let relay = KmsRelay::new(seal).map_err(no_relay)?;
-        relay.check().map_err(|failure| match failure.is_refusal() {
-            true => usage(format!("--seal: {failure}")),
-            false => CommandError::setup(format!("--seal: {failure}")),
+        relay.check().map_err(|failure| {
+            if failure.is_refusal() {
+                usage(format!("--seal: {failure}"))
+            } else {
+                CommandError::setup(format!("--seal: {failure}"))
+            }
         })?;
         Ok(Self { relay, secret_variables })
     }

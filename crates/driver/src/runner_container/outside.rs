@@ -101,9 +101,10 @@ impl Run<'_> {
             self.follow(engine.start_runner(&owner, &image, &ARGUMENTS, env, &made).await?, &job).await
         };
         let end = run.await.context("the runner container");
-        let errors = match engine.responds().await {
-            true => engine.remove_run(&owner.run_id).await.1,
-            false => vec!["the engine does not respond, so the nodes may be left".into()],
+        let errors = if engine.responds().await {
+            engine.remove_run(&owner.run_id).await.1
+        } else {
+            vec!["the engine does not respond, so the nodes may be left".into()]
         };
         if !errors.is_empty() {
             let all = Vec::from_iter(end.err().map(String::from).into_iter().chain(errors));

@@ -237,10 +237,12 @@ fn items(group: &Group, rules: &[PathBuf]) -> Result<Vec<(SuiteItem, LoadedScena
     }
     let mut items = Vec::new();
     for planned in planned {
-        let pairs: Vec<Option<&UpgradePair>> = match planned.scenario.replaces_versions() {
-            true if !group.upgrades.is_empty() => group.upgrades.iter().map(Some).collect(),
-            _ => vec![None],
-        };
+        let pairs: Vec<Option<&UpgradePair>> =
+            if planned.scenario.replaces_versions() && !group.upgrades.is_empty() {
+                group.upgrades.iter().map(Some).collect()
+            } else {
+                vec![None]
+            };
         for pair in pairs {
             items.extend(group.backends.iter().map(|backend| {
                 let item = SuiteItem {

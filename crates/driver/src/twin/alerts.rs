@@ -55,9 +55,10 @@ pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) 
     scenario.blueprint.alerts = alerts;
     scenario.deployment.rules = RuleExtras { files, target_labels, scrape, any_may_fire, ..extras };
     scenario.alerts = Some(AlertWatch { scale, fires: Vec::new() });
-    scenario.summary = match any_may_fire {
-        true => "A follower stops serving, and one of your alert rules notices it.".into(),
-        false => "None of your alert rules fires for a healthy cluster.".into(),
+    scenario.summary = if any_may_fire {
+        "A follower stops serving, and one of your alert rules notices it.".into()
+    } else {
+        "None of your alert rules fires for a healthy cluster.".into()
     };
     // A run that is too short for a rule would pass, whatever that rule does.
     let watched = Span(slowest.mul_f64(scale) + WAIT.0);

@@ -80,9 +80,10 @@ pub(super) fn rewrite(
 
     let mut lines = vec![format!("global\n  no strict-limits\n  stats socket ipv4@{} level user", at.stats)];
     for line in sections.0.iter().filter(|it| it.kind() == "global").flat_map(|it| &it.lines) {
-        match is_in(KEPT_GLOBALS, line.word(0)) {
-            true => lines.push(kept(line, &line.words)?),
-            false => out.left_out.push(name(line.word(0))),
+        if is_in(KEPT_GLOBALS, line.word(0)) {
+            lines.push(kept(line, &line.words)?)
+        } else {
+            out.left_out.push(name(line.word(0)))
         }
     }
     for (index, section) in sections.0.iter().enumerate().filter(|(_, it)| it.kind() != "global") {

@@ -157,12 +157,11 @@ impl Editor<'_> {
         };
         let key = setting.key;
         let value = setting.value;
-        let option = match is_json {
-            true => format!("\"{key}\": {value}{}", if entries.is_empty() { "" } else { "," }),
-            false => {
-                let width = self.key_width(&entries[..anchors.len() - 1]);
-                format!("{key:width$} = {value}")
-            }
+        let option = if is_json {
+            format!("\"{key}\": {value}{}", if entries.is_empty() { "" } else { "," })
+        } else {
+            let width = self.key_width(&entries[..anchors.len() - 1]);
+            format!("{key:width$} = {value}")
         };
         let file = lines.source.file.clone();
         let line = lines.number(anchor + 1);

@@ -35,9 +35,10 @@ impl Node {
     pub fn read(texts: Vec<ServerText>) -> Result<Self, InputError> {
         let parse = |ServerText { source, assumptions, .. }: &ServerText| {
             let hcl = Hcl::parse(&source.text).map_err(|error| {
-                let way_out = match assumptions.is_empty() {
-                    true => "correct it, because no server starts with it",
-                    false => "this is a template, so name the file that a server gets from it",
+                let way_out = if assumptions.is_empty() {
+                    "correct it, because no server starts with it"
+                } else {
+                    "this is a template, so name the file that a server gets from it"
                 };
                 let why = format!("{}; {way_out}", error.why);
                 InputError::at(&source.file, source.place(error.line).line, why)

@@ -73,9 +73,12 @@ pub fn shape(text: &str) -> Option<Shape> {
 /// Only a text with both stanzas is taken, so that the error in it is reported.
 fn shape_of_broken(text: &str) -> Option<Shape> {
     let is_json = text.trim_start().starts_with('{');
-    let has = |name: &str| match is_json {
-        true => text.contains(&format!("\"{name}\"")) && (name != "listener" || text.contains("\"tcp\"")),
-        false => text.lines().any(|line| opens(line, name)),
+    let has = |name: &str| {
+        if is_json {
+            text.contains(&format!("\"{name}\"")) && (name != "listener" || text.contains("\"tcp\""))
+        } else {
+            text.lines().any(|line| opens(line, name))
+        }
     };
     let is_whole = (has("storage") || has("backend")) && has("listener");
     is_whole.then_some(Shape { has_storage: true, has_listener: true, ..Shape::default() })

@@ -24,9 +24,10 @@ pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
     };
     for named in paths {
         if !named.is_dir() && !named.is_file() {
-            let why = match named.exists() {
-                true => "this is a pipe or a device; save its content to a file and name that",
-                false => "there is no such file or folder; check the spelling",
+            let why = if named.exists() {
+                "this is a pipe or a device; save its content to a file and name that"
+            } else {
+                "there is no such file or folder; check the spelling"
             };
             return Err(InputError::new(Path::new(&shown(named)), why));
         }

@@ -32,9 +32,10 @@ pub fn from_result(result: &RunResult) -> impl Iterator<Item = Metric<'_>> {
 
 /// Whether the value of a row says something about the server.
 pub(crate) fn counts(row: &ObjectiveRow) -> bool {
-    match row.has_limit() {
-        true => row.verdict != Verdict::Inconclusive || is_only_close(row),
-        false => row.note.is_empty(),
+    if row.has_limit() {
+        row.verdict != Verdict::Inconclusive || is_only_close(row)
+    } else {
+        row.note.is_empty()
     }
 }
 

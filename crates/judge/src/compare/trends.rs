@@ -42,10 +42,12 @@ fn metrics_of(runs: &[&PastRun]) -> Vec<FigureTrend> {
     let trends = found.into_iter();
     let last_run = runs.last().map(|run| run.result.started_at);
     // If the last run did not measure a metric, an earlier run must not stand in for it.
-    let unless_gone = |trend: FigureTrend| match trend.points.last().map(|point| point.started_at) == last_run
-    {
-        true => trend,
-        false => FigureTrend { change: Change::NotCounted, ..trend },
+    let unless_gone = |trend: FigureTrend| {
+        if trend.points.last().map(|point| point.started_at) == last_run {
+            trend
+        } else {
+            FigureTrend { change: Change::NotCounted, ..trend }
+        }
     };
     trends.map(|(id, (unit, direction, points))| unless_gone(trend(id, unit, direction, points))).collect()
 }
@@ -72,10 +74,11 @@ fn band(earlier: &[f64]) -> Option<Band> {
     let half = DEVIATIONS * NORMAL * median(&sorted(&deviations));
     let lowest = values[0];
     let highest = values[values.len() - 1];
-    let (low, high) = match half > 0.0 {
-        true => (middle - half, middle + half),
+    let (low, high) = if half > 0.0 {
+        (middle - half, middle + half)
+    } else {
         // More than half of the values are equal, so the deviation is 0. The other values occurred all the same.
-        false => (lowest, highest),
+        (lowest, highest)
     };
     Some(Band { median: middle, low, high, runs: earlier.len() })
 }

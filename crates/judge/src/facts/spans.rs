@@ -14,9 +14,10 @@ impl<T> FromIterator<(f64, f64, T)> for Spans<T> {
         let mut closed = Vec::new();
         let mut open = Vec::new();
         for (start_ms, end_ms, item) in spans {
-            match end_ms < f64::INFINITY {
-                true => closed.push((start_ms, end_ms, end_ms, item)),
-                false => open.push((start_ms, item)),
+            if end_ms < f64::INFINITY {
+                closed.push((start_ms, end_ms, end_ms, item))
+            } else {
+                open.push((start_ms, item))
             }
         }
         closed.sort_by(|a, b| a.0.total_cmp(&b.0));

@@ -153,12 +153,13 @@ impl Judge<'_> {
         match stretch.gauge {
             Gauge::Memory => {
                 let (cache, full_ms) = from_load::cache(info, after_ms);
-                let why = match lease_slope * LEASE_BYTES > cache {
-                    true => "while the leases grow, which can hide a leak".to_owned(),
-                    false => format!(
+                let why = if lease_slope * LEASE_BYTES > cache {
+                    "while the leases grow, which can hide a leak".to_owned()
+                } else {
+                    format!(
                         "while the load fills the cache, for up to {}, which can hide a leak",
                         span(full_ms)
-                    ),
+                    )
                 };
                 (shape.slope <= cache + lease_slope * LEASE_BYTES).then_some(why)
             }

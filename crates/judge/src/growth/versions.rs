@@ -87,11 +87,12 @@ fn summary(rows: &[VersionUsageRow]) -> String {
         [true, false] => " Standbys were not compared.",
         [true, true] => "",
     };
-    match more.is_empty() {
-        true => format!(
+    if more.is_empty() {
+        format!(
             "The new version was not seen to need more for the same load: {}.{unseen}",
             listed(rows.iter().collect())
-        ),
-        false => format!("The new version needs more for the same load: {}.{unseen}", listed(more)),
+        )
+    } else {
+        format!("The new version needs more for the same load: {}.{unseen}", listed(more))
     }
 }

@@ -19,8 +19,9 @@ pub fn span(ms: f64) -> String {
 /// `3,600 an hour`, or `2.4 MiB a day` for what is slow.
 pub fn rate(gauge: Gauge, per_ms: f64) -> String {
     let readable = if gauge.is_in_bytes() { 1_048_576.0 } else { 10.0 };
-    match per_ms * HOUR_MS < readable {
-        true => format!("{} a day", gauge.amount(per_ms * DAY_MS)),
-        false => format!("{} an hour", gauge.amount(per_ms * HOUR_MS)),
+    if per_ms * HOUR_MS < readable {
+        format!("{} a day", gauge.amount(per_ms * DAY_MS))
+    } else {
+        format!("{} an hour", gauge.amount(per_ms * HOUR_MS))
     }
 }

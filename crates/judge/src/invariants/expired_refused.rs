@@ -283,9 +283,8 @@ mod tests {
     #[test]
     fn a_balancer_may_reject_clients_only_while_a_certificate_has_expired() {
         for (from_ms, expected) in [(12e3, Verdict::Pass), (5e3, Verdict::Fail)] {
-            let refused = |t_ms| match (from_ms..22e3).contains(&t_ms) {
-                true => Response::untrusted(1.0),
-                false => Response::ok(2.0),
+            let refused = |t_ms| {
+                if (from_ms..22e3).contains(&t_ms) { Response::untrusted(1.0) } else { Response::ok(2.0) }
             };
             let run = builder(expired).load("kv2.read", "service:balancer", 15.0).fresh();
             let (judged, found) = verdict(check, &run.traffic(2, 0.0, 30e3, refused).build());

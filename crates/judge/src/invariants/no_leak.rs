@@ -16,9 +16,10 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let Assessment { growth, account, gaps, sensitivity } = assessment(facts);
-    let gaps = match has_data(facts) {
-        true => gaps.clone(),
-        false => vec!["the run has no samples of what the servers use".to_owned()],
+    let gaps = if has_data(facts) {
+        gaps.clone()
+    } else {
+        vec!["the run has no samples of what the servers use".to_owned()]
     };
     let leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);
     let violations = leaks.map(|series| leak(facts, series)).collect();

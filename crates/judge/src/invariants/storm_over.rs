@@ -86,11 +86,10 @@ fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
         let early =
             over_ms.map_or(String::new(), |ms| format!(" {} before they expired", seconds(ms - sent_ms)));
         let summary = format!("{gone} of {made} leases were gone{early}");
-        match expired_by_clock(sent_ms, *due_ms) {
-            true => made_in += &format!("; {summary} (within the clock offset)"),
-            false => {
-                found.violations.push(violation(Code::StormLeasesEndedEarly, summary, vec![line(event)]))
-            }
+        if expired_by_clock(sent_ms, *due_ms) {
+            made_in += &format!("; {summary} (within the clock offset)")
+        } else {
+            found.violations.push(violation(Code::StormLeasesEndedEarly, summary, vec![line(event)]))
         }
     }
     if let Some((event, sent_ms, _, outside)) = counts().find(|(.., outside)| *outside < u64::from(*kept)) {

@@ -150,9 +150,10 @@ fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRo
         format!("{name} fired{} {took} after the fault{}", instances(firings), lasted.unwrap_or_default())
     };
     let Some(within_ms) = row.within_ms else {
-        return match facts.run.info.scenario.deployment.rules.any_may_fire {
-            true => (Verdict::Pass, when(&all)),
-            false => (Verdict::Fail, format!("{}, although it was not expected", when(&all))),
+        return if facts.run.info.scenario.deployment.rules.any_may_fire {
+            (Verdict::Pass, when(&all))
+        } else {
+            (Verdict::Fail, format!("{}, although it was not expected", when(&all)))
         };
     };
     // A fault that takes no node down, such as a delay or a storm, can affect any node.

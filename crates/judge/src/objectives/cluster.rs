@@ -17,9 +17,10 @@ pub fn init(facts: &Facts, bound: Bound) -> Judged {
         _ => None,
     });
     let Some((took_ms, reused_state)) = ready else {
-        let why = match facts.run.info.backend_kind().owns_nodes() {
-            false => "the cluster was started before this run",
-            true => "the cluster never had all its voters",
+        let why = if facts.run.info.backend_kind().owns_nodes() {
+            "the cluster never had all its voters"
+        } else {
+            "the cluster was started before this run"
         };
         return Measurement::unknown(why).into();
     };

@@ -36,9 +36,10 @@ impl<'f> Heal<'f> {
     }
 
     pub fn is_early_for_route(&self, recovery: &RouteRecovery) -> bool {
-        match recovery.route.is_service() || self.lags_the_cluster(recovery.last_failure_ms) {
-            true => self.precedes_writes(recovery.first_write_ms, |route| *route == recovery.route),
-            false => self.is_early_for_cluster(),
+        if recovery.route.is_service() || self.lags_the_cluster(recovery.last_failure_ms) {
+            self.precedes_writes(recovery.first_write_ms, |route| *route == recovery.route)
+        } else {
+            self.is_early_for_cluster()
         }
     }
 

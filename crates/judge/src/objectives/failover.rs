@@ -135,11 +135,12 @@ fn outage_of(
             "with one request every {spacing_ms:.0} ms, an outage of {LISTED_OUTAGE_MS} ms can go unnoticed"
         ));
     } else if longest_ms == 0.0 {
-        let none = match is_seen {
-            true => format!("no window of {LISTED_OUTAGE_MS} ms or more without a success"),
-            false => format!(
+        let none = if is_seen {
+            format!("no window of {LISTED_OUTAGE_MS} ms or more without a success")
+        } else {
+            format!(
                 "Vaultquake sent nothing for {unseen_ms:.0} ms, and an outage in that time can go unnoticed"
-            ),
+            )
         };
         figure.note = match failed {
             0 => none,

@@ -231,9 +231,10 @@ impl<'c, 'f> Case<'c, 'f> {
             let resumed_ms = next.map_or(end_ms, |(_, it)| fired_ms(it).min(end_ms));
             let silence_ms = resumed_ms - last.1.end_ms();
             if silence_ms > NOTICE_MS {
-                let silence = match resumed_ms < end_ms {
-                    true => format!("{} ended, and no alert fired for {}", name(last), seconds(silence_ms)),
-                    false => format!("{} ended {} early", name(last), seconds(silence_ms)),
+                let silence = if resumed_ms < end_ms {
+                    format!("{} ended, and no alert fired for {}", name(last), seconds(silence_ms))
+                } else {
+                    format!("{} ended {} early", name(last), seconds(silence_ms))
                 };
                 match self.excuse(last, silence_ms) {
                     None => return (Verdict::Fail, silence),

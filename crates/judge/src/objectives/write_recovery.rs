@@ -53,9 +53,10 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
         };
         parts.extend(of_routes.into_iter().map(by_route));
     }
-    let none = match facts.failovers.is_empty() {
-        true => "no applied fault hit the leader".to_owned(),
-        false => format!("the scenario has no writes{}", via(route)),
+    let none = if facts.failovers.is_empty() {
+        "no applied fault hit the leader".to_owned()
+    } else {
+        format!("the scenario has no writes{}", via(route))
     };
     let worst = if has_routes { Judged::worst_route } else { Judged::worst };
     let mut judged = worst(&bound, parts, &none);

@@ -48,9 +48,10 @@ pub(super) fn from_facts(facts: &Facts) -> ChartData {
         terms: terms.collect(),
         ramp: ramp.collect(),
         // They describe a cluster that Vaultquake has set up.
-        deviations: match facts.run.info.backend_kind().owns_nodes() {
-            true => facts.run.info.scenario.deviations_that_apply(),
-            false => Vec::new(),
+        deviations: if facts.run.info.backend_kind().owns_nodes() {
+            facts.run.info.scenario.deviations_that_apply()
+        } else {
+            Vec::new()
         },
         machine: Some(facts.run.info.machine.clone()),
     }

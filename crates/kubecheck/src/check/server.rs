@@ -236,11 +236,13 @@ impl<'s> Server<'s> {
 
     /// A command for a person, such as `kubectl -n vault describe pod vault-0`.
     pub fn kubectl(&self, words: &[&str]) -> String {
-        let quoted =
-            |word: &&str| match word.chars().all(|it| it.is_ascii_alphanumeric() || "-.=".contains(it)) {
-                true => (*word).to_owned(),
-                false => format!("'{}'", word.replace('\'', r"'\''")),
-            };
+        let quoted = |word: &&str| {
+            if word.chars().all(|it| it.is_ascii_alphanumeric() || "-.=".contains(it)) {
+                (*word).to_owned()
+            } else {
+                format!("'{}'", word.replace('\'', r"'\''"))
+            }
+        };
         ["kubectl", "-n", self.namespace()].iter().chain(words).map(quoted).collect::<Vec<_>>().join(" ")
     }
 }

@@ -86,11 +86,10 @@ pub async fn plan_drain(api: &KubeApi, node: &str, consent: DrainConsent<'_>) ->
         return Err(not_drained(node, "there is no such node; `kubectl get nodes` lists them"));
     };
     if found.spec.as_ref().is_some_and(|spec| spec.unschedulable == Some(true)) {
-        let why = match found.annotations().contains_key(DRAINED) {
-            true => &format!(
-                "a run has cordoned it; if it was killed, run `vaultquake kube clean --drain {node}`"
-            ),
-            false => "somebody else has already cordoned it",
+        let why = if found.annotations().contains_key(DRAINED) {
+            &format!("a run has cordoned it; if it was killed, run `vaultquake kube clean --drain {node}`")
+        } else {
+            "somebody else has already cordoned it"
         };
         return Err(not_drained(node, why));
     }
@@ -130,10 +129,8 @@ pub(super) async fn drain(api: &KubeApi, order: &Order<'_>) -> Result<String, Ku
             tokio::time::sleep(AGAIN_AFTER).await;
         }
     }
-    let refused = match refused.is_empty() {
-        true => String::new(),
-        false => format!(", of which {} stayed", listed(refused)),
-    };
+    let refused =
+        if refused.is_empty() { String::new() } else { format!(", of which {} stayed", listed(refused)) };
     let moved = replaced(api, order.pod, uid(&server), SEEN_WITHIN.saturating_sub(began.elapsed())).await;
     Ok(format!("{node} is cordoned; {moved}; {} other pods were to leave{refused}", others.len()))
 }
@@ -146,9 +143,10 @@ pub(super) async fn heal(api: &KubeApi, order: &Order<'_>) -> Result<String, Kub
             healed.push(node.as_str());
         }
     }
-    Ok(match healed.is_empty() {
-        true => "no node was drained".to_owned(),
-        false => format!("{} takes pods again", healed.join(", ")),
+    Ok(if healed.is_empty() {
+        "no node was drained".to_owned()
+    } else {
+        format!("{} takes pods again", healed.join(", "))
     })
 }
 

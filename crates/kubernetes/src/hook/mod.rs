@@ -116,12 +116,13 @@ pub async fn permit(api: &KubeApi, cluster_id: &str) -> Result<(), KubeError> {
     let namespace = api.cluster_wide::<Namespace>().get(&api.namespace).await?;
     let is_named = label(&namespace, DISPOSABLE) == Some(cluster_id) && !cluster_id.is_empty();
     let how = format!("kubectl label namespace {} {DISPOSABLE}={cluster_id}", api.namespace);
-    match is_named {
-        true => Ok(()),
-        false => Err(KubeError::failed(
+    if is_named {
+        Ok(())
+    } else {
+        Err(KubeError::failed(
             &format!("the namespace {} is not marked as disposable, so no pod is harmed", api.namespace),
             format!("if this cluster may be harmed, run `{how}`"),
-        )),
+        ))
     }
 }
 

@@ -64,9 +64,10 @@ impl Account {
 }
 
 async fn remove_own<K: Kind>(objects: &Handle<K>) -> Result<(), KubeError> {
-    match objects.find(ACCOUNT).await?.is_some_and(|there| there.labels().contains_key(OURS)) {
-        true => objects.delete(ACCOUNT).await,
-        false => Ok(()),
+    if objects.find(ACCOUNT).await?.is_some_and(|there| there.labels().contains_key(OURS)) {
+        objects.delete(ACCOUNT).await
+    } else {
+        Ok(())
     }
 }
 

@@ -162,9 +162,10 @@ impl Runner {
                 Err(KubeError::Refused { message, .. })
                     if message.contains("No API token found") && began.elapsed() < ACCOUNT_WITHIN => {}
                 Err(KubeError::Refused { message, .. }) => {
-                    let advice = match message.contains("cannot create resource") {
-                        true => "`vaultquake kube role` prints the rights that you need",
-                        false => way_out(&message),
+                    let advice = if message.contains("cannot create resource") {
+                        "`vaultquake kube role` prints the rights that you need"
+                    } else {
+                        way_out(&message)
                     };
                     return Err(KubeError::failed(
                         "Kubernetes refuses the runner pod",
@@ -184,15 +185,16 @@ impl Runner {
         if matches!(phase(&pod), "Running" | "Pending") {
             let delete = format!("kubectl -n {} delete pod {POD}", self.api.namespace);
             // A pod that is terminating still heals the cluster.
-            let (what, why) = match is_leaving {
-                true => (
+            let (what, why) = if is_leaving {
+                (
                     "another run is ending in this namespace and may still heal the cluster",
                     format!("wait for its end; only if its node is lost, run `{delete} --force`"),
-                ),
-                false => (
+                )
+            } else {
+                (
                     "another run is active in this namespace",
                     format!("wait for its end, or stop it with `{delete}`"),
-                ),
+                )
             };
             return Err(KubeError::failed(what, why));
         }
@@ -260,9 +262,12 @@ impl Runner {
 
     /// The error of a command that prepares the run. If the pod has ended, that is the cause.
     async fn not_usable(&self, error: KubeError) -> KubeError {
-        let why = self.cause_of_end().await.unwrap_or_else(|| match error.is_code(403) {
-            true => format!("{error}\n  `vaultquake kube role` prints the rights that you need"),
-            false => format!("{error}\n  {}", way_out(&error.to_string())),
+        let why = self.cause_of_end().await.unwrap_or_else(|| {
+            if error.is_code(403) {
+                format!("{error}\n  `vaultquake kube role` prints the rights that you need")
+            } else {
+                format!("{error}\n  {}", way_out(&error.to_string()))
+            }
         });
         KubeError::failed(&format!("the runner pod {} cannot run this program", self.pod), why)
     }

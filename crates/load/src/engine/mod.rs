@@ -269,9 +269,10 @@ impl LoadEngine {
         let due = Instant::now();
         let keys = &self.keys;
         let client = &self.clients[node];
-        let (op, done) = match keys.keeps_versions() {
-            true => (Workload::Kv2Write, kv2_write::write(keys, client, key, None, deadline).await),
-            false => (Workload::Kv1Write, kv1_write::write(keys, client, key, deadline).await),
+        let (op, done) = if keys.keeps_versions() {
+            (Workload::Kv2Write, kv2_write::write(keys, client, key, None, deadline).await)
+        } else {
+            (Workload::Kv1Write, kv1_write::write(keys, client, key, deadline).await)
         };
         let operation = self.operation(op, Some(self.view.id(node)), due, due, done);
         self.record(operation.clone());

@@ -83,15 +83,12 @@ impl RecordedRequest {
             !served.contains(path) && !path.starts_with("sys/") && !path.starts_with("auth/token/")
         });
         let first = paths.first()?;
-        let help = match first.starts_with("auth/") {
-            true => {
-                "let it log in at VQ_APPROLE_MOUNT with VAULT_ROLE_ID and VAULT_SECRET_ID, or use VAULT_TOKEN"
-                    .into()
-            }
-            false => {
-                let fields = if first.contains("/creds/") { "{}" } else { "{ FIELD: VALUE }" };
-                format!("write `{first}: {fields}` into a file, and name it with --app-secrets or `secrets`")
-            }
+        let help = if first.starts_with("auth/") {
+            "let it log in at VQ_APPROLE_MOUNT with VAULT_ROLE_ID and VAULT_SECRET_ID, or use VAULT_TOKEN"
+                .into()
+        } else {
+            let fields = if first.contains("/creds/") { "{}" } else { "{ FIELD: VALUE }" };
+            format!("write `{first}: {fields}` into a file, and name it with --app-secrets or `secrets`")
         };
         let more = if paths.len() > NAMED_MAX {
             format!(" and {} more", paths.len() - NAMED_MAX)

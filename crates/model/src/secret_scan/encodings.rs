@@ -25,9 +25,12 @@ pub fn spellings(secret: &[u8]) -> Vec<Encoding> {
     }
     if let Ok(text) = std::str::from_utf8(secret) {
         let escaped = |keep: &[u8], hex: &dyn Fn(u8) -> String| {
-            each(&|byte| match byte.is_ascii_alphanumeric() || keep.contains(&byte) {
-                true => char::from(byte).to_string(),
-                false => hex(byte),
+            each(&|byte| {
+                if byte.is_ascii_alphanumeric() || keep.contains(&byte) {
+                    char::from(byte).to_string()
+                } else {
+                    hex(byte)
+                }
             })
         };
         add("URL-escaped", escaped(b"-._~", &|byte| format!("%{byte:02X}")));

@@ -163,9 +163,10 @@ impl WayBack<'_> {
                 }]
             }
             RollbackStep::RestoreFirst => {
-                let [start_first, restart_first] = match are_pods {
-                    true => [Machines::scale(1), Machines::delete_pod(first)],
-                    false => ["start", "restart"].map(|verb| Machines::service(first, verb, self.from)),
+                let [start_first, restart_first] = if are_pods {
+                    [Machines::scale(1), Machines::delete_pod(first)]
+                } else {
+                    ["start", "restart"].map(|verb| Machines::service(first, verb, self.from))
                 };
                 let start = PlanStep {
                     title: format!("Start only {}", first.name()),

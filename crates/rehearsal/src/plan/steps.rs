@@ -144,13 +144,16 @@ impl Writer<'_> {
 
     /// Unseals a node that has started, and asks for its state.
     fn unseal(&self, node: &PlannedNode, server: &CopyServer, step: &mut PlanStep) {
-        let on_node = |arguments| match self.machines.are_pods() {
-            true => not_run(format!(
-                "kubectl exec -it {} -- {}",
-                Machines::pod(node),
-                Cli::of(server).run(arguments).line
-            )),
-            false => self.cli.run(arguments),
+        let on_node = |arguments| {
+            if self.machines.are_pods() {
+                not_run(format!(
+                    "kubectl exec -it {} -- {}",
+                    Machines::pod(node),
+                    Cli::of(server).run(arguments).line
+                ))
+            } else {
+                self.cli.run(arguments)
+            }
         };
         if self.procedure.key_threshold > 0 {
             let shares = counted(self.procedure.key_threshold as u64, "key share");
@@ -261,9 +264,10 @@ impl Writer<'_> {
     }
 
     fn retire(&self, turn: &NodeTurn, node: &PlannedNode, server: &CopyServer) -> PlanStep {
-        let (role, remaining, wait) = match turn.led {
-            true => ("leader", self.first, " Do not make it step down. Remove it once another node leads."),
-            false => ("standby", self.leader, ""),
+        let (role, remaining, wait) = if turn.led {
+            ("leader", self.first, " Do not make it step down. Remove it once another node leads.")
+        } else {
+            ("standby", self.leader, "")
         };
         let id = node.raft_id.clone().unwrap_or(format!("NODE_ID_OF_{}", node.host));
         PlanStep {

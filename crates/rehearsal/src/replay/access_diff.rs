@@ -30,9 +30,10 @@ impl Pair<'_> {
 
     /// Each difference with its detail. A response can lose one thing and gain another.
     pub fn differences(&self) -> Vec<(Effect, String)> {
-        let mut found = match self.before.succeeded() && self.after.succeeded() {
-            true => self.of_contents(),
-            false => self.of_outcomes().map(|effect| (effect, String::new())).into_iter().collect(),
+        let mut found = if self.before.succeeded() && self.after.succeeded() {
+            self.of_contents()
+        } else {
+            self.of_outcomes().map(|effect| (effect, String::new())).into_iter().collect()
         };
         if self.request.purpose == Purpose::Habit {
             found.iter_mut().for_each(|(effect, _)| *effect = Same);

@@ -157,9 +157,10 @@ impl<'s> Rules<'s> {
     pub fn spot_check(&self, number: usize, held: &ClientRule) -> Request {
         let existing = self.objects.inside(&held.pattern, self.old).first().map(|path| (*path).to_owned());
         let read = Request::bare(Operation::Read, existing.unwrap_or_else(|| made_up(&held.pattern, number)));
-        match held.rule.grants("read") && !is_never_sent(&read, self.old) {
-            true => read,
-            false => Request { operation: Operation::Capabilities, ..read },
+        if held.rule.grants("read") && !is_never_sent(&read, self.old) {
+            read
+        } else {
+            Request { operation: Operation::Capabilities, ..read }
         }
     }
 
@@ -245,11 +246,10 @@ impl<'s> Rules<'s> {
         let Some(last) = inside.last().filter(|_| rule.limits_parameters()) else { return Vec::new() };
         let used = inside.iter().find_map(|path| self.objects.uses(path).first().cloned());
         let path = if rule.grants("create") { last } else { inside[0] };
-        let ordinary = match rule.grants_writes() {
-            true => {
-                used.unwrap_or_else(|| Request::update(path, self.secret_body(path).unwrap_or(json!({}))))
-            }
-            false => Request::bare(Operation::Read, inside[0]),
+        let ordinary = if rule.grants_writes() {
+            used.unwrap_or_else(|| Request::update(path, self.secret_body(path).unwrap_or(json!({}))))
+        } else {
+            Request::bare(Operation::Read, inside[0])
         };
         within_and_beyond(rule, &ordinary)
     }

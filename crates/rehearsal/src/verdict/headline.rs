@@ -80,9 +80,10 @@ fn passed(report: &RehearsalReport, step: &str) -> String {
              plugins, policies and clients survive it."
         );
     }
-    let data = match report.copy.secrets.iter().any(|row| row.is_cut) {
-        true => "all data that was compared",
-        false => "all of its data",
+    let data = if report.copy.secrets.iter().any(|row| row.is_cut) {
+        "all data that was compared"
+    } else {
+        "all of its data"
     };
     let loaded = report.copy.things.iter().filter(|row| row.after == Seen::Works).count() as u64;
     let Some(clients) = &report.clients else {
@@ -93,9 +94,10 @@ fn passed(report: &RehearsalReport, step: &str) -> String {
     };
     let mut edits = report.change.iter().flat_map(|change| &change.edits);
     let is_accepted = edits.any(|row| row.accepted.is_some());
-    let but = match is_accepted || clients.differences.iter().any(|row| row.accepted.is_some()) {
-        true => ", apart from what you accepted",
-        false => "",
+    let but = if is_accepted || clients.differences.iter().any(|row| row.accepted.is_some()) {
+        ", apart from what you accepted"
+    } else {
+        ""
     };
     match report.change.as_ref().map(|change| change.account.total()) {
         Some(0) => {

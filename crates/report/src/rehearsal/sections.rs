@@ -61,14 +61,12 @@ fn findings(whole: &RehearsalReport, wanted: impl Fn(&CopyFinding) -> bool) -> V
 }
 
 pub(super) fn against(whole: &RehearsalReport, title: &'static str) -> Topic {
-    let intro = match whole
-        .clients
-        .as_ref()
-        .is_some_and(|clients| clients.losing.len() + clients.gaining.len() > 0)
-    {
-        true => "Mend each of these, or accept it with --accept, and rehearse again.",
-        false => "",
-    };
+    let intro =
+        if whole.clients.as_ref().is_some_and(|clients| clients.losing.len() + clients.gaining.len() > 0) {
+            "Mend each of these, or accept it with --accept, and rehearse again."
+        } else {
+            ""
+        };
     let columns = [("Finding", Prose), ("What to do", Prose)];
     let rows = findings(whole, |finding| finding.verdict != Verdict::Pass);
     Topic::new(title, intro, Table::new(&columns, rows)).ranked(Rank::Decisive)
@@ -100,9 +98,10 @@ fn not_tested(report: &UpgradeReport) -> Topic {
 fn attention(whole: &RehearsalReport, is_upgrade: bool) -> Topic {
     let columns = [("Change", Prose), ("What to do", Prose)];
     let rows = findings(whole, |finding| finding.verdict == Verdict::Pass);
-    let (title, intro) = match is_upgrade {
-        true => ("Before the upgrade", "These changes do not prevent the upgrade, but need a look."),
-        false => ("Before the change", "None of this prevents it."),
+    let (title, intro) = if is_upgrade {
+        ("Before the upgrade", "These changes do not prevent the upgrade, but need a look.")
+    } else {
+        ("Before the change", "None of this prevents it.")
     };
     Topic::new(title, intro, Table::new(&columns, rows)).ranked(Rank::Summary)
 }

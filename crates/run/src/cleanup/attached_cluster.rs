@@ -67,9 +67,10 @@ async fn remove_runs(cluster: &AttachCluster) -> Result<Cleaned, CleanError> {
         }
         Consent::Silent => {
             let reasons = unready_of(cluster.source(), cluster.nodes()).await;
-            return Err(CleanError::Failed(match reasons.is_empty() {
-                true => "no node reports its cluster id".to_owned(),
-                false => reasons.join("; "),
+            return Err(CleanError::Failed(if reasons.is_empty() {
+                "no node reports its cluster id".to_owned()
+            } else {
+                reasons.join("; ")
             }));
         }
     }

@@ -129,9 +129,10 @@ async fn wait_for_entries(
         wait_until(&what, within, EVERY, || async {
             let response = client.get(AUDITED).await?;
             let id = response.body["request_id"].as_str().ok_or("the answer has no request id")?;
-            match collector.has(id, BEHIND_ITS_ANSWER).await {
-                true => Ok(()),
-                false => Err(format!("{node} answered, but no audit entry arrived")),
+            if collector.has(id, BEHIND_ITS_ANSWER).await {
+                Ok(())
+            } else {
+                Err(format!("{node} answered, but no audit entry arrived"))
             }
         })
         .await?;

@@ -481,9 +481,10 @@ impl FaultContext {
 
     async fn unseal(&self, node: &NodeId) -> Result<String, FaultError> {
         let keys = self.keys();
-        let tried = match keys.retired_keys.is_empty() {
-            true => String::new(),
-            false => format!("{}; ", self.try_retired(node, &keys).await?),
+        let tried = if keys.retired_keys.is_empty() {
+            String::new()
+        } else {
+            format!("{}; ", self.try_retired(node, &keys).await?)
         };
         let client = self.client(node)?;
         let unsealing = async { Ok(unseal(&client, &keys, self.back_within).await?) };

@@ -230,10 +230,11 @@ impl Network<'_> {
             let what = if reach { "reachable for clients" } else { "unreachable for clients" };
             let fits = |role| (role != Role::Unreachable) == reach;
             let looking = self.context.wait_for_role(&node, SEEN_WITHIN, what, fits);
-            let words = match reach {
+            let words = if reach {
                 // By then packets have shown that the network is restored.
-                true => self.context.or_record_not_back(&node, looking).await,
-                false => looking.await,
+                self.context.or_record_not_back(&node, looking).await
+            } else {
+                looking.await
             };
             seen.push(format!("{node} {}", words?));
         }

@@ -59,9 +59,10 @@ impl<F: NodeFault> JointFault for PerNode<F> {
                 }
             }
         }
-        let applied = match error.is_empty() {
-            true => Ok(Applied { at_ms: self.0.counts_from(&moments_ms), evidence: evidence.join("; ") }),
-            false => Err(error.join("; ")),
+        let applied = if error.is_empty() {
+            Ok(Applied { at_ms: self.0.counts_from(&moments_ms), evidence: evidence.join("; ") })
+        } else {
+            Err(error.join("; "))
         };
         Injected { hit, applied }
     }

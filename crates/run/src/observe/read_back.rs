@@ -155,9 +155,10 @@ impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
 
     async fn key(&self, key: u32) -> Result<StoredVersions> {
         let ReadSource { node, wire: client } = (self.holder)().ok_or("no node leads")?;
-        let content = match self.keys.keeps_versions() {
-            true => self.versions(client, key).await?,
-            false => self.value(client, key).await?,
+        let content = if self.keys.keeps_versions() {
+            self.versions(client, key).await?
+        } else {
+            self.value(client, key).await?
         };
         Ok(StoredVersions { node: node.clone(), content })
     }

@@ -29,17 +29,18 @@ pub(super) async fn choose_logins(
     let clients = usize::from(scenario.blueprint.tenants) + roles.sum::<usize>();
     let adds = format!("this run adds up to {clients} to Vault's count of clients for the month");
     announce_other_logins(scenario, steps);
-    let (logins, more) = match Identities::are_allowed(operator).await? {
-        true => (
+    let (logins, more) = if Identities::are_allowed(operator).await? {
+        (
             Logins::SharedIdentities,
             "less those that earlier runs added: all runs share the entities `vq-client-N`. They stay, \
              without policy or login, until `vaultquake clean --cluster FILE` removes them",
-        ),
-        false => (
+        )
+    } else {
+        (
             Logins::NewIdentities,
             "and so does every further run, because the token may not use the entities `vq-client-N`. To \
              share them between runs, give it the rules of `vaultquake attach policy`",
-        ),
+        )
     };
     steps.step(&format!("{adds}, {more}"), Duration::ZERO);
     Ok(logins)

@@ -73,12 +73,13 @@ impl Survey {
             Some(storage) => format!("the storage is {storage}, which has no autopilot"),
             None => "autopilot cannot be read with this token".to_owned(),
         };
-        Some(match lists_standbys {
-            true => format!("{why}: health is taken from sys/health and sys/ha-status"),
-            false => format!(
+        Some(if lists_standbys {
+            format!("{why}: health is taken from sys/health and sys/ha-status")
+        } else {
+            format!(
                 "{why}: health is taken from sys/health and a request through each node; without \
                  sys/ha-status it is not known whether the run knows every node"
-            ),
+            )
         })
     }
 

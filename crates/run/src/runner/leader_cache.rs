@@ -37,8 +37,9 @@ async fn leader(cluster: &dyn Cluster, view: &ClusterView) -> Result<(Client, Va
     let node = &cluster.nodes()[view.leader().ok_or("no node leads")?];
     let client = Client::new(&node.endpoint)?;
     let body = client.get("sys/leader").await?.body;
-    match body["is_self"] == true && body["active_time"].is_string() {
-        true => Ok((client, body["active_time"].clone())),
-        false => bail!("{} does not say since when it leads", node.id),
+    if body["is_self"] == true && body["active_time"].is_string() {
+        Ok((client, body["active_time"].clone()))
+    } else {
+        bail!("{} does not say since when it leads", node.id)
     }
 }

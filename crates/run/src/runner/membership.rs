@@ -14,9 +14,12 @@ const EVERY: Duration = Duration::from_millis(100);
 /// What the scenario does to the members, as it writes it; `None` if it leaves them alone.
 fn first_change(scenario: &Scenario) -> Option<String> {
     let step = scenario.timeline.iter().find(|step| step.changes_members());
-    let of_step = step.map(|step| match step.stays_down() {
-        true => format!("`{}: {}` without `heal_after`", step.fault, step.target),
-        false => format!("`{}`", step.fault),
+    let of_step = step.map(|step| {
+        if step.stays_down() {
+            format!("`{}: {}` without `heal_after`", step.fault, step.target)
+        } else {
+            format!("`{}`", step.fault)
+        }
     });
     of_step.or(scenario.deployment.membership.autopilot.words().map(|_| "`autopilot`".to_owned()))
 }

@@ -217,12 +217,13 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
     if let Some(name) = through {
         let routes: Vec<_> =
             cluster.services().iter().map(|service| format!("`service:{}`", service.id)).collect();
-        let help = match routes.is_empty() {
-            true => format!(
+        let help = if routes.is_empty() {
+            format!(
                 "start one with `balancers: [{{ id: {name}, program: haproxy }}]`, or use `services` in an \
                  attach file, or Kubernetes"
-            ),
-            false => format!("it has {}", routes.join(", ")),
+            )
+        } else {
+            format!("it has {}", routes.join(", "))
         };
         let what = format!(
             "the load goes through the service `{name}`, and this cluster has none of this name; {help}"

@@ -18,9 +18,10 @@ const RECOVERY_AFTER_STOP: Duration = Duration::from_secs(10);
 pub(super) async fn record_redundancy(scenario: &Scenario, faults: &FaultContext, stop: &Stop) -> bool {
     let began = Instant::now();
     let nodes = faults.cluster.nodes();
-    let dead = match scenario.expects(ObjectiveId::RecoveryRedundancy.name()) {
-        true => DeadVoters::MustGo,
-        false => DeadVoters::MayStay,
+    let dead = if scenario.expects(ObjectiveId::RecoveryRedundancy.name()) {
+        DeadVoters::MustGo
+    } else {
+        DeadVoters::MayStay
     };
     loop {
         // Checked each time, because the person may interrupt the run during the recovery.

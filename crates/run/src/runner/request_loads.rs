@@ -71,9 +71,10 @@ pub(super) async fn prepare(
         let preset = presets.get(&load.workload);
         let described = options.and_then(|options| options.request.as_ref());
         let Some(spec) = preset.map(|preset| &preset.request).or(described) else {
-            match load.workload.is_user_defined() {
-                true => return Err(failed("it has no `path`".to_owned())),
-                false => continue,
+            if load.workload.is_user_defined() {
+                return Err(failed("it has no `path`".to_owned()));
+            } else {
+                continue;
             }
         };
         for made in creations(&setup_actions(spec), &names) {

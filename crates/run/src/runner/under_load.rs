@@ -279,12 +279,13 @@ impl Run<'_> {
         let logins = self.prepare_own_requests(&cluster.nodes()[leader], access, &engine, &mut plan).await?;
         // Read before the load, because what the load creates is not configuration.
         // A rehearsal has inventories, or made-up settings.
-        let configured = match scenario.replaces_versions() && !self.is_rehearsal() {
-            true => tokio::select! {
+        let configured = if scenario.replaces_versions() && !self.is_rehearsal() {
+            tokio::select! {
                 read = read_configuration(&cluster.nodes()[leader], &access.root_token, journal) => read,
                 () = stop.asked() => return Ok(None),
-            },
-            false => None,
+            }
+        } else {
+            None
         };
         Ok(Some(Prepared { engine, plan, configured, path, housekeeping, logins }))
     }

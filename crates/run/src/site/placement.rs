@@ -42,9 +42,12 @@ pub fn choose_placement(scenario: &mut Scenario, has_processes: bool) {
         return;
     }
     let is_listed = !scenario.deployment.hosts.listed.is_empty();
-    let checked = read_first_host(scenario).and_then(|()| match has_processes {
-        true => check_scenario(scenario).and_then(|()| check_files(scenario, is_listed)),
-        false => bail!("only new nodes of the process backend get hosts of their own"),
+    let checked = read_first_host(scenario).and_then(|()| {
+        if has_processes {
+            check_scenario(scenario).and_then(|()| check_files(scenario, is_listed))
+        } else {
+            bail!("only new nodes of the process backend get hosts of their own")
+        }
     });
     let placement = &mut scenario.deployment.hosts.placement;
     if *placement == Placement::Unset {

@@ -148,9 +148,10 @@ impl Visitor<'_> for KeySeed {
     }
 
     fn visit_str<E: de::Error>(self, key: &str) -> Result<String, E> {
-        match KEYS.contains(&key) || key.contains('.') {
-            true => Ok(key.to_owned()),
-            false => Err(E::unknown_field(key, &KEYS)),
+        if KEYS.contains(&key) || key.contains('.') {
+            Ok(key.to_owned())
+        } else {
+            Err(E::unknown_field(key, &KEYS))
         }
     }
 }

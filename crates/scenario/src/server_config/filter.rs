@@ -117,9 +117,10 @@ fn plain(value: &Hcl) -> Result<Value, &'static str> {
 
 fn direct(text: &str) -> Result<&str, &'static str> {
     let lower = text.to_lowercase();
-    match INDIRECT.iter().any(|sign| lower.contains(sign)) {
-        true => Err("the value is a template, or stands in a file or variable of your server"),
-        false => Ok(text),
+    if INDIRECT.iter().any(|sign| lower.contains(sign)) {
+        Err("the value is a template, or stands in a file or variable of your server")
+    } else {
+        Ok(text)
     }
 }
 

@@ -50,9 +50,10 @@ fn can_be_listed(checker: &mut ErrorCollector, text: &Text, nodes: Option<u8>) -
     if Target::LISTED.contains(&word) || (!Target::is_word(word) && nodes.is_none_or(is_node)) {
         return Some(());
     }
-    let message = match Target::is_word(word) {
-        true => format!("a list of targets cannot contain `{word}`"),
-        false => format!("unknown target `{}`", shorten(word)),
+    let message = if Target::is_word(word) {
+        format!("a list of targets cannot contain `{word}`")
+    } else {
+        format!("unknown target `{}`", shorten(word))
     };
     checker.reject(text, message, words_or_nodes(word, &Target::LISTED, nodes.unwrap_or_default()))
 }

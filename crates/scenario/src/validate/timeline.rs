@@ -338,13 +338,12 @@ fn ttl(
             let ttl = checker.quantity::<Span>(text)?;
             let is_whole = ttl.0.subsec_nanos() == 0 && !ttl.0.is_zero();
             if !is_whole || ttl > EXPIRE_TTL_MAX {
-                let help = match is_whole && fault == FaultKind::Storm {
-                    true => format!(
+                let help = if is_whole && fault == FaultKind::Storm {
+                    format!(
                         "a storm ends within {EXPIRE_TTL_MAX}; `fill` creates leases that outlast the run"
-                    ),
-                    false => {
-                        format!("write whole seconds, from 1s to {EXPIRE_TTL_MAX}: servers count in seconds")
-                    }
+                    )
+                } else {
+                    format!("write whole seconds, from 1s to {EXPIRE_TTL_MAX}: servers count in seconds")
                 };
                 return checker.reject(text, format!("a TTL of {ttl} is not possible here"), help);
             }

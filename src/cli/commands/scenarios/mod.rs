@@ -96,9 +96,10 @@ fn render(rows: &[&Row]) -> String {
         if folder != last {
             let _ = writeln!(text, "{folder}");
         }
-        let requirements = match row.requirements.is_empty() {
-            true => String::new(),
-            false => format!(" [needs {}]", row.requirements.join(", ")),
+        let requirements = if row.requirements.is_empty() {
+            String::new()
+        } else {
+            format!(" [needs {}]", row.requirements.join(", "))
         };
         let _ = writeln!(text, "  {name:<width$}  {:>2} min  {}{requirements}", row.minutes, row.summary);
         last = folder;

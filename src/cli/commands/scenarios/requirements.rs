@@ -18,9 +18,10 @@ pub fn requirements(scenario: &Scenario) -> (SuiteBackend, Vec<String>) {
         return (SuiteBackend::Process, vec!["--backend kubernetes".to_owned()]);
     }
     let cannot = |ability: &Ability| matches!(capabilities::of_process(*ability), Capability::No(_));
-    let (backend, of) = match needs.iter().any(cannot) {
-        true => (SuiteBackend::Docker, capabilities::of_docker as fn(Ability) -> Capability),
-        false => (SuiteBackend::Process, capabilities::of_process as fn(Ability) -> Capability),
+    let (backend, of) = if needs.iter().any(cannot) {
+        (SuiteBackend::Docker, capabilities::of_docker as fn(Ability) -> Capability)
+    } else {
+        (SuiteBackend::Process, capabilities::of_process as fn(Ability) -> Capability)
     };
     let in_containers = backend == SuiteBackend::Docker;
     let links = link_needs(&steps);

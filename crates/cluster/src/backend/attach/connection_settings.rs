@@ -29,18 +29,20 @@ pub fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
 
 /// The proxies of the environment, if the file asks for them. No proxy knows the addresses of nodes that move.
 pub fn proxies_of(file: &AttachFile) -> ProxySettings {
-    match file.use_proxy && file.addresses.is_none() {
-        true => ProxySettings::of_this_process(),
-        false => ProxySettings::default(),
+    if file.use_proxy && file.addresses.is_none() {
+        ProxySettings::of_this_process()
+    } else {
+        ProxySettings::default()
     }
 }
 
 /// The certificates of an attach file; `None` if it names none.
 pub fn tls_of(file: &AttachFile) -> Result<Option<TlsMaterial>, EndpointError> {
     let identity = file.client_cert.as_deref().zip(file.client_key.as_deref());
-    match file.tls_skip_verify {
-        true => TlsMaterial::unverified(identity).map(Some),
-        false => file.ca_cert.as_ref().map(|ca| TlsMaterial::from_files(ca, identity)).transpose(),
+    if file.tls_skip_verify {
+        TlsMaterial::unverified(identity).map(Some)
+    } else {
+        file.ca_cert.as_ref().map(|ca| TlsMaterial::from_files(ca, identity)).transpose()
     }
 }
 

@@ -141,9 +141,10 @@ impl NodeStates {
             return Err("does not answer clients any more either".into());
         };
         if led {
-            return match leads {
-                true => Err("still leads".into()),
-                false => Ok("answers clients but no longer leads".to_owned()),
+            return if leads {
+                Err("still leads".into())
+            } else {
+                Ok("answers clients but no longer leads".to_owned())
             };
         }
         // A silence that began long before the fault is not its effect.

@@ -165,9 +165,10 @@ impl HookRunner {
 
 fn printable(line: &str) -> String {
     let mut words = line.split(|c: char| c.is_whitespace() || "=:'\",".contains(c));
-    match words.any(|word| kind_of(word).is_some()) {
-        true => "(hidden: this line may contain a secret)".to_owned(),
-        false => line.chars().filter(|c| !c.is_control()).collect(),
+    if words.any(|word| kind_of(word).is_some()) {
+        "(hidden: this line may contain a secret)".to_owned()
+    } else {
+        line.chars().filter(|c| !c.is_control()).collect()
     }
 }
 

@@ -331,9 +331,10 @@ impl DockerCluster {
                 .filter_map(|closed| closed.err())
                 .map(|error| format!("a disk could not be closed: {error}")),
         );
-        match errors.is_empty() {
-            true => self.made.all_removed().map_err(|error| error.to_string()),
-            false => Err(format!("{}; `vaultquake clean` tries again", errors.join("; "))),
+        if errors.is_empty() {
+            self.made.all_removed().map_err(|error| error.to_string())
+        } else {
+            Err(format!("{}; `vaultquake clean` tries again", errors.join("; ")))
         }
     }
 }

@@ -18,9 +18,8 @@ pub struct FrontPorts {
 
 impl FrontPorts {
     pub fn reserve(needs: LinkNeeds, nodes: usize) -> io::Result<Self> {
-        let reserve = |is_needed: bool| match is_needed {
-            true => ports::reserve(nodes).map_err(io::Error::other),
-            false => Ok(Vec::new()),
+        let reserve = |is_needed: bool| {
+            if is_needed { ports::reserve(nodes).map_err(io::Error::other) } else { Ok(Vec::new()) }
         };
         Ok(Self { peers: reserve(needs.peers)?, clients: reserve(needs.clients)? })
     }

@@ -220,11 +220,10 @@ impl Stanza<'_> {
             !matches!(part, "" | "." | "..")
                 && part.chars().all(|c| c.is_ascii_alphanumeric() || "-_.:@+~".contains(c))
         };
-        match name.split('/').all(is_plain) {
-            true => Ok(name),
-            false => {
-                bail!("`{}` may only have letters, digits and `-_.:@+~` between its slashes", source.option)
-            }
+        if name.split('/').all(is_plain) {
+            Ok(name)
+        } else {
+            bail!("`{}` may only have letters, digits and `-_.:@+~` between its slashes", source.option)
         }
     }
 }
@@ -328,9 +327,8 @@ fn aws(stanza: &Stanza) -> Result<Kms> {
     let tls = TlsOptions { ca_cert: (stanza.environment)("AWS_CA_BUNDLE"), ..TlsOptions::default() };
     // The three belong together, so all come from the same place.
     let is_written = stanza.get(&written("access_key"))?.is_some();
-    let part = |option: &str, variable: &str| match is_written {
-        true => stanza.text(&written(option)),
-        false => stanza.text(&or_else(option, &[variable])),
+    let part = |option: &str, variable: &str| {
+        if is_written { stanza.text(&written(option)) } else { stanza.text(&or_else(option, &[variable])) }
     };
     let (Some(access_key), Some(secret_key)) =
         (part("access_key", "AWS_ACCESS_KEY_ID")?, part("secret_key", "AWS_SECRET_ACCESS_KEY")?)

@@ -111,13 +111,14 @@ impl Fetcher {
     }
 
     fn failed(&self, name: &str, error: reqwest::Error) -> ReleaseError {
-        let why = match error.is_timeout() && !error.is_connect() {
-            true => format!(
+        let why = if error.is_timeout() && !error.is_connect() {
+            format!(
                 "nothing came for {:.0?}, or not all of it within {} min",
                 self.silence_max,
                 ALL_WITHIN.as_secs() / 60
-            ),
-            false => external_http::reason(&error),
+            )
+        } else {
+            external_http::reason(&error)
         };
         ReleaseError::Network { url: self.shown(name), why }
     }

@@ -16,12 +16,11 @@ pub(super) fn sha256_in(list: &[u8], file: &str, url: &str) -> Result<String, Re
         return Ok(hash.clone());
     }
     let url = url.to_owned();
-    Err(match lines.is_empty() {
-        true => ReleaseError::NoList { url, begins: text.trim().chars().take(60).collect() },
-        false => {
-            let has = lines.iter().map(|(_, name)| (*name).to_owned()).collect();
-            ReleaseError::NoBuild { url, file: file.to_owned(), has }
-        }
+    Err(if lines.is_empty() {
+        ReleaseError::NoList { url, begins: text.trim().chars().take(60).collect() }
+    } else {
+        let has = lines.iter().map(|(_, name)| (*name).to_owned()).collect();
+        ReleaseError::NoBuild { url, file: file.to_owned(), has }
     })
 }
 

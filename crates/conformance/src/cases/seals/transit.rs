@@ -26,11 +26,12 @@ pub fn register(cases: &mut Cases) {
         keeper.kill();
         server.kill();
         let started = server.start().await.is_ok();
-        let serves = match started {
+        let serves = if started {
             // The server may listen and stay sealed, or not listen at all. In both cases it serves
             // nothing.
-            true => ctx.quietly().of(&server).get("sys/health").await?.is(200).is_ok(),
-            false => false,
+            ctx.quietly().of(&server).get("sys/health").await?.is(200).is_ok()
+        } else {
+            false
         };
         let log = server.said();
         let seen = ctx.seen("restart", json!({ "serves": serves, "says_refused": log.contains("refused") }));

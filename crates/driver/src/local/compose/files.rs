@@ -87,9 +87,10 @@ pub fn write_cluster_at(
 ) -> Result<(), ComposeError> {
     let compose = claim_folder(out)?;
     let tls = out.join("tls");
-    let ca = match blueprint.tls.enabled {
-        true => Some(RunCa::create(&tls).map_err(ComposeError::io("cannot write certificates to", &tls))?),
-        false => None,
+    let ca = if blueprint.tls.enabled {
+        Some(RunCa::create(&tls).map_err(ComposeError::io("cannot write certificates to", &tls))?)
+    } else {
+        None
     };
     for node in nodes_of(blueprint, first_port) {
         let folder = out.join(&node.id);

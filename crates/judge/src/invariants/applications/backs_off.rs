@@ -44,8 +44,9 @@ fn law(life: &Life, found: &mut Findings) {
         "sent up to {peak:.1} failing requests a second{}, and {usual:.1} a second before",
         life.fault_phrase("after", first.sent_ms)
     );
-    match peak > FAILURES_PER_S_MAX.max(ATTEMPTS_MAX * usual) {
-        true => found.violate(Code::AppRetryStorm, what, [first.entry]),
-        false => found.note = Some(what),
+    if peak > FAILURES_PER_S_MAX.max(ATTEMPTS_MAX * usual) {
+        found.violate(Code::AppRetryStorm, what, [first.entry])
+    } else {
+        found.note = Some(what)
     }
 }

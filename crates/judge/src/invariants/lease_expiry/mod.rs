@@ -268,22 +268,24 @@ fn check_lease(
     let Some(track) = watch.tracks.get(lease.user) else {
         let could_be_seen_ms = certain_ms(lease.given_ms + SEEN_WITHIN_MS) - lease.given_ms;
         let looked = watch.reachable_within(lease.given_ms, lease.certain_until_ms());
-        match could_be_seen_ms >= SEEN_WITHIN_MS && looked {
-            true => violations.push(violation(
+        if could_be_seen_ms >= SEEN_WITHIN_MS && looked {
+            violations.push(violation(
                 Code::DatabaseUserNeverCreated,
                 format!("{} was issued, but the database never had such a user", lease.subject),
                 vec![line(lease.given)],
-            )),
-            false => tally.unseen += 1,
+            ))
+        } else {
+            tally.unseen += 1
         }
         return violations;
     };
     if let Some(gone) = &track.gone
         && let Some(early) = removed_early(facts, lease, gone.t_ms, gone.entry)
     {
-        match gone.t_ms < certain_ms(gone.t_ms) - EARLY_MARGIN_MS {
-            true => violations.push(early),
-            false => tally.by_clock.removed_early_ms.push(lease.certain_until_ms() - gone.t_ms),
+        if gone.t_ms < certain_ms(gone.t_ms) - EARLY_MARGIN_MS {
+            violations.push(early)
+        } else {
+            tally.by_clock.removed_early_ms.push(lease.certain_until_ms() - gone.t_ms)
         }
     }
     let Some(alive_ms) = watch.last_alive_ms(track) else {
@@ -467,13 +469,14 @@ fn check_orphans(
     let mut explained = 0;
     for (user, track) in &orphans {
         let born_ms = track.appeared.t_ms;
-        match causes.get(explained).is_some_and(|sent_ms| *sent_ms <= born_ms) {
-            true => explained += 1,
-            false => violations.push(violation(
+        if causes.get(explained).is_some_and(|sent_ms| *sent_ms <= born_ms) {
+            explained += 1
+        } else {
+            violations.push(violation(
                 Code::DatabaseUserUnexplained,
                 format!("the database has the user {user}, but no request can have created it"),
                 vec![line(track.appeared.entry)],
-            )),
+            ))
         }
         let end_ms = born_ms + longest_ms;
         if let Some(alive_ms) = watch.last_alive_ms(track)

@@ -40,9 +40,12 @@ fn the_time_in_which_the_old_leader_serves_is_no_outage() {
 #[test]
 fn slow_writes_of_the_old_leader_are_no_outage() {
     // Twice a second, it acknowledges nothing for 300 ms.
-    let slow = |t_ms: f64| match t_ms < 40e3 && t_ms % 500.0 < 300.0 {
-        true => Response::ok(300.0 - t_ms % 500.0),
-        false => failing(in_the_election)(t_ms),
+    let slow = |t_ms: f64| {
+        if t_ms < 40e3 && t_ms % 500.0 < 300.0 {
+            Response::ok(300.0 - t_ms % 500.0)
+        } else {
+            failing(in_the_election)(t_ms)
+        }
     };
     check(evicted(slow), MTTR, Pass, Some(2.452), "still acknowledged");
 }

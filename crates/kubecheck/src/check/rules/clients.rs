@@ -127,13 +127,14 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
         let is_served = server.parsed.release.is_since(Product::OpenBao, [2, 7, 2])
             && !server.parsed.is_release_guessed
             && !server.is_tls();
-        let (severity, effect, why) = match is_served {
-            true => (
+        let (severity, effect, why) = if is_served {
+            (
                 Severity::Note,
                 "may fail",
                 "the standbys of older releases give no snapshot; with 2.7.2 as server and client it works",
-            ),
-            false => (Severity::Warning, "fails", "only the leader gives a snapshot"),
+            )
+        } else {
+            (Severity::Warning, "fails", "only the leader gives a snapshot")
         };
         let what = format!("The job {} {effect} whenever it reaches a standby", client.object.name);
         checked

@@ -14,11 +14,12 @@ pub fn files(server: &Server, checked: &mut Checked) {
     let process = server.process;
     let is_read = process.unseen.is_empty() || server.has_read::<ConfigMap>("the configuration", checked);
     for unseen in process.unseen.iter().filter(|_| is_read) {
-        match process.files.is_empty() {
-            true => checked.not_checked.push(format!("the server's configuration: {unseen}")),
-            false => checked.cannot_see(format!(
+        if process.files.is_empty() {
+            checked.not_checked.push(format!("the server's configuration: {unseen}"))
+        } else {
+            checked.cannot_see(format!(
                 "a part of the configuration, which may add to or replace the rest: {unseen}"
-            )),
+            ))
         }
     }
     for path in &process.missing {

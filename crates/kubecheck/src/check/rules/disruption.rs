@@ -31,9 +31,10 @@ pub fn budget(server: &Server, checked: &mut Checked) {
     }
     let pods = server.replicas();
     let is_raft = server.election() == Election::Raft;
-    let (can_miss, lost) = match is_raft {
-        true => (pods.saturating_sub(1) / 2, "the majority"),
-        false => (pods.saturating_sub(1), "the last server"),
+    let (can_miss, lost) = if is_raft {
+        (pods.saturating_sub(1) / 2, "the majority")
+    } else {
+        (pods.saturating_sub(1), "the last server")
     };
     let of_one = Fix::set("server.ha.disruptionBudget.enabled", true)
         .and_set("server.ha.disruptionBudget.maxUnavailable", 1);
@@ -70,12 +71,13 @@ pub fn budget(server: &Server, checked: &mut Checked) {
                 .fix(Fix::by_hand("keep one of them"));
         }
     };
-    let fix = match name(budget) == server.name() && server.is_chart_ha() {
-        true => fix,
-        false => Fix::by_hand(format!(
+    let fix = if name(budget) == server.name() && server.is_chart_ha() {
+        fix
+    } else {
+        Fix::by_hand(format!(
             "let {} allow one pod to be away, and have enough servers for that",
             name(budget)
-        )),
+        ))
     };
     let key = if spec.max_unavailable.is_some() { "maxUnavailable" } else { "minAvailable" };
     let limit = spec.max_unavailable.as_ref().or(spec.min_available.as_ref());
@@ -127,12 +129,13 @@ pub fn pods(server: &Server, checked: &mut Checked) {
             .iter()
             .all(|it| it.state.as_ref().is_none_or(|it| it.running.is_some()));
         if !is_ready(pod) {
-            let (seen, fix) = match is_sealed && is_running {
-                true => (format!("{name} is sealed"), unseal),
-                false => (
+            let (seen, fix) = if is_sealed && is_running {
+                (format!("{name} is sealed"), unseal)
+            } else {
+                (
                     format!("{name} is not ready: {}", state_of(pod)),
                     server.kubectl(&["describe", "pod", name]),
-                ),
+                )
             };
             checked
                 .error(Code::NotReady, pod, format!("{name} serves nobody, and the cluster has less reserve"))

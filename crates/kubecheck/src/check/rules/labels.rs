@@ -56,9 +56,10 @@ pub fn registration(server: &Server, checked: &mut Checked) {
     let fix = if stanza.is_some() || server.election() == Election::None {
         Fix::by_hand(without_services)
     } else {
-        let text = match server.is_json(server.main_file()) {
-            true => "\"service_registration\": { \"kubernetes\": {} },",
-            false => "service_registration \"kubernetes\" {}",
+        let text = if server.is_json(server.main_file()) {
+            "\"service_registration\": { \"kubernetes\": {} },"
+        } else {
+            "service_registration \"kubernetes\" {}"
         };
         let fix = server.configure(server.main_file(), Edit::Add { block: None, text: text.to_owned() });
         let fix = if ["K8S_NAMESPACE", "K8S_POD_NAME"].iter().any(|name| server.lacks_variable(name)) {
@@ -70,12 +71,13 @@ pub fn registration(server: &Server, checked: &mut Checked) {
         } else {
             fix
         };
-        match server.config.last("storage").is_some_and(|storage| storage.is("consul")) {
-            true => fix.advise(format!(
+        if server.config.last("storage").is_some_and(|storage| storage.is("consul")) {
+            fix.advise(format!(
                 "the servers then no longer register in Consul; if clients find them there, instead \
                  {without_services}"
-            )),
-            false => fix,
+            ))
+        } else {
+            fix
         }
     };
     checked

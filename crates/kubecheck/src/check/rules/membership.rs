@@ -133,9 +133,10 @@ fn is_stray(server: &Server, address: &Address) -> Option<bool> {
         }
         _ => return Some(false),
     }
-    Some(match is_own {
-        true => pod.is_some_and(|pod| !server.pod_names().iter().any(|it| it == pod)),
-        false => server.resources.knows::<Service>() && server.service(service).is_none(),
+    Some(if is_own {
+        pod.is_some_and(|pod| !server.pod_names().iter().any(|it| it == pod))
+    } else {
+        server.resources.knows::<Service>() && server.service(service).is_none()
     })
 }
 
@@ -237,9 +238,10 @@ pub fn cluster_port(server: &Server, checked: &mut Checked) {
     let is_open = rules.any(|rule| items(&rule.ports).is_empty() || items(&rule.ports).iter().any(covers));
     let (Some((policy, _)), false) = (limiting.first(), is_open) else { return };
     let item = serde_json::json!({ "from": [{ "podSelector": server.spec.selector }], "ports": [{ "port": port, "protocol": "TCP" }] });
-    let fix = match name(*policy) == server.name() {
-        true => Fix::default().and(Change::Append { key: "server.networkPolicy.ingress".into(), item }),
-        false => Fix::by_hand(format!("allow this ingress to the servers: {item}")),
+    let fix = if name(*policy) == server.name() {
+        Fix::default().and(Change::Append { key: "server.networkPolicy.ingress".into(), item })
+    } else {
+        Fix::by_hand(format!("allow this ingress to the servers: {item}"))
     };
     checked
         .error(

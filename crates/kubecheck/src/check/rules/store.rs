@@ -75,12 +75,13 @@ fn give_volume(server: &Server, path: &str) -> Fix {
         "an installed StatefulSet takes no new volume, so delete it with --cascade=orphan before `helm \
          upgrade`",
     );
-    match server.is_chart_ha() {
-        true => fix.advise(
+    if server.is_chart_ha() {
+        fix.advise(
             "the chart claims the volume only with server.ha.raft.enabled, and then reads \
              server.ha.raft.config",
-        ),
-        false => fix,
+        )
+    } else {
+        fix
     }
 }
 

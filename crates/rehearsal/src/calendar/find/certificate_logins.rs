@@ -69,9 +69,10 @@ async fn find_clients(
             foreign.insert(login.common_name.clone());
             continue;
         };
-        let usage = match certificate.not_after.duration_since(certificate.not_before) <= DAY + HOUR {
-            true => ShortLived,
-            false => habits.usage(used.holder, Some(used), Supply::Delivered).unwrap_or(Unknown),
+        let usage = if certificate.not_after.duration_since(certificate.not_before) <= DAY + HOUR {
+            ShortLived
+        } else {
+            habits.usage(used.holder, Some(used), Supply::Delivered).unwrap_or(Unknown)
         };
         add(search, role, &certificate.name, certificate.end(between), usage, LoginPart::Client);
     }

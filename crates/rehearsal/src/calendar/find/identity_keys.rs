@@ -77,15 +77,16 @@ async fn find_rotation(
     for verifier in pinning {
         let clients = logged.iter().filter_map(|(_, client, _)| search.logged_name(*client));
         let found = |at| Found::new(Key, &path, (at, Rotation), Configured).used_by(clients);
-        search.add(match verifier.has(&key["next_signing_key"]) {
-            true => found(after(at, period))
-                .computed("the auth method has the next key too, so it takes two rotations"),
-            false => found(at).provable(Subject::PinnedKey(PinnedKey {
+        search.add(if verifier.has(&key["next_signing_key"]) {
+            found(after(at, period))
+                .computed("the auth method has the next key too, so it takes two rotations")
+        } else {
+            found(at).provable(Subject::PinnedKey(PinnedKey {
                 namespace: mount.namespace.clone(),
                 role: role.clone(),
                 audience: string(&settings["client_id"]),
                 mount: verifier.mount.to_owned(),
-            })),
+            }))
         });
     }
 }

@@ -66,11 +66,10 @@ impl<'p> Preparer<'p> {
         // An end that only we have written would prove nothing.
         if cause.is_renewed && !self.extended[&cause.lease.store_key] {
             if !(is_own_end && lease.is_periodic) {
-                match cause.lease.is_periodic {
-                    true => bail!("its periodic parent would have to be renewed once in every period"),
-                    false => {
-                        bail!("the copy cannot renew it without the service or the certificate behind it")
-                    }
+                if cause.lease.is_periodic {
+                    bail!("its periodic parent would have to be renewed once in every period")
+                } else {
+                    bail!("the copy cannot renew it without the service or the certificate behind it")
                 }
             }
             let trial = Trial::new(operator_request(lease, "renew"), Sender::Root, &["past the max TTL"]);

@@ -215,9 +215,12 @@ impl CopiedCluster {
     /// Keeps servers from being started where there is a way out.
     pub fn guard(self: &Arc<Self>) -> StartGuard {
         let this = self.clone();
-        Box::new(move |node: &NodeId| match this.seal.as_ref().is_some_and(CopySeal::is_closed) {
-            true => Err("the opening to its KMS is closed".to_owned()),
-            false => this.prove_isolation(&format!("the start of {node}")),
+        Box::new(move |node: &NodeId| {
+            if this.seal.as_ref().is_some_and(CopySeal::is_closed) {
+                Err("the opening to its KMS is closed".to_owned())
+            } else {
+                this.prove_isolation(&format!("the start of {node}"))
+            }
         })
     }
 
@@ -283,9 +286,10 @@ impl CopiedCluster {
         let first = first_node(cluster.as_ref())?;
         *self.memory.lock().unwrap() = Some(MemoryWatch::start(cluster.clone()));
         self.logs.lock().unwrap().begin(CopyStage::Restore, cluster.as_ref());
-        let operator = match self.access().root_token.is_empty() {
-            true => self.restore_into(cluster.as_ref(), first, progress).await?,
-            false => self.start_alone(cluster.as_ref(), OPENS_WITHIN).await?,
+        let operator = if self.access().root_token.is_empty() {
+            self.restore_into(cluster.as_ref(), first, progress).await?
+        } else {
+            self.start_alone(cluster.as_ref(), OPENS_WITHIN).await?
         };
         keep_audit_short(&operator, cluster.as_ref()).await;
         let access = self.access();

@@ -40,9 +40,10 @@ impl Walk {
 
 pub(super) async fn read(reader: &NamespaceReader<'_>, mount: &Resource) -> MountSecrets {
     let is_versioned = mount.settings.get("version").and_then(Value::as_str) == Some("2");
-    let (lists, reads) = match is_versioned {
-        true => (format!("{}/metadata", mount.path), format!("{}/data", mount.path)),
-        false => (mount.path.clone(), mount.path.clone()),
+    let (lists, reads) = if is_versioned {
+        (format!("{}/metadata", mount.path), format!("{}/data", mount.path))
+    } else {
+        (mount.path.clone(), mount.path.clone())
     };
     let mut walk = Walk { left: vec![String::new()], unread: 0 };
     let mut digests: Vec<SecretDigest> = Vec::new();

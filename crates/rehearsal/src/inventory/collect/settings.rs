@@ -82,9 +82,10 @@ fn digests(reader: &NamespaceReader<'_>, value: &Value, at: &str, found: &mut BT
         }
         value => {
             let text = value.to_string();
-            let digest = match EMPTY.contains(&text.as_str()) {
-                true => NO_VALUE,
-                false => (reader.options.key.digest(text.as_bytes()) as u32).max(NO_VALUE + 1),
+            let digest = if EMPTY.contains(&text.as_str()) {
+                NO_VALUE
+            } else {
+                (reader.options.key.digest(text.as_bytes()) as u32).max(NO_VALUE + 1)
             };
             found.entry(at.to_owned()).and_modify(|all| *all ^= digest).or_insert(digest);
         }

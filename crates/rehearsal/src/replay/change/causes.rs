@@ -129,11 +129,12 @@ impl<'c> Causes<'c> {
                 .or_else(entity)
                 .or_else(|| self.by_permission(client, path));
         }
-        match [before, after].iter().any(|side| side.outcome() == Denied)
+        if [before, after].iter().any(|side| side.outcome() == Denied)
             || request.operation == Operation::Capabilities
         {
-            true => self.by_permission(client, path).or_else(entity).or_else(by_path).or_else(role),
-            false => by_path().or_else(|| self.by_permission(client, path)).or_else(entity),
+            self.by_permission(client, path).or_else(entity).or_else(by_path).or_else(role)
+        } else {
+            by_path().or_else(|| self.by_permission(client, path)).or_else(entity)
         }
     }
 

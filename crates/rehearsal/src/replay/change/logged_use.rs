@@ -209,9 +209,10 @@ impl LoggedUse {
         let logs_in_again = lives.len() > 1 && lives.windows(2).all(|pair| pair[0].1 <= pair[1].0);
         match () {
             () if !late.is_empty() => {
-                let used = match is_used_up {
-                    true => "more often".to_owned(),
-                    false => format!("after {}", lifetime_words((oldest_us / SECOND_US) as u64)),
+                let used = if is_used_up {
+                    "more often".to_owned()
+                } else {
+                    format!("after {}", lifetime_words((oldest_us / SECOND_US) as u64))
                 };
                 Impact::new(Lost, format!("A token that the log shows in use {used} would have ended"))
                     .concerning(self.senders(late))

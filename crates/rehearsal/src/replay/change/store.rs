@@ -421,9 +421,12 @@ impl<'r> Reader<'r> {
                 json!({ "mfa_secrets": secrets })
             });
             let id = id.trim_end_matches(".tmp").to_owned();
-            let name = |survey: &Survey| match has_groups {
-                true => survey.groups.get(&id).map(|group| group.name.clone()),
-                false => survey.entities.get(&id).map(|entity| entity.name.clone()),
+            let name = |survey: &Survey| {
+                if has_groups {
+                    survey.groups.get(&id).map(|group| group.name.clone())
+                } else {
+                    survey.entities.get(&id).map(|entity| entity.name.clone())
+                }
             };
             let names = self.surveys.each_ref().map(name);
             let (subject, kind) = match (has_groups, names.iter().any(Option::is_some)) {

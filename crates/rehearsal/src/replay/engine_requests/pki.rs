@@ -46,11 +46,9 @@ pub(super) async fn find(engine: &mut Engine<'_>) {
 
 /// One name for each allowed domain. Templates are resolved for each client.
 pub fn allowed_names(role: &Value) -> Vec<String> {
-    let name = |domain: String| match domain.contains('*') {
-        false if role["allow_bare_domains"] != true && role["allow_subdomains"] == true => {
-            format!("{MADE_UP}.{domain}")
-        }
-        _ => filled(&domain),
+    let needs_subdomain = role["allow_bare_domains"] != true && role["allow_subdomains"] == true;
+    let name = |domain: String| {
+        if needs_subdomain && !domain.contains('*') { format!("{MADE_UP}.{domain}") } else { filled(&domain) }
     };
     let mut names: Vec<String> = strings(&role["allowed_domains"]).into_iter().map(name).collect();
     if names.is_empty() && role["allow_any_name"] != true && role["allow_localhost"] == true {

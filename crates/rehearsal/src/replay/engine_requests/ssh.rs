@@ -30,9 +30,12 @@ fn certificates(mount: &str, name: &str, role: &Value, key: &str) -> Vec<Request
         ("host", "allow_host_certificates", "allowed_domains"),
     ];
     for (kind, _, allowed) in kinds.into_iter().filter(|(_, switch, _)| role[switch] == true) {
-        let principal = |allowed: &String| match kind == "host" && role["allow_bare_domains"] != true {
-            true => format!("{MADE_UP}.{}", filled(allowed)),
-            false => filled(allowed),
+        let principal = |allowed: &String| {
+            if kind == "host" && role["allow_bare_domains"] != true {
+                format!("{MADE_UP}.{}", filled(allowed))
+            } else {
+                filled(allowed)
+            }
         };
         let principals: Vec<String> = strings(&role[allowed]).iter().map(principal).collect();
         let mut body = json!({ "public_key": key, "cert_type": kind });

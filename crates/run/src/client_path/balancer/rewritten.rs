@@ -56,9 +56,10 @@ pub(super) async fn start(
     let folder = setting.folder(&balancer.id, Some(trust), &[(CONFIG, &config.text)])?;
     let is_nginx = balancer.kind.is_nginx();
     let mut command = command_of(&balancer.program)?;
-    match is_nginx {
-        true => command.arg("-p").arg(&folder).args(["-c", CONFIG]),
-        false => command.args(["-db", "-f", CONFIG]),
+    if is_nginx {
+        command.arg("-p").arg(&folder).args(["-c", CONFIG])
+    } else {
+        command.args(["-db", "-f", CONFIG])
     };
     if config.needs_stream_module
         && let Some(module) = Build::of(&balancer.program).await?.stream_module()?

@@ -19,9 +19,12 @@ pub(super) async fn stop_and_damage(context: &FaultContext, injection: &Injectio
     let folder = context.store(node)?.data;
     let is_log = corruption.file == StoreFile::Log;
     let path = folder.join(if is_log { store::LOG_FILE } else { store::DATA_FILE });
-    let find = || match is_log {
-        true => store::find_in_log(&folder, &secret.storage_key, secret.indexes),
-        false => store::find_in_data(&folder, &secret.storage_key, 0),
+    let find = || {
+        if is_log {
+            store::find_in_log(&folder, &secret.storage_key, secret.indexes)
+        } else {
+            store::find_in_data(&folder, &secret.storage_key, 0)
+        }
     };
     let place = path.display().to_string();
     let intact =

@@ -17,9 +17,10 @@ pub fn with_rotated(file: &Path) -> io::Result<Vec<PathBuf>> {
         }
     }
     found.sort();
-    match found.is_empty() {
-        true => Err(io::Error::new(io::ErrorKind::NotFound, format!("there is no {name}"))),
-        false => Ok(found),
+    if found.is_empty() {
+        Err(io::Error::new(io::ErrorKind::NotFound, format!("there is no {name}")))
+    } else {
+        Ok(found)
     }
 }
 

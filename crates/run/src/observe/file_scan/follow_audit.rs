@@ -74,10 +74,11 @@ impl AuditFollower {
     }
 
     pub fn acknowledge(&mut self, operation: &Operation) {
-        match operation.sent_us < self.read_until_us {
+        if operation.sent_us < self.read_until_us {
             // The harness was held up, and its entries may have been read already.
-            true => self.join.give_up(operation),
-            false => self.join.acknowledge(operation),
+            self.join.give_up(operation)
+        } else {
+            self.join.acknowledge(operation)
         }
     }
 
