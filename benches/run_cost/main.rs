@@ -40,7 +40,7 @@ fn rounds(cluster: &Up, rate: u32) {
     const ROUNDS: usize = 7;
     const ROUND_S: u32 = 12;
     let leader = cluster.leader();
-    let programs = Vec::from_iter([tested()].into_iter().chain(named_by("--peer")));
+    let programs: Vec<_> = [tested()].into_iter().chain(named_by("--peer")).collect();
     let mut ratios = vec![Vec::new(); programs.len()];
     println!("CPU s / 100k at {rate} /s of {} and h2load", programs.join(", "));
     for round in 0..ROUNDS {

@@ -24,12 +24,12 @@ const EXIT_CODES: &str = "\
 
 /// Text of the code as Markdown on one line. What is in backticks stays as it is.
 fn prose(text: &str) -> String {
-    let text = Vec::from_iter(text.split_whitespace()).join(" ");
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let parts = text.split('`').enumerate().map(|(index, part)| match index % 2 {
         0 => part.replace('<', "&lt;").replace('[', "\\[").replace('*', "\\*"),
         _ => part.to_owned(),
     });
-    Vec::from_iter(parts).join("`")
+    parts.collect::<Vec<_>>().join("`")
 }
 
 fn item(term: &str, text: &str) -> String {
@@ -48,7 +48,8 @@ fn command(own: &clap::Command, path: &str) -> String {
         };
         let mut about = arg.get_help().unwrap_or_default().to_string();
         if arg.get_action().takes_values() {
-            let values = Vec::from_iter(arg.get_possible_values().iter().map(|it| it.get_name().to_owned()));
+            let values: Vec<_> =
+                arg.get_possible_values().iter().map(|it| it.get_name().to_owned()).collect();
             if !values.is_empty() && !arg.is_hide_possible_values_set() {
                 about += &format!(" [one of: {}]", values.join(", "));
             }
@@ -59,7 +60,7 @@ fn command(own: &clap::Command, path: &str) -> String {
     let inner = own.get_subcommands().filter(|it| !it.is_hide_set());
     text.trim_end().to_owned()
         + "\n"
-        + &String::from_iter(inner.map(|it| command(it, &format!("{path} {}", it.get_name()))))
+        + &inner.map(|it| command(it, &format!("{path} {}", it.get_name()))).collect::<String>()
 }
 
 fn keys() -> String {
@@ -69,14 +70,14 @@ fn keys() -> String {
             |key: &str| name == "step" && FaultKind::CATALOGUE.iter().any(|kind| kind.name() == key);
         let keys = definition["properties"].as_object()?.iter().filter(|(key, _)| !is_fault(key));
         let about = |value: &Value| value["description"].as_str().unwrap_or_default().to_owned();
-        let items = String::from_iter(keys.map(|(key, value)| item(key, &about(value))));
+        let items: String = keys.map(|(key, value)| item(key, &about(value))).collect();
         Some(format!("\n## {name}\n\n{}\n\n{items}", prose(&about(definition))).replace("\n\n\n\n", "\n\n"))
     };
     let definitions = schema["$defs"].as_object().unwrap();
     "Each section is a mapping in a scenario, blueprint, suite or attach file. `vaultquake schema` prints \
      the same as a JSON Schema, for editors. The kinds of faults are on [their own page](faults.md).\n"
         .to_owned()
-        + &String::from_iter(definitions.iter().filter_map(section))
+        + &definitions.iter().filter_map(section).collect::<String>()
 }
 
 fn faults() -> String {
@@ -92,11 +93,11 @@ fn faults() -> String {
         format!("\n## {kind}\n\n    - {{ at: 0s, {} }}\n\n{about} {targets}{nature}\n", kind.example())
     };
     let workloads =
-        Vec::from_iter(Workload::CATALOGUE.iter().map(|workload| format!("`{workload}`"))).join(", ");
+        Workload::CATALOGUE.iter().map(|workload| format!("`{workload}`")).collect::<Vec<_>>().join(", ");
     format!(
         "A step of a timeline has one fault. Its other keys are those of a [step](keys.md#step).\n{}\n## \
          Workloads\n\n{workloads}\n",
-        String::from_iter(FaultKind::CATALOGUE.iter().map(fault))
+        FaultKind::CATALOGUE.iter().map(fault).collect::<String>()
     )
 }
 
@@ -135,7 +136,7 @@ fn rules() -> String {
         ("Further risks of assess", Code::ASSESSMENT),
     ];
     let groups = groups.map(|(title, codes)| {
-        let mut sections = Vec::from_iter(codes.iter().map(section));
+        let mut sections: Vec<_> = codes.iter().map(section).collect();
         sections.sort();
         format!("\n## {title}\n{}", sections.concat())
     });
@@ -145,13 +146,13 @@ fn rules() -> String {
 
 fn codes() -> String {
     let row = |codes: &[ViolationCode]| {
-        let items = String::from_iter(codes.iter().map(|code| item(code.name(), code.meaning())));
+        let items: String = codes.iter().map(|code| item(code.name(), code.meaning())).collect();
         format!("\n### {}\n\n{items}", codes[0].row())
     };
     format!(
         "Codes never change, so you can [accept a finding](../accepting-findings.md) by its code. The codes of \
          `check`, `kube check` and `assess` are under [Rules](rules.md).\n\n## Violations\n{}",
-        String::from_iter(ViolationCode::ALL.chunk_by(|a, b| a.row() == b.row()).map(row))
+        ViolationCode::ALL.chunk_by(|a, b| a.row() == b.row()).map(row).collect::<String>()
     )
 }
 
@@ -164,7 +165,7 @@ fn scenarios() -> String {
         };
         item(&row.name, &format!("{} About {} min.{needs}", row.summary, row.minutes))
     });
-    format!("`vaultquake run NAME` runs one, in any folder.\n\n{}", String::from_iter(lines))
+    format!("`vaultquake run NAME` runs one, in any folder.\n\n{}", lines.collect::<String>())
 }
 
 #[test]

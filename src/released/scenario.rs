@@ -138,7 +138,7 @@ impl Scenario {
         self.deployment().load.iter().find(|it| it.load == load)
     }
     pub fn possible_steps(&self) -> impl Iterator<Item = Step> {
-        Vec::from_iter(self.inner().possible_steps().map(released)).into_iter()
+        self.inner().possible_steps().map(released).collect::<Vec<_>>().into_iter()
     }
     pub fn requests(&self) -> impl Iterator<Item = (&Load, &RequestSpec)> {
         self.deployment()

@@ -58,8 +58,8 @@ expect: [app-keeps-credentials]
     run.ended.expect_code(1);
     let result = result(&run.folder);
     assert!(result.faults.iter().all(|fault| fault.applied_ms.is_some()), "{:?}", result.faults);
-    let found =
-        Vec::from_iter(result.invariants.iter().flat_map(|row| &row.violations).map(|it| &it.summary));
+    let found: Vec<_> =
+        result.invariants.iter().flat_map(|row| &row.violations).map(|it| &it.summary).collect();
     for start in [
         "gives-up stopped renewing its lease on database/creds/workflow-readonly",
         "gives-up was started during f3",

@@ -123,7 +123,7 @@ fn killed() -> Result<(), Failed> {
         let mut fields = stat.rsplit_once(") ")?.1.split(' ');
         Some((fields.next()?.to_owned(), fields.next()?.parse::<u32>().ok()?))
     };
-    let mut children = Vec::from_iter(fs::read_dir("/proc")?.flatten().map(|entry| entry.path()));
+    let mut children: Vec<_> = fs::read_dir("/proc")?.flatten().map(|entry| entry.path()).collect();
     children.retain(|process| state_and_parent(process).is_some_and(|(_, parent)| parent == running.pid()));
     assert!(children.len() >= 8, "three nodes, their link agents, the KMS and the keeper: {children:?}");
     signal(running.pid(), "KILL");

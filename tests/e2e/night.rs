@@ -162,7 +162,7 @@ fn repeats_alone() -> Result<(), Failed> {
     command.args(["run", "suite.yaml", "--jobs", "2", "--for", "20m", "--out", "out"]).current_dir(&place);
     Running::start(&place, &mut command).end(2 * RUN_WITHIN).expect_code(1);
     let runs = find_past_runs(&place.join("out")).0;
-    let runs = Vec::from_iter(runs.iter().map(|run| (&*run.result.scenario, run.info.side_by_side)));
+    let runs: Vec<_> = runs.iter().map(|run| (&*run.result.scenario, run.info.side_by_side)).collect();
     assert!(
         [("first", 1), ("fails", 2), ("passes", 2), ("fails", 1)].iter().all(|run| runs.contains(run)),
         "{runs:?}"

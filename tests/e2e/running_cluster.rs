@@ -244,9 +244,9 @@ fn bundle_agrees(team: &Team, vault: &Path) -> Result<(), Failed> {
 
 fn only_read(audit_log: &str) {
     let entries = audit_log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    let own = Vec::from_iter(
-        entries.filter(|entry| entry["type"] == "request" && entry["auth"]["policies"] == json!(["reader"])),
-    );
+    let own: Vec<_> = entries
+        .filter(|entry| entry["type"] == "request" && entry["auth"]["policies"] == json!(["reader"]))
+        .collect();
     assert!(own.len() > 10);
     for entry in own {
         assert!(

@@ -60,10 +60,13 @@ fn scrapes() -> Result<(), Failed> {
     let run = finish(Running::scenario(&place, SCENARIO));
     run.ended.expect_code(0);
     assert_eq!(result(&run.folder).alerts[0].instance, "n2");
-    let failures = Vec::from_iter(events(&run.folder).into_iter().filter_map(|event| match event {
-        Event::MonitoringFailed(failure) => Some(format!("{}: {}", failure.what, failure.cause)),
-        _ => None,
-    }));
+    let failures: Vec<_> = events(&run.folder)
+        .into_iter()
+        .filter_map(|event| match event {
+            Event::MonitoringFailed(failure) => Some(format!("{}: {}", failure.what, failure.cause)),
+            _ => None,
+        })
+        .collect();
     assert!(
         matches!(&failures[..], [only] if only.contains("`plain`") && only.contains("400")),
         "{failures:?}"

@@ -16,7 +16,7 @@ fn assess(folder: &Path, arguments: &[&str]) -> Output {
 fn plan(folder: &Path, arguments: &[&str]) -> String {
     let output = assess(folder, &[arguments, &["--plan"]].concat());
     assert_exit(&output, 0, &[]);
-    Vec::from_iter(String::from_utf8(output.stdout).unwrap().split_whitespace()).join(" ")
+    String::from_utf8(output.stdout).unwrap().split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn server() -> String {

@@ -50,10 +50,10 @@ fn every_link_resolves_and_none_leaves_the_book() {
 #[test]
 fn the_summary_lists_every_page() {
     let summary = Path::new("docs/SUMMARY.md");
-    let listed = Vec::from_iter(links(summary).iter().map(|link| Path::new("docs").join(link)));
+    let listed: Vec<_> = links(summary).iter().map(|link| Path::new("docs").join(link)).collect();
     let pages = ["docs", "docs/reference"].into_iter().flat_map(pages_in);
     assert_eq!(
-        Vec::from_iter(pages.filter(|page| page != summary && !listed.contains(page))),
+        pages.filter(|page| page != summary && !listed.contains(page)).collect::<Vec<_>>(),
         [] as [PathBuf; 0]
     );
 }

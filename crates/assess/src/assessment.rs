@@ -305,7 +305,7 @@ pub struct Spread {
 
 impl Spread {
     pub fn median(samples: impl IntoIterator<Item = f64>) -> f64 {
-        Self::from_samples(&Vec::from_iter(samples)).typical
+        Self::from_samples(&samples.into_iter().collect::<Vec<_>>()).typical
     }
 
     /// The least, the median and the most. All are 0 without values.

@@ -77,8 +77,8 @@ impl Bench {
     /// Starts the drills in this order, and returns when all have ended. `purpose` is for the progress.
     pub fn run<'v>(&self, purpose: &str, drills: impl IntoIterator<Item = (&'v Variant, Event)>) {
         let planned = drills.into_iter().filter(|(variant, event)| variant.plan.drill(*event).is_some());
-        let mut waiting =
-            VecDeque::from_iter(planned.map(|(variant, event)| Job { variant, event, attempt: 1 }));
+        let mut waiting: VecDeque<_> =
+            planned.map(|(variant, event)| Job { variant, event, attempt: 1 }).collect();
         self.drop_what_cannot_start(&mut waiting);
         if waiting.is_empty() {
             return;
@@ -118,7 +118,7 @@ impl Bench {
                     .iter()
                     .filter(|run| run.job.variant.cannot_set_up(run.job.event))
                     .for_each(|run| run.abort(FILE_FAILS));
-                let ended = Vec::from_iter(running.extract_if(.., |run| run.thread.is_finished()));
+                let ended: Vec<_> = running.extract_if(.., |run| run.thread.is_finished()).collect();
                 let rest = running.iter().map(|run| run.job.length().saturating_sub(run.began.elapsed()));
                 let left = time_for(rest.chain(waiting.iter().map(Job::length)), places.now);
                 let status = |done| match left.as_secs() {
@@ -196,7 +196,7 @@ impl Bench {
         }
         // A setup can fail by chance, but one that the server refuses fails again.
         let unstarted = |error: vaultquake_model::error::Error| Unusable {
-            why: Vec::from_iter(error.to_string().split_whitespace()).join(" "),
+            why: error.to_string().split_whitespace().collect::<Vec<_>>().join(" "),
             remedy: if attempt == 1 { Remedy::AnotherRun } else { Remedy::None },
         };
         let files = match run.map_err(unstarted)? {

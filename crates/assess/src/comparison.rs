@@ -153,7 +153,7 @@ mod tests {
         for (runs, losses, expected) in
             [(3, 2, Unclear), (3, 3, Worse), (4, 3, Unclear), (5, 3, Unclear), (5, 4, Worse)]
         {
-            let after = Vec::from_iter((0..runs).map(|run| f64::from(run < losses)));
+            let after: Vec<_> = (0..runs).map(|run| f64::from(run < losses)).collect();
             assert_eq!(
                 outcome(&Metric::LostWrites, &vec![0.0; runs], &after),
                 expected,

@@ -25,7 +25,8 @@ pub fn list(variant: &Variant, accepted: &[AcceptedFinding]) -> Vec<Difference> 
         .map(|done| FileDifference::minor(done, "whether that holds in production"));
     let reported =
         of_runs.into_iter().chain(of_copies).chain(variant.plan.differences.clone()).chain(of_stand_ins);
-    let mut all = Vec::from_iter(reported.filter_map(|found| placed(found, variant)).chain(not_run(variant)));
+    let mut all: Vec<_> =
+        reported.filter_map(|found| placed(found, variant)).chain(not_run(variant)).collect();
     all.iter_mut().for_each(|difference| difference.accept(accepted));
     all.sort_by_key(|entry| {
         (!entry.can_change_result, entry.places.iter().any(|place| !place.lines.is_empty()))
@@ -44,7 +45,7 @@ fn placed(found: FileDifference, variant: &Variant) -> Option<Difference> {
             found.lines.is_empty().then(|| Difference { can_change_result: false, ..Difference::new(found) })
         }
         Some(file) => {
-            let lines = Vec::from_iter(found.lines.iter().map(|line| file.source.place(*line)));
+            let lines: Vec<_> = found.lines.iter().map(|line| file.source.place(*line)).collect();
             Some(Difference::new(found).at([whole(&file.source)]).at(lines))
         }
         None if variant.plan.differences.contains(&found) => {
@@ -132,7 +133,10 @@ impl Difference {
     /// Line 0 stands for no line in particular.
     pub fn at(mut self, places: impl IntoIterator<Item = Place>) -> Self {
         for Place { file, line } in places {
-            self.add(FileLines { file, lines: BTreeSet::from_iter((line > 0).then_some(line)) });
+            self.add(FileLines {
+                file,
+                lines: (line > 0).then_some(line).into_iter().collect::<BTreeSet<_>>(),
+            });
         }
         self
     }
@@ -160,8 +164,9 @@ impl Difference {
     /// Empty if it concerns the surroundings of all files.
     pub fn place(&self) -> String {
         let (named, rest) = self.places.split_at(self.places.len().min(FILES_NAMED_MAX));
-        let named =
-            named.iter().map(|place| file_with_lines(&place.file, &Vec::from_iter(place.lines.clone())));
+        let named = named
+            .iter()
+            .map(|place| file_with_lines(&place.file, &place.lines.clone().into_iter().collect::<Vec<_>>()));
         listed(named.chain((!rest.is_empty()).then(|| counted(rest.len() as u64, "other file"))), "and")
     }
 

@@ -82,7 +82,7 @@ fn seen_rarely(variant: &Variant, event: Event) -> Option<String> {
     let deployment = &variant.deployment;
     let count = |readings: &[DrillResult]| blockers(event, readings, deployment).len();
     let agreed = count(&readings);
-    let rare = Vec::from_iter(readings.chunks(1).filter(|one| count(one) > agreed));
+    let rare: Vec<_> = readings.chunks(1).filter(|one| count(one) > agreed).collect();
     Some(format!(
         "After {}, the service or a client did not come back in {} of {} runs. See {}.",
         describe(event).subject,
@@ -94,7 +94,8 @@ fn seen_rarely(variant: &Variant, event: Event) -> Option<String> {
 
 /// A risk that would count if its guess held. The sheet's own guesses are open questions already.
 fn unconfirmed(variant: &Variant, risks: &[Risk]) -> Vec<String> {
-    let of_sheet = Vec::from_iter(variant.deployment.facts.sheet().iter().filter_map(|row| row.as_clause()));
+    let of_sheet: Vec<_> =
+        variant.deployment.facts.sheet().iter().filter_map(|row| row.as_clause()).collect();
     let is_open = |risk: &&Risk| {
         risk.harm <= Harm::Outage
             && risk.accepted.is_none()

@@ -134,7 +134,7 @@ impl Session<'_> {
         let forecast = forecast(&current, options.slo);
         let mut statements = Statements::new(deployment, &forecast, &restored, self.setting.traffic.as_ref());
         statements.add_calendar(&calendar);
-        let earlier = Vec::from_iter(self.earlier.iter().filter_map(trend::Saved::record));
+        let earlier: Vec<_> = self.earlier.iter().filter_map(trend::Saved::record).collect();
         let cluster = running::judge(&current, &forecast, &earlier, &mut statements);
         statements.risks.extend(of_change);
         let mut risks = risks(&current, &forecast, statements.risks);
@@ -269,7 +269,7 @@ impl Session<'_> {
             pairs.chain([[(old, Event::LeaderLost), (new, Event::LeaderLost)]; PAIRS_MIN - 1].concat());
         self.bench.run("drills", [(old, Event::Rollout)].into_iter().chain(pairs).filter(|_| differs));
         rollout::confirm(&self.bench, old);
-        let events = BTreeSet::from_iter(new.events().chain(Event::GUARDS));
+        let events: BTreeSet<_> = new.events().chain(Event::GUARDS).collect();
         let comparisons =
             differs.then(|| compare_drills(&self.bench, "comparing", [old, new], events, PAIRS_MIN));
         self.run_drills(new);
@@ -306,10 +306,13 @@ impl Session<'_> {
         } else {
             folder.write_whole(PATCH, diff.text.as_ref())?
         };
-        let not_tried = Vec::from_iter(patched.events().filter(|event| {
-            current.events().any(|drilled| drilled == *event)
-                && patched.values(*event, &Metric::Outage).1.is_empty()
-        }));
+        let not_tried: Vec<_> = patched
+            .events()
+            .filter(|event| {
+                current.events().any(|drilled| drilled == *event)
+                    && patched.values(*event, &Metric::Outage).1.is_empty()
+            })
+            .collect();
         let forecast = (is_exact && not_tried.is_empty()).then(|| forecast(&patched, self.options.slo));
         let file = written.strip_prefix(&self.folder)?.to_owned();
         Ok((

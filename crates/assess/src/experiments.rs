@@ -42,14 +42,14 @@ pub fn doubtful(current: &Variant) -> impl Iterator<Item = Event> {
             && !current.foresees(*event)
             && only_run(*event).is_some_and(|run| run.direct.lasting_share > 0.0 || run.breakdown.is_some())
     };
-    let stuck = <[Event; 1]>::try_from(Vec::from_iter(current.events().filter(is_stuck))).ok();
+    let stuck = <[Event; 1]>::try_from(current.events().filter(is_stuck).collect::<Vec<_>>()).ok();
     let has_loss = current.all_readings().any(|run| run.lost_writes > 0);
     let feared =
         current.deployment.findings.iter().filter(|finding| finding.harm == Harm::LosesData && !has_loss);
     let lucky = feared
         .filter_map(|finding| finding.shown_by)
         .filter(|event| only_run(*event).is_some() && !current.foresees(*event));
-    BTreeSet::from_iter(stuck.into_iter().flatten().chain(lucky)).into_iter()
+    stuck.into_iter().flatten().chain(lucky).collect::<BTreeSet<_>>().into_iter()
 }
 
 /// One metric of one drill, and the least number of runs on each side.
@@ -83,7 +83,7 @@ fn settle(
 ) -> Vec<Comparison> {
     let mut asked = BTreeMap::<Event, usize>::new();
     loop {
-        let comparisons = Vec::from_iter(questions.iter().map(|question| question.answer(before, after)));
+        let comparisons: Vec<_> = questions.iter().map(|question| question.answer(before, after)).collect();
         let mut wanted = BTreeMap::<Event, usize>::new();
         for (question, so_far) in questions.iter().zip(&comparisons) {
             let pairs = match so_far.pairs() {
@@ -108,7 +108,7 @@ fn settle(
                 .filter(move |side| side.readings(event).len() <= turn)
                 .map(move |side| (side, event))
         });
-        bench.run(purpose, Vec::from_iter(runs));
+        bench.run(purpose, runs.collect::<Vec<_>>());
         asked.extend(wanted);
     }
 }
@@ -123,16 +123,18 @@ pub fn compare_drills(
     pairs_of_failover: usize,
 ) -> Vec<Comparison> {
     let clients = after.deployment.clients.iter().map(|client| Metric::ClientDown(client.id.clone()));
-    let metrics = Vec::from_iter(
-        [Metric::Outage, Metric::NeedsPerson, Metric::LostWrites, Metric::Unpaged].into_iter().chain(clients),
-    );
+    let metrics: Vec<_> = [Metric::Outage, Metric::NeedsPerson, Metric::LostWrites, Metric::Unpaged]
+        .into_iter()
+        .chain(clients)
+        .collect();
     let shared =
         events.into_iter().filter(|event| sides.iter().all(|side| side.plan.drill(*event).is_some()));
     let questions = shared.flat_map(|event| {
         let pairs = if event == Event::LeaderLost { pairs_of_failover } else { 1 };
         metrics.iter().map(move |metric| Question { event, metric: metric.clone(), pairs })
     });
-    let mut comparisons = settle(bench, purpose, sides, &Vec::from_iter(questions), Comparison::looks_worse);
+    let mut comparisons =
+        settle(bench, purpose, sides, &questions.collect::<Vec<_>>(), Comparison::looks_worse);
     comparisons.retain(|comparison| comparison.pairs() > 0);
     comparisons
 }
@@ -195,7 +197,7 @@ pub fn try_fixes(
         return Ok(trials);
     }
     let all =
-        edited("with fixes", &Vec::from_iter(candidates.iter().flat_map(|(fix, _)| fix.edits.clone())))?;
+        edited("with fixes", &candidates.iter().flat_map(|(fix, _)| fix.edits.clone()).collect::<Vec<_>>())?;
     let comparisons = settle(bench, "trying fixes", [current, &all], &questions, |_| true);
     for ((fix, risk), trial) in candidates.iter().zip(comparisons) {
         trials.fixes.push(TriedFix {
@@ -210,10 +212,10 @@ pub fn try_fixes(
     }
     let edits_in_patch = |tried: &[TriedFix]| {
         let kept = candidates.iter().zip(tried).filter(|(_, tried)| tried.is_in_patch);
-        Vec::from_iter(kept.flat_map(|((fix, _), _)| fix.edits.clone()))
+        kept.flat_map(|((fix, _), _)| fix.edits.clone()).collect::<Vec<_>>()
     };
     let helped = candidates.iter().zip(&trials.fixes).filter(|(_, tried)| tried.is_in_patch);
-    let helped = Vec::from_iter(helped.map(|((fix, _), _)| fix));
+    let helped: Vec<_> = helped.map(|((fix, _), _)| fix).collect();
     run_ahead(bench, current, &helped, &edited)?;
     let helped = candidates.iter().map(|(fix, _)| fix).zip(&mut trials.fixes);
     let guarded = guard(bench, current, helped.filter(|(_, tried)| tried.is_in_patch).collect(), &edited)?;

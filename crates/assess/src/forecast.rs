@@ -54,7 +54,7 @@ impl Blocker {
 
 /// The blockers of an event, each with the share of requests that it stops. One counts if most runs show it.
 pub fn blockers(event: Event, readings: &[DrillResult], deployment: &Deployment) -> Vec<(Blocker, f64)> {
-    let seen = Vec::from_iter(readings.iter().flat_map(|reading| blockers_of_run(reading, deployment)));
+    let seen: Vec<_> = readings.iter().flat_map(|reading| blockers_of_run(reading, deployment)).collect();
     let mut blockers: Vec<(Blocker, f64)> = Vec::new();
     let rotation = deployment.operations.upkeep.rotation.as_ref().filter(|_| event == Event::LogRotated);
     let restarts_nodes = rotation.is_some_and(|rotation| rotation.effect == RotationEffect::Restarts)
@@ -66,8 +66,8 @@ pub fn blockers(event: Event, readings: &[DrillResult], deployment: &Deployment)
     );
     for (blocker, _) in &seen {
         let is_alike = |other: &Blocker| other.is_like(blocker);
-        let shares =
-            Vec::from_iter(seen.iter().filter(|(other, _)| is_alike(other)).map(|(_, share)| *share));
+        let shares: Vec<_> =
+            seen.iter().filter(|(other, _)| is_alike(other)).map(|(_, share)| *share).collect();
         if 2 * shares.len() > readings.len() && !blockers.iter().any(|(other, _)| is_alike(other)) {
             // A few requests only show roughly which share fails. It is that of one or more nodes.
             let nodes = f64::from(deployment.facts.node_count());
@@ -171,7 +171,7 @@ fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<E
     let added_s =
         variant.takeover.get().filter(|_| !described.keeps_leader).map_or(0.0, |takeover| takeover.added_s);
     let measured_s =
-        Spread::from_samples(&Vec::from_iter(readings.iter().map(|run| run.outage_s() + added_s)));
+        Spread::from_samples(&readings.iter().map(|run| run.outage_s() + added_s).collect::<Vec<_>>());
     let paged = paged(readings);
     let mut blockers = blockers(event, readings, deployment);
     if variant.loses_quorum() && described.loses_voter {

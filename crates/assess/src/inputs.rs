@@ -28,7 +28,8 @@ pub fn add_named_data(deployment: &mut Deployment) {
                 place.line
             ),
         }));
-        Some(Vec::from_iter(found.iter().map(|file| file.value.clone()))).filter(|found| !found.is_empty())
+        Some(found.iter().map(|file| file.value.clone()).collect::<Vec<_>>())
+            .filter(|found| !found.is_empty())
     };
     let named = &deployment.twin;
     if let Some(snapshots) = existing(named.snapshot.as_slice()) {

@@ -38,7 +38,8 @@ impl LoggedGrowth {
                 format!("{text} Each new leader has to load them all, and the server warns from {limit} on.");
             Risk::new(Code::LeasesGrow, Harm::Outage, what).advising(FEWER_LEASES)
         });
-        let mut growth = Self { text, risks: Vec::from_iter(risk), undecided: log.unread.clone() };
+        let mut growth =
+            Self { text, risks: risk.into_iter().collect::<Vec<_>>(), undecided: log.unread.clone() };
         if let Some(entities) = log.entities.as_ref().filter(|entities| entities.created >= CREATED_MIN) {
             growth.add_entities(entities);
         }

@@ -111,13 +111,13 @@ pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
     let no_facts = Facts::default();
     let facts = deployment.map_or(&no_facts, |deployment| &deployment.facts);
     let sheet = facts.sheet();
-    let mut known = Vec::from_iter(sheet.iter().filter(|row| is_new && row.basis == Basis::Read));
+    let mut known: Vec<_> = sheet.iter().filter(|row| is_new && row.basis == Basis::Read).collect();
     let open = open_questions(&sheet);
     known.retain(|row| open.iter().all(|other| other.fact.describe().key != row.fact.describe().key));
     known.dedup_by_key(|row| row.fact.describe().key);
     let known = known.into_iter().map(|row| Paragraph {
         remarks: vec![format!("{}.", capitalised(&row.source()))],
-        lines: Vec::from_iter(row.statement.clone()),
+        lines: row.statement.clone().into_iter().collect::<Vec<_>>(),
     });
     let open = open.into_iter().map(|row| {
         let question = format!("OPEN: {}", row.question.unwrap_or_default());
@@ -131,15 +131,16 @@ pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
         .chain(files)
         .chain(safeguards)
         .chain(known);
-    text += &String::from_iter(new.map(|paragraph| paragraph.as_comments()));
+    text += &new.map(|paragraph| paragraph.as_comments()).collect::<String>();
     std::fs::write(path, text).context(&format!("--write: cannot write {}", path.display()))
 }
 
 fn unknown_safeguards(facts: &Facts) -> Option<Paragraph> {
     let unknown = Safeguard::ALL.into_iter().filter(|guard| !facts.safeguards.get(*guard).is_known());
-    let lines = Vec::from_iter(
-        unknown.map(Safeguard::describe).map(|guard| format!("  {}: true   # {}", guard.key, guard.holds)),
-    );
+    let lines: Vec<_> = unknown
+        .map(Safeguard::describe)
+        .map(|guard| format!("  {}: true   # {}", guard.key, guard.holds))
+        .collect();
     (!lines.is_empty()).then(|| Paragraph {
         remarks: vec![
             "What keeps a rare event from becoming a total loss. Each is true or false.".to_owned(),
@@ -158,7 +159,7 @@ fn files_to_review(sheet: &Path, text: &str, deployment: &Deployment) -> Option<
     };
     let unread = deployment.unread.iter().map(|file| &*file.path);
     let paths = unread.chain(deployment.not_understood.iter().map(|file| &*file.path));
-    let mut items = Vec::from_iter(paths.filter_map(item).filter(|item| !text.contains(item)));
+    let mut items: Vec<_> = paths.filter_map(item).filter(|item| !text.contains(item)).collect();
     items.dedup();
     (!items.is_empty()).then(|| Paragraph {
         remarks: vec![

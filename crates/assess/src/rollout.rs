@@ -31,7 +31,7 @@ pub fn judge(old: &Variant, new: &Variant) -> Rollout {
     let undecided =
         |why: &str| Rollout::Undecided(format!("The rollout of the new files is not decided: {why}."));
     let readings = old.readings(Event::Rollout);
-    let harms = Vec::from_iter(readings.iter().filter_map(harm));
+    let harms: Vec<_> = readings.iter().filter_map(harm).collect();
     let fails_anyway = old.readings(Event::RollingRestart).iter().any(|reading| harm(reading).is_some());
     match &harms[..] {
         [] if old.deployment.facts.node_count() != new.deployment.facts.node_count() => {

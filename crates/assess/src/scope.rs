@@ -24,10 +24,12 @@ pub fn not_tested(variant: &Variant, not_run: &[NotRun], server: &Server, has_re
     let deployment = &variant.deployment;
     let facts = &deployment.facts;
     let other_version = facts.version.known().filter(|version| !crate::equipment::runs(version, server));
-    let mut parts = Vec::from_iter(other_version.map(|version| format!("your version {version}")));
+    let mut parts: Vec<_> =
+        other_version.map(|version| format!("your version {version}")).into_iter().collect();
     parts.extend(deployment.server.config.untested_storage.as_ref().map(|storage| format!("your {storage}")));
     let is_left_out = |event| deployment.promises.events_per_month.get(event) == Some(&0.0);
-    let missed = Vec::from_iter(not_run.iter().filter(|drill| drill.is_needed || is_left_out(&drill.event)));
+    let missed: Vec<_> =
+        not_run.iter().filter(|drill| drill.is_needed || is_left_out(&drill.event)).collect();
     if missed.len() > EVENTS_NAMED_MAX {
         parts.push(format!("{} kinds of events", missed.len()));
     } else {

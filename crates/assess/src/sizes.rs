@@ -96,7 +96,7 @@ mod tests {
                 &Size { leases: Some(leases), ..Size::default() },
                 &Capacity { weight: 160e3, per_second: 1.0 },
             );
-            Vec::from_iter(all.iter().map(|trial| trial.fill.leases))
+            all.iter().map(|trial| trial.fill.leases).collect::<Vec<_>>()
         };
         assert!(tried(50).is_empty());
         assert_eq!([tried(100_004), tried(103_000)], [[100_000]; 2]);

@@ -11,8 +11,8 @@ pub fn measured(trial: &Trial, reading: &DrillResult) -> Option<TakeoverRun> {
         .iter()
         .map(|times| Some([times.elected_ms, times.served_ms?, times.restored_ms?.max(times.served_ms?)]));
     let times = times.collect::<Option<Vec<_>>>().filter(|all| !all.is_empty())?;
-    let [elected_s, serves_s, loaded_s] =
-        [0, 1, 2].map(|part| Spread::from_samples(&Vec::from_iter(times.iter().map(|ms| ms[part] / 1e3))));
+    let [elected_s, serves_s, loaded_s] = [0, 1, 2]
+        .map(|part| Spread::from_samples(&times.iter().map(|ms| ms[part] / 1e3).collect::<Vec<_>>()));
     Some(TakeoverRun {
         store: trial.fill.words(),
         share: trial.share,
@@ -26,7 +26,7 @@ pub fn measured(trial: &Trial, reading: &DrillResult) -> Option<TakeoverRun> {
 /// `runs` must not be empty. `empty` are the runs of a lost leader with an empty store.
 pub fn estimate(runs: Vec<TakeoverRun>, empty: &[DrillResult]) -> Takeover {
     let at_size = |time: fn(&TakeoverRun) -> Spread| {
-        extrapolate(&Vec::from_iter(runs.iter().map(|run| (run.share, time(run).typical))))
+        extrapolate(&runs.iter().map(|run| (run.share, time(run).typical)).collect::<Vec<_>>())
     };
     let serves_s = at_size(|run| run.serves_s);
     let when_empty =

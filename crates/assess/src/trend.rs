@@ -83,7 +83,7 @@ pub fn find(out: &Path, skipped: &dyn Fn(&str)) -> Vec<Saved> {
         })
     };
     let entries = std::fs::read_dir(out).into_iter().flatten().flatten();
-    let mut all = Vec::from_iter(entries.filter_map(read).filter(|saved| saved.change.is_none()));
+    let mut all: Vec<_> = entries.filter_map(read).filter(|saved| saved.change.is_none()).collect();
     all.sort_by_key(|saved| saved.started_at);
     all
 }

@@ -49,7 +49,7 @@ impl Lists {
             version: text(&node["version"]),
         });
         let lists = [
-            (RAFT, Vec::from_iter(configured)),
+            (RAFT, configured.collect::<Vec<_>>()),
             (AUTOPILOT, watched.collect()),
             (RUNNING, running.collect()),
         ];
@@ -91,11 +91,14 @@ impl Lists {
 
     /// The leader comes first.
     pub fn running_nodes(&self) -> Vec<RunningNode> {
-        let mut nodes = Vec::from_iter(items(&self.running["nodes"]).iter().map(|node| RunningNode {
-            name: self.name(node),
-            address: self.own(node, "api_address"),
-            leads: node["active_node"] == true,
-        }));
+        let mut nodes: Vec<_> = items(&self.running["nodes"])
+            .iter()
+            .map(|node| RunningNode {
+                name: self.name(node),
+                address: self.own(node, "api_address"),
+                leads: node["active_node"] == true,
+            })
+            .collect();
         nodes.sort_by_key(|node| !node.leads);
         nodes
     }

@@ -135,7 +135,7 @@ mod tests {
         let report =
             node("a", &json!({ "storage": { "raft": raft }, "listeners": [listener] }), &Value::Null);
         assert_eq!(
-            Vec::from_iter(report.options.as_ref().unwrap().keys()),
+            report.options.as_ref().unwrap().keys().collect::<Vec<_>>(),
             ["performance_multiplier", "tls_disable"]
         );
         assert!(!format!("{report:?}").contains("CANARY"));

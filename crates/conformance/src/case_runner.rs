@@ -82,7 +82,7 @@ pub(super) async fn for_each_case<F: Future>(cases: &[Case], one: impl Fn(usize)
     let (alone, beside): (Vec<_>, Vec<_>) =
         (0..cases.len()).partition(|&index| cases[index].company == Concurrency::Alone);
     let ended = join_all(beside.iter().copied().map(&one)).await;
-    let mut results = BTreeMap::from_iter(beside.into_iter().zip(ended));
+    let mut results: BTreeMap<_, _> = beside.into_iter().zip(ended).collect();
     for index in alone {
         results.insert(index, one(index).await);
     }

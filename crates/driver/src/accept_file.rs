@@ -287,7 +287,7 @@ fn kind(entry: &Entry, line: u64) -> Result<&'static str, (u64, String)> {
 
 /// The position of a name among the known ones.
 fn find(name: &str, known: impl IntoIterator<Item = &'static str>, error: &str, help: &str) -> Result<usize> {
-    let known = Vec::from_iter(known);
+    let known: Vec<_> = known.into_iter().collect();
     if let Some(index) = known.iter().position(|other| *other == name) {
         return Ok(index);
     }
@@ -371,7 +371,7 @@ mod tests {
         let policy = Some("ci".into());
         let access = Accepted::Access { access: Effect::Gained, client: None, request: None, policy };
         let gone = Accepted::Gone { path: "auth/cert".into(), setting: None };
-        assert_eq!(Vec::from_iter(file.differences.into_iter().map(|it| it.what)), [access, gone]);
+        assert_eq!(file.differences.into_iter().map(|it| it.what).collect::<Vec<_>>(), [access, gone]);
         assert_eq!([file.findings.len(), file.cases.len(), file.violations.len()], [1; 3]);
         assert!(AcceptFile::parse("accept:\n").unwrap().differences.is_empty());
     }

@@ -330,7 +330,7 @@ fn untagged(options: &RunOptions, tag: &str) -> String {
     if tags.is_empty() {
         format!("has the tag `{tag}`; there are no tags")
     } else {
-        format!("has the tag `{tag}`; possible tags: {}", Vec::from_iter(tags).join(", "))
+        format!("has the tag `{tag}`; possible tags: {}", tags.into_iter().collect::<Vec<_>>().join(", "))
     }
 }
 

@@ -8,9 +8,12 @@ use vaultquake_configcheck::{Code, Finding, Severity};
 
 /// `remarks` are about the check as a whole, such as what it could not see.
 pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
-    let codes = Vec::from_iter(
-        findings.iter().map(|finding| (finding.code.name(), finding.code)).collect::<BTreeSet<_>>(),
-    );
+    let codes: Vec<_> = findings
+        .iter()
+        .map(|finding| (finding.code.name(), finding.code))
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect();
     let rule = |&(name, code): &(&str, Code)| {
         let rule = vaultquake_rules::rule(code);
         json!({

@@ -140,7 +140,7 @@ mod tests {
     fn a_machine_that_stays_full_loses_a_place_until_it_is_calm() {
         let mut places = Places::at_most(4);
         let mut after = |windows, busy_share, running| {
-            Vec::from_iter((0..windows).map(|_| places.step(busy_share, running))).pop().unwrap()
+            (0..windows).map(|_| places.step(busy_share, running)).collect::<Vec<_>>().pop().unwrap()
         };
         assert_eq!(
             [after(1, 0.5, 3), after(1, 0.8, 3), after(1, 0.5, 4)],

@@ -76,9 +76,9 @@ pub fn validate(
         Ok(())
     };
     let validated = files.iter().map(|path| validate_one(path).inspect_err(|errors| errln!("{errors}")));
-    let exits = Vec::from_iter(validated.map(|result| result.map_or(Exit::Usage, |()| Exit::Pass)));
+    let exits: Vec<_> = validated.map(|result| result.map_or(Exit::Usage, |()| Exit::Pass)).collect();
     let as_json = |(path, exit): (&PathBuf, &Exit)| serde_json::json!({ "file": path.to_string_lossy(), "valid": *exit == Exit::Pass });
-    crate::frontend::print_json(&Vec::from_iter(files.iter().zip(&exits).map(as_json)));
+    crate::frontend::print_json(&files.iter().zip(&exits).map(as_json).collect::<Vec<_>>());
     Exit::worst(exits)
 }
 
@@ -114,7 +114,7 @@ fn check_runs<'p>(runs: impl Iterator<Item = (&'p LoadedScenario, u64)>) -> Resu
         errors.extend(planned.refusal(seed));
     }
     warnings.iter().for_each(|warning| errln!("{warning}"));
-    if errors.is_empty() { Ok(()) } else { Err(Vec::from_iter(errors).join("\n").into()) }
+    if errors.is_empty() { Ok(()) } else { Err(errors.into_iter().collect::<Vec<_>>().join("\n").into()) }
 }
 
 fn check_yaml(

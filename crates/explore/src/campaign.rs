@@ -135,7 +135,8 @@ pub fn explore(plan: &Plan, progress: &(dyn Fn(&str) + Sync)) -> Result<Explorat
     let apis = apis.collect::<Result<Vec<_>>>()?;
     let shared =
         apis.get(1).map(|second| Api::new(apis[0].description.shared_with(&second.description), &areas));
-    let rota = rota(&Vec::from_iter(apis.iter().chain(&shared).map(|api| &api.repertoires[..])), plan.seed);
+    let rota =
+        rota(&apis.iter().chain(&shared).map(|api| &api.repertoires[..]).collect::<Vec<_>>(), plan.seed);
     if rota.is_empty() {
         bail!("the server has no operation in these areas");
     }

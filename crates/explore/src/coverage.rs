@@ -49,7 +49,7 @@ impl Tally {
         let mut coverage =
             Coverage { requests: self.requests, checks: self.checks.clone(), ..Coverage::default() };
         for (operation, signature) in
-            BTreeMap::from_iter(areas.iter().flat_map(|area| description.of_area(area)))
+            areas.iter().flat_map(|area| description.of_area(area)).collect::<BTreeMap<_, _>>()
         {
             let succeeded = self.succeeded.get(operation);
             count(&mut coverage.operations, succeeded.is_some());

@@ -104,7 +104,7 @@ impl Differences {
             return self.note((kind, cause, operation.clone()), (request_line(request), [ours, theirs]));
         }
         let leaves = responses.map(|runs| runs.map(leaves));
-        for place in BTreeSet::from_iter(leaves.iter().flatten().flat_map(BTreeMap::keys)) {
+        for place in leaves.iter().flatten().flat_map(BTreeMap::keys).collect::<BTreeSet<_>>() {
             let values = leaves.each_ref().map(|runs| runs.each_ref().map(|leaves| leaves.get(place)));
             // If a whole object is missing, that is the cause, and not each of its fields.
             let is_everywhere = |keys: &[String]| {
@@ -269,7 +269,7 @@ mod tests {
         assert_eq!(parted, [StepId(1)]);
         let found = differences.grouped([&Description::default(); 2], &[]).differences;
         assert_eq!(
-            Vec::from_iter(found.iter().map(|difference| &difference.cause)),
+            found.iter().map(|difference| &difference.cause).collect::<Vec<_>>(),
             ["204 becomes 400", "ttl"]
         );
     }

@@ -149,7 +149,7 @@ pub fn shrink(case: &mut Case, still_fails: &mut dyn FnMut(&Case) -> Option<bool
         let names = names.filter(|name| owner(step.id).is_some() || !case.premise_fields.contains(name));
         fields.extend(names.map(|name| (owner(step.id), name)));
     }
-    bisect(&Vec::from_iter(fields), &mut |group| {
+    bisect(&fields.into_iter().collect::<Vec<_>>(), &mut |group| {
         let without = |id, Request { operation, arguments, .. }: &mut Request| {
             arguments.retain(|name, _| {
                 operation.has_parameter(name) || !group.contains(&(owner(id), name.clone()))

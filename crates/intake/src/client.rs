@@ -76,9 +76,9 @@ fn id_from(file: &Path) -> Option<String> {
     let mut names = file.iter().rev().map(|name| {
         let name = name.to_string_lossy().to_lowercase();
         let words = name.split(|letter: char| !letter.is_ascii_alphanumeric());
-        Vec::from_iter(words.filter(|word| !word.is_empty()).map(str::to_owned))
+        words.filter(|word| !word.is_empty()).map(str::to_owned).collect::<Vec<_>>()
     });
-    let mut of_file = Vec::from_iter(names.next()?.into_iter().filter(is_telling)).join("-");
+    let mut of_file = names.next()?.into_iter().filter(is_telling).collect::<Vec<_>>().join("-");
     of_file.truncate(ID_CHARS_MAX);
     let of_folder = names.next().filter(|words| words.iter().any(is_telling)).map(|words| words.join("-"));
     let mut ids = [of_file.trim_end_matches('-').to_owned()].into_iter().chain(of_folder);

@@ -22,7 +22,7 @@ pub fn retain_distinct<T, K: Ord>(list: &mut Vec<T>, key: impl Fn(&T) -> K) {
 pub fn grouped<T>(groups: Vec<Vec<T>>, belong: impl Fn(&[T], &[T]) -> bool) -> Vec<Vec<T>> {
     let mut result: Vec<Vec<T>> = Vec::new();
     for group in groups {
-        let mut joined = Vec::from_iter(result.extract_if(.., |known| belong(known, &group)).flatten());
+        let mut joined: Vec<_> = result.extract_if(.., |known| belong(known, &group)).flatten().collect();
         joined.extend(group);
         result.push(joined);
     }

@@ -122,7 +122,7 @@ pub fn difference_at<'p>(
     let mut places = places.into_iter().peekable();
     let file = places.peek().map(|place| place.file.clone());
     let lines = places.filter(|place| Some(&place.file) == file.as_ref()).map(|place| place.line);
-    FileDifference { lines: BTreeSet::from_iter(lines).into_iter().collect(), file, ..difference }
+    FileDifference { lines: lines.collect::<BTreeSet<_>>().into_iter().collect(), file, ..difference }
 }
 
 /// The rules that may page somebody for an outage, and the others. If none may, all are kept.

@@ -39,7 +39,9 @@ pub(crate) fn route_of_file(source: &Source) -> Option<(Vec<String>, Placed<Rout
             && !has_port(Address::API_PORT + 1)
             && (names_the_server(service) || has_port(Address::API_PORT))
     };
-    let [service] = Vec::from_iter(options.services().into_iter().filter(is_ours))[..] else { return None };
+    let [service] = options.services().into_iter().filter(is_ours).collect::<Vec<_>>()[..] else {
+        return None;
+    };
     let urls = options.urls(service);
     // With such a name, DNS chooses the node.
     let route = options.route(service).filter(|_| !urls.iter().any(|url| Address::of(url).is_a_service()))?;
@@ -54,7 +56,7 @@ pub(crate) fn route_of_labels(labels: &[Placed<String>]) -> Fact<Route> {
         options.0.iter().find(|(key, _)| key == "enable" || key.contains(".routers.")).filter(|_| !is_off);
     let Some((_, Placed { place, .. })) = router else { return Fact::Unknown };
     let unchecked = Fact::Read(Route::Balanced { name: "Traefik".into(), check: None }, place.clone());
-    match Vec::from_iter(options.services())[..] {
+    match options.services().into_iter().collect::<Vec<_>>()[..] {
         [] if options.0.iter().any(|(key, _)| key.starts_with("backend") || key.ends_with(".service")) => {
             unchecked.doubted("its service is defined in a way that is not read")
         }
@@ -153,7 +155,7 @@ impl Options {
             } else {
                 String::new()
             },
-            statuses: Vec::from_iter(is_http.then_some(statuses)),
+            statuses: is_http.then_some(statuses).into_iter().collect::<Vec<_>>(),
             interval: span("healthcheck.interval", INTERVAL)?,
             timeout: span("healthcheck.timeout", TIMEOUT)?,
             unhealthy_after: 1,

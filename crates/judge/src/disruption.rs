@@ -48,9 +48,9 @@ impl Meter<'_> {
         let pauses = result.outages.iter().filter(|it| it.operation == operation && it.route == route);
         let pauses = pauses.filter(|_| !self.expects_pauses);
         let causes_ms = result.faults.iter().flat_map(|it| [Some(it.requested_ms), it.healed_ms]).flatten();
-        let causes_ms = Vec::from_iter(causes_ms.chain(self.heal_ms));
-        let seconds = Vec::from_iter(series.seconds.iter().filter(|it| it.start_ms + 1e3 > self.fault_ms));
-        Some(disruption(&seconds, &Vec::from_iter(pauses), &causes_ms, self.heal_ms))
+        let causes_ms: Vec<_> = causes_ms.chain(self.heal_ms).collect();
+        let seconds: Vec<_> = series.seconds.iter().filter(|it| it.start_ms + 1e3 > self.fault_ms).collect();
+        Some(disruption(&seconds, &pauses.collect::<Vec<_>>(), &causes_ms, self.heal_ms))
     }
 }
 
@@ -74,7 +74,7 @@ pub(crate) fn disruption(
         let has_errors = later.iter().take_while(|it| it.start_ms < pause.end_ms).any(|it| errors(it) > 0.0);
         length_ms >= PAUSE_MIN_MS && (has_cause || has_errors || length_ms >= STALL_MAX_MS)
     };
-    let pauses = Vec::from_iter(pauses.iter().filter(counts));
+    let pauses: Vec<_> = pauses.iter().filter(counts).collect();
     let paused = |it: &Second| -> f64 {
         let later = &pauses[pauses.partition_point(|pause| pause.end_ms <= it.start_ms)..];
         later
@@ -94,7 +94,7 @@ pub(crate) fn disruption(
         let hangs = |it: &Second| it.max_us as f64 / 1e3 >= (until_ms - it.start_ms - 1e3).max(1e3);
         let shares =
             before.map(|it| lost(it).max(if hangs(it) { 1.0 / it.served.max(1) as f64 } else { 0.0 }));
-        let shares = Vec::from_iter(shares);
+        let shares: Vec<_> = shares.collect();
         // A run can end so soon after its heal that these seconds still have the outage itself.
         let recently = until_ms - 2.0 * ONSET_MS..until_ms;
         let has_just_healed =
@@ -135,9 +135,14 @@ mod tests {
             end_ms,
             fault: None,
         };
-        let seconds = Vec::from_iter((0..40).map(second));
-        let pauses = Vec::from_iter(pauses.iter().map(pause));
-        disruption(&Vec::from_iter(&seconds), &Vec::from_iter(&pauses), &[0.0, 30e3], Some(30e3))
+        let seconds: Vec<_> = (0..40).map(second).collect();
+        let pauses: Vec<_> = pauses.iter().map(pause).collect();
+        disruption(
+            &seconds.iter().collect::<Vec<_>>(),
+            &pauses.iter().collect::<Vec<_>>(),
+            &[0.0, 30e3],
+            Some(30e3),
+        )
     }
 
     #[test]
@@ -149,13 +154,24 @@ mod tests {
     #[test]
     fn an_outage_that_ends_shortly_before_the_run_does_not_last() {
         for (failing, lasts) in [(11, false), (13, true)] {
-            let seconds = Vec::from_iter((0..13).map(|at| {
-                let start_ms = f64::from(at) * 1e3;
-                let failed = u64::from(at < failing);
-                Second { start_ms, served: 1 - failed, failed, unknown: 0, p50_us: 9, p99_us: 9, max_us: 9 }
-            }));
+            let seconds: Vec<_> = (0..13)
+                .map(|at| {
+                    let start_ms = f64::from(at) * 1e3;
+                    let failed = u64::from(at < failing);
+                    Second {
+                        start_ms,
+                        served: 1 - failed,
+                        failed,
+                        unknown: 0,
+                        p50_us: 9,
+                        p99_us: 9,
+                        max_us: 9,
+                    }
+                })
+                .collect();
             assert_eq!(
-                disruption(&Vec::from_iter(&seconds), &[], &[0.0, 10_800.0], None).lasting_share > 0.0,
+                disruption(&seconds.iter().collect::<Vec<_>>(), &[], &[0.0, 10_800.0], None).lasting_share
+                    > 0.0,
                 lasts
             );
         }

@@ -114,7 +114,7 @@ fn all_are_named(servers: &[Placed], targets: &[&Target], named: &[String]) -> R
             bail!(
                 "`drain: {target}` can hit {}, which --drain does not name; add{}",
                 places.join(" and "),
-                String::from_iter(flags)
+                flags.into_iter().collect::<String>()
             );
         }
     }

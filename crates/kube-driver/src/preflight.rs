@@ -196,7 +196,7 @@ impl TlsCandidates {
         chosen.shared_name = self.server_name.clone().or_else(|| first_covered(ours, &certificates));
         let unnamed =
             self.services.iter().filter(|(_, names)| first_covered(*names, &certificates).is_none());
-        let unnamed = Vec::from_iter(unnamed.map(|(service, _)| service.as_str())).join(", ");
+        let unnamed = unnamed.map(|(service, _)| service.as_str()).collect::<Vec<_>>().join(", ");
         match &chosen.shared_name {
             _ if unnamed.is_empty() => {}
             Some(name) => chosen.remarks.push(format!(
@@ -212,7 +212,7 @@ impl TlsCandidates {
                     "the load goes through services, which may lead to any pod, but the certificates share \
                      no name of this cluster: {}. Add the names of the services {unnamed} to them, or give \
                      the loads other routes",
-                    Vec::from_iter(each).join("; ")
+                    each.collect::<Vec<_>>().join("; ")
                 );
             }
             None => chosen
@@ -239,7 +239,7 @@ impl TlsCandidates {
                 }
             }
         }
-        let paths = Vec::from_iter(self.trust_files.iter().map(|(path, _)| path.as_str())).join(", ");
+        let paths = self.trust_files.iter().map(|(path, _)| path.as_str()).collect::<Vec<_>>().join(", ");
         match self.ca_cert {
             Some(_) => bail!(
                 "the certificate of {pod} is not signed by --ca-cert; leave the option out to use the CA \

@@ -223,7 +223,7 @@ mod tests {
         let image = Image::parse("openbao:2.7.2").unwrap();
         let wanted = Wanted { image: &image, product: Some(Product::OpenBao), version: "2.7.2" };
         let pod = manifest(&Installation::find(&resources, None).unwrap(), &wanted);
-        assert_eq!(Vec::from_iter(labels(&pod).keys()), ["team", "vaultquake"]);
+        assert_eq!(labels(&pod).keys().collect::<Vec<_>>(), ["team", "vaultquake"]);
         let spec = pod.spec.unwrap();
         assert_eq!(items(&spec.containers[0].command), ["vault", "version"]);
         assert_eq!((items(&spec.image_pull_secrets).len(), spec.volumes), (1, None));

@@ -108,7 +108,7 @@ mod tests {
 
     fn printed(namespace: &str, nodes: &[&str], actions: &[ApiAction]) -> Result<String> {
         let pods = ["vault-0".into(), "vault-1".into()];
-        let nodes = Vec::from_iter(nodes.iter().map(|it| it.to_string()));
+        let nodes: Vec<_> = nodes.iter().map(|it| it.to_string()).collect();
         manifest(
             &Scope { namespace, set: "vault", pods: &pods, nodes: &nodes },
             &actions.iter().copied().collect(),

@@ -136,7 +136,7 @@ mod tests {
         add_files(&printed, &mut found);
         found.retain(|file| file.path.contains("tls volume"));
         let wanted = ["named", "beside", "own"].map(|text| block("CERTIFICATE", text) + "\n");
-        assert_eq!(Vec::from_iter(found.into_iter().map(|file| file.pem)), wanted);
+        assert_eq!(found.into_iter().map(|file| file.pem).collect::<Vec<_>>(), wanted);
     }
 
     #[test]

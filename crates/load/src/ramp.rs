@@ -201,7 +201,8 @@ mod tests {
         let meter = StageMeter::new(50_000);
         let turns = || {
             meter.begin(Rate(1_050.0));
-            let mut in_flight = Vec::from_iter(std::iter::from_fn(|| meter.turn().now_or_never()).take(200));
+            let mut in_flight: Vec<_> =
+                std::iter::from_fn(|| meter.turn().now_or_never()).take(200).collect();
             let needed = in_flight.len() - SPARE;
             in_flight.pop();
             assert!(meter.turn().now_or_never().is_some(), "a request that ends frees its turn");

@@ -76,7 +76,7 @@ impl Ciphertexts {
         let mut older = lines
             .filter_map(|line| serde_json::from_str(&line).ok())
             .map(|(number, text, digest)| Arc::new(Ciphertext { number, text, digest }));
-        let parts = std::iter::from_fn(move || Some(Vec::from_iter(older.by_ref().take(IN_MEMORY))));
+        let parts = std::iter::from_fn(move || Some(older.by_ref().take(IN_MEMORY).collect::<Vec<_>>()));
         parts.take_while(|part| !part.is_empty()).chain([self.all()])
     }
 

@@ -45,7 +45,7 @@ impl<'s> ReleaseMatcher<'s> {
     pub fn find<'e>(&self, releases: impl IntoIterator<Item = Named<'e>>) -> Option<(ReleaseMatch, String)> {
         let Self { server, predecessor } = self;
         let of_product = releases.into_iter().filter(|(product, _)| fits_glob(product, &server.product));
-        let versions = Vec::from_iter(of_product.map(|(_, version)| version));
+        let versions: Vec<_> = of_product.map(|(_, version)| version).collect();
         let names = |server: &Server, prefix: &str| {
             let mut named = versions.iter().filter_map(|version| version.strip_prefix(prefix));
             named.any(|version| {

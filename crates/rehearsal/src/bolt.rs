@@ -54,7 +54,7 @@ impl Meta {
 
     /// Transactions write the first two pages in turn. Like bbolt, this takes the newer of those that are valid.
     fn newest(file: &File) -> io::Result<Self> {
-        let mut valid = Vec::from_iter(Self::at(file, 0)?);
+        let mut valid: Vec<_> = Self::at(file, 0)?.into_iter().collect();
         for page_size in (9..=16).map(|shift| 1 << shift) {
             valid.extend(Self::at(file, page_size)?.filter(|meta| meta.page_size == page_size));
         }

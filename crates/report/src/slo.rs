@@ -56,14 +56,14 @@ pub(crate) fn reservations(slo: &SloReport) -> Vec<String> {
 
 /// The first lines: the gravest news with its cause, and how many promises hold.
 pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
-    let deciding = Vec::from_iter(slo.findings.iter().filter(|finding| finding.decides));
+    let deciding: Vec<_> = slo.findings.iter().filter(|finding| finding.decides).collect();
     let news = deciding.first().map(|first| {
         let more = (deciding.len() > 1)
             .then(|| format!(" See {} below.", counted(deciding.len() as u64 - 1, "more finding")));
         let summary = in_short(first);
         Lead.text(format!("{}: {summary}.{}", place(first), more.unwrap_or_default()))
     });
-    let mut changes = Vec::from_iter(slo.changes.iter().take(CHANGES_MAX).cloned());
+    let mut changes: Vec<_> = slo.changes.iter().take(CHANGES_MAX).cloned().collect();
     changes.extend((slo.changes.len() > CHANGES_MAX).then(|| "more in slo.json".to_owned()));
     let statuses = [
         (PromiseStatus::Holds, "kept"),
@@ -72,16 +72,19 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
         (PromiseStatus::Untested, "not tested"),
     ];
     let counts = statuses.iter().filter_map(|(status, word)| {
-        let names = Vec::from_iter(
-            slo.promises.iter().filter(|row| row.status == *status).map(|row| unique_name(slo, row, format)),
-        );
+        let names: Vec<_> = slo
+            .promises
+            .iter()
+            .filter(|row| row.status == *status)
+            .map(|row| unique_name(slo, row, format))
+            .collect();
         // The other formats have them in their headline.
         let is_open = *status != PromiseStatus::Holds && slo.are_promises_own && format == Format::Html;
         let is_named = *status == PromiseStatus::Missed || is_open && names.len() <= HEADLINE_NAMES_MAX;
         let named = if is_named { format!(" ({})", names.join("; ")) } else { String::new() };
         (!names.is_empty()).then(|| format!("{} {word}{named}", names.len()))
     });
-    let promises = Text::from(Vec::from_iter(counts).join(", ")).between("Promises: ", ".");
+    let promises = Text::from(counts.collect::<Vec<_>>().join(", ")).between("Promises: ", ".");
     let suspected = slo.benchmarks.iter().find(|row| row.outcome == BenchmarkOutcome::Undecided);
     let news =
         news.or(suspected.map(|row| Lead.text(format!("{} may be worse: {}.", row.item, row.summary))));
@@ -192,7 +195,7 @@ fn promises(slo: &SloReport, format: Format) -> Block {
         Table::new(&columns[..count], rows).layout(Layout::Slo)
     };
     let untested =
-        Vec::from_iter(untested.iter().map(|row| unique_name(slo, row, Format::Terminal))).join(", ");
+        untested.iter().map(|row| unique_name(slo, row, Format::Terminal)).collect::<Vec<_>>().join(", ");
     group![
         table(&shown),
         (!folded.is_empty() && format != Format::Terminal).then(
@@ -375,5 +378,5 @@ pub fn slo_junit(suite: &str, slo: &SloReport) -> String {
             format!("{}: {}", finding.status.name(), finding.summary),
         )
     });
-    junit_of_checks(suite, &Vec::from_iter([night].into_iter().chain(promises).chain(findings)))
+    junit_of_checks(suite, &[night].into_iter().chain(promises).chain(findings).collect::<Vec<_>>())
 }

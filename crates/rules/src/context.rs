@@ -55,9 +55,11 @@ impl Rule {
             let guesses = Guesses::default();
             let context = Context { details, record, input, earlier: findings, code, rule: self, guesses };
             let found = match check {
-                Check::One(check) => Vec::from_iter(check(&context)),
+                Check::One(check) => check(&context).into_iter().collect::<Vec<_>>(),
                 Check::Many(check) => check(&context),
-                Check::Has(property) => Vec::from_iter(context.report_property(*property, self.summary)),
+                Check::Has(property) => {
+                    context.report_property(*property, self.summary).into_iter().collect::<Vec<_>>()
+                }
                 Check::External(_) => continue,
             };
             let guesses = context.guesses.all();
@@ -246,7 +248,7 @@ impl<'d> Context<'d> {
         let all = self.details.sightings.iter().filter(|sighting| sighting.property == property);
         let first = all.clone().min_by_key(|sighting| !sighting.place.is_certain())?;
         let as_certain = all.filter(|sighting| sighting.place.is_certain() == first.place.is_certain());
-        let mut places = Vec::from_iter(as_certain.map(|sighting| self.read(&sighting.place).clone()));
+        let mut places: Vec<_> = as_certain.map(|sighting| self.read(&sighting.place).clone()).collect();
         let mut seen = std::collections::BTreeSet::new();
         places.retain(|place| seen.insert(place.clone()));
         let finding = self.report_at(what.replace("{name}", &first.name), places);

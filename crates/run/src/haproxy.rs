@@ -85,8 +85,8 @@ impl Checks {
     fn parse(table: &str, backend: Option<&str>) -> Self {
         let mut servers = BTreeMap::<_, BTreeMap<String, String>>::new();
         for line in table.lines() {
-            if let [key, _, _, value] = Vec::from_iter(line.splitn(4, ':'))[..]
-                && let [_, proxy, server, _, name, ..] = Vec::from_iter(key.split('.'))[..]
+            if let [key, _, _, value] = line.splitn(4, ':').collect::<Vec<_>>()[..]
+                && let [_, proxy, server, _, name, ..] = key.split('.').collect::<Vec<_>>()[..]
             {
                 servers.entry((proxy, server)).or_default().insert(name.into(), value.into());
             }
@@ -126,7 +126,10 @@ impl Checks {
                 format!("{} ({detail})", format!("{status}, {result} {code}").trim_end_matches([',', ' ']));
             by_state.entry(state.replace(" ()", "")).or_default().push(name);
         }
-        Vec::from_iter(by_state.iter().map(|(state, names)| format!("{}: {state}", names.join(", "))))
+        by_state
+            .iter()
+            .map(|(state, names)| format!("{}: {state}", names.join(", ")))
+            .collect::<Vec<_>>()
             .join("; ")
     }
 }

@@ -170,10 +170,11 @@ impl Ledger {
         let does = |verb| subject.filter(|_| action.is_some_and(|action| action.starts_with(verb)));
         let request = RecordedRequest {
             method: method.to_owned(),
-            path: Vec::from_iter(
-                path.split('/').map(|part| if state.numbers.contains_key(part) { "TOKEN" } else { part }),
-            )
-            .join("/"),
+            path: path
+                .split('/')
+                .map(|part| if state.numbers.contains_key(part) { "TOKEN" } else { part })
+                .collect::<Vec<_>>()
+                .join("/"),
             status: None,
             token: state.numbers.get(token).copied(),
             renews: does("renew"),

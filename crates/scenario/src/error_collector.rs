@@ -228,7 +228,7 @@ pub(super) fn optional<R, T>(raw: &Option<R>, check: impl FnOnce(&R) -> Option<T
 
 /// Goes on after an error, so that those of all entries are reported.
 pub(super) fn check_all<R, T>(entries: &[R], check: impl FnMut(&R) -> Option<T>) -> Option<Vec<T>> {
-    Vec::from_iter(entries.iter().map(check)).into_iter().collect()
+    entries.iter().map(check).collect::<Vec<_>>().into_iter().collect()
 }
 
 pub(super) fn is_kebab_case(name: &str) -> bool {

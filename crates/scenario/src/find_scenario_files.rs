@@ -31,7 +31,7 @@ type Wanted = fn(&Path) -> bool;
 
 fn find_all(paths: &[PathBuf], wanted: Wanted) -> Result<Vec<PathBuf>, FileErrors> {
     let mut found = Vec::new();
-    let diagnostics = Vec::from_iter(paths.iter().filter_map(|path| find(path, wanted, &mut found).err()));
+    let diagnostics: Vec<_> = paths.iter().filter_map(|path| find(path, wanted, &mut found).err()).collect();
     if !diagnostics.is_empty() {
         return Err(FileErrors { diagnostics });
     }

@@ -36,7 +36,7 @@ pub fn describe_in(detail: Detail, scenario: &Scenario) -> String {
     add("clients", crate::emit::client_path::clients(path));
     let applications =
         path.applications.iter().map(|it| format!("{}: {} via {}", it.id, it.program.command[0], it.route));
-    add("applications", Vec::from_iter(applications));
+    add("applications", applications.collect::<Vec<_>>());
     add("timeline", timeline(scenario));
     add("random faults", scenario.random.as_ref().map(random).unwrap_or_default());
     add("alerts", alerts(scenario));
@@ -57,8 +57,8 @@ pub fn describe_in(detail: Detail, scenario: &Scenario) -> String {
 /// A heading with its lines. Empty if there are no lines.
 pub fn section(detail: Detail, heading: &str, entries: Vec<String>) -> String {
     const OUTLINE_LINES_MAX: usize = 8;
-    let mut lines =
-        Vec::from_iter(entries.iter().flat_map(|entry| entry.lines()).map(|line| format!("  {line}\n")));
+    let mut lines: Vec<_> =
+        entries.iter().flat_map(|entry| entry.lines()).map(|line| format!("  {line}\n")).collect();
     if detail == Detail::Outline && lines.len() > OUTLINE_LINES_MAX {
         let hidden = lines.split_off(OUTLINE_LINES_MAX - 1).len();
         lines.push(format!("  and {hidden} more, which -v shows\n"));

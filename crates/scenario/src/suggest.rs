@@ -19,7 +19,7 @@ const OTHER_WORDS: [(&str, &str); 10] = [
 /// The word of `known` that is most similar to `word`; `None` if none is close.
 pub(super) fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let plain = simplify(word);
-    let known = Vec::from_iter(known);
+    let known: Vec<_> = known.into_iter().collect();
     if let Some((_, ours)) =
         OTHER_WORDS.iter().find(|(others, ours)| is_in(others, &plain) && known.contains(ours))
     {

@@ -104,7 +104,7 @@ fn by_task(cli: &Command, tasks: &[(&str, &[&str])]) -> String {
         }
         text
     };
-    Vec::from_iter(tasks.iter().map(group)).join("\n")
+    tasks.iter().map(group).collect::<Vec<_>>().join("\n")
 }
 
 /// What the command line asks of the output.

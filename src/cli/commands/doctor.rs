@@ -12,6 +12,6 @@ pub fn doctor() -> Result<Exit, CommandError> {
         examine(&ProvisionOptions::from_env().map_err(CommandError::setup)?, Path::new("reports"));
     outln!("{}", render(&diagnoses));
     let as_json = |it: &Diagnosis| serde_json::json!({ "name": it.name, "works": it.state == State::Works, "detail": it.detail, "fix": it.way_out });
-    print_json(&Vec::from_iter(diagnoses.iter().map(as_json)));
+    print_json(&diagnoses.iter().map(as_json).collect::<Vec<_>>());
     Ok(if exit_code(&diagnoses) == 0 { Exit::Pass } else { Exit::Trouble })
 }

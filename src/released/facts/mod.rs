@@ -58,8 +58,8 @@ impl<'a> Facts<'a> {
         let converted = Converted::new(run);
         let inner = converted.unedited();
         let list = |places: Vec<u32>| {
-            let ops = Vec::from_iter(places.into_iter().map(|at| &run.history[at as usize]));
-            (Arc::new(Vec::from_iter(ops.iter().copied().map(Timing::of))), ops)
+            let ops: Vec<_> = places.into_iter().map(|at| &run.history[at as usize]).collect();
+            (Arc::new(ops.iter().copied().map(Timing::of).collect::<Vec<_>>()), ops)
         };
         let loads = inner.loads.iter().zip(&run.info.scenario.load).map(|(it, load)| {
             let (timings, ops) = list(inner.places_of_load(it));

@@ -63,7 +63,7 @@ fn within<T>(ops: &[T], due_us: impl Fn(&T) -> u64, start_ms: f64, end_ms: f64) 
 
 /// Whether the harness caused a 99th percentile above `bound_us`, by sending late.
 pub fn sent_too_late(ops: &[&Operation], bound_us: f64, kept: bool) -> Option<String> {
-    sent_too_late_at(99.0, &Vec::from_iter(ops.iter().copied().map(Timing::of)), bound_us, kept)
+    sent_too_late_at(99.0, &ops.iter().copied().map(Timing::of).collect::<Vec<_>>(), bound_us, kept)
 }
 
 /// The same for another percentile.

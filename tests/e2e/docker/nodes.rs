@@ -69,7 +69,7 @@ pub fn are_killed_paused_stopped_and_started(binary: &ServerBinary) {
         let at = cluster.container(&n1).await.unwrap();
         assert_eq!(at.container_id.len(), 64);
         assert_eq!(at.address, cluster.nodes()[0].endpoint.address.ip());
-        assert_eq!(cluster.pids(), Vec::from_iter(at.pid));
+        assert_eq!(cluster.pids(), at.pid.into_iter().collect::<Vec<_>>());
         let name = fs::read_to_string(format!("/proc/{}/comm", at.pid.expect("the engine is here"))).unwrap();
         assert_eq!(name.trim(), binary.product.binary());
 

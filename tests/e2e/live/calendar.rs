@@ -99,16 +99,21 @@ fn calendar(place: &Path, options: &[&str], exit_code: i32) -> Calendar {
 
 fn proves_each_date() {
     let calendar = calendar(&place("calendar"), &["--ahead", "1y"], 1);
-    let dates = Vec::from_iter(calendar.entries.iter().map(|entry| {
-        let ending = &entry.ending;
-        let is_proven = matches!(ending.proof, EndingProof::Proven { .. });
-        assert!(
-            entry.verdict == Verdict::Fail && (is_proven || ending.kind == EndingKind::Secret),
-            "{entry:?}"
-        );
-        let days = (ending.at.duration_since(calendar.scope.snapshot_taken_at).as_secs() + DAY_S / 2) / DAY_S;
-        format!("{days} {} {}", ending.kind.name(), ending.clients.first().unwrap_or(&ending.path))
-    }));
+    let dates: Vec<_> = calendar
+        .entries
+        .iter()
+        .map(|entry| {
+            let ending = &entry.ending;
+            let is_proven = matches!(ending.proof, EndingProof::Proven { .. });
+            assert!(
+                entry.verdict == Verdict::Fail && (is_proven || ending.kind == EndingKind::Secret),
+                "{entry:?}"
+            );
+            let days =
+                (ending.at.duration_since(calendar.scope.snapshot_taken_at).as_secs() + DAY_S / 2) / DAY_S;
+            format!("{days} {} {}", ending.kind.name(), ending.clients.first().unwrap_or(&ending.path))
+        })
+        .collect();
     assert_eq!(
         dates,
         [
@@ -120,7 +125,7 @@ fn proves_each_date() {
             "100 secret kv/data/db"
         ]
     );
-    let routine = Vec::from_iter(calendar.routine.iter().map(|entry| entry.ending.usage));
+    let routine: Vec<_> = calendar.routine.iter().map(|entry| entry.ending.usage).collect();
     assert_eq!(routine, [EndingUsage::Renewed, EndingUsage::Reissued]);
     assert!(calendar.gaps.iter().all(|gap| gap.verdict == Verdict::Pass), "{:?}", calendar.gaps);
 }
@@ -130,7 +135,7 @@ fn can_guard_a_night() {
     fs::write(place.join("accept.yaml"), "accept: [{ ends: token, client: cron, reason: retired }]").unwrap();
     let calendar = calendar(&place, &["--ahead", "1w", "--accept", "accept.yaml"], 0);
     assert_eq!(
-        Vec::from_iter(calendar.entries.iter().map(|entry| entry.accepted.as_deref())),
+        calendar.entries.iter().map(|entry| entry.accepted.as_deref()).collect::<Vec<_>>(),
         [Some("retired")]
     );
 }

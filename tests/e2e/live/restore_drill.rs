@@ -118,7 +118,7 @@ fn names_what_is_damaged() {
     let report = drill(&place, "damaged", 1);
     let not_passed = report.checks.iter().filter(|check| check.verdict != Verdict::Pass);
     assert_eq!(
-        Vec::from_iter(not_passed.map(|check| check.name.as_str())),
+        not_passed.map(|check| check.name.as_str()).collect::<Vec<_>>(),
         ["entries-readable", "key-shares"]
     );
     assert!(report.findings[1].starts_with("Key share 1 in"), "{:?}", report.findings);

@@ -57,7 +57,7 @@ fn migrate(name: &str, namespace: Option<&str>, exit_code: i32) -> MigrationRepo
     let server = provision(&spec, &ProvisionOptions::from_env().unwrap(), &mut |text| eprintln!("{text}"));
     Runtime::new().unwrap().block_on(original(&place, &server.unwrap().path, namespace));
     fs::write(place.join("server.hcl"), FAST).unwrap();
-    let stored = || Vec::from_iter(walk(&place.join("store")).iter().map(|file| fs::read(file).unwrap()));
+    let stored = || walk(&place.join("store")).iter().map(|file| fs::read(file).unwrap()).collect::<Vec<_>>();
     let before = stored();
 
     let mut command = vaultquake();
@@ -82,7 +82,7 @@ fn passes_without_a_namespace() {
 fn tries_the_second_start() {
     let report = migrate("storage-migration", Some("team"), 1);
     assert_eq!(
-        Vec::from_iter(report.checks.iter().map(|check| (check.name.as_str(), check.verdict))),
+        report.checks.iter().map(|check| (check.name.as_str(), check.verdict)).collect::<Vec<_>>(),
         [("entries-arrive", Pass), ("first-start", Pass), ("second-start", Fail)]
     );
     assert!(report.checks[2].text.contains("panic: runtime error"), "{report:?}");

@@ -181,7 +181,7 @@ fn rehearsed() -> Result<(), Failed> {
     );
     let plan: UpgradePlan = serde_json::from_value(sheet["plan"].clone())?;
     assert_eq!(plan.procedure.trials[1].handling, BalancerHandling::Drain);
-    assert_eq!(Vec::from_iter(plan.procedure.rollbacks.iter().map(|it| &it.error)), [&None, &None]);
+    assert_eq!(plan.procedure.rollbacks.iter().map(|it| &it.error).collect::<Vec<_>>(), [&None, &None]);
     assert!(
         plan.procedure.undo.is_some() && plan.cluster.nodes[1].balancer_server == "vault/kv2",
         "{plan:?}"

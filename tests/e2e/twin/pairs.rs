@@ -38,9 +38,9 @@ fn covering_set() -> Vec<Case> {
             value
         })
     };
-    let all =
-        Vec::from_iter((0..PARTS.iter().map(|values| values.len()).product()).map(nth).filter(can_work));
-    let mut left = BTreeSet::from_iter(all.iter().copied().flat_map(pairs));
+    let all: Vec<_> =
+        (0..PARTS.iter().map(|values| values.len()).product()).map(nth).filter(can_work).collect();
+    let mut left: BTreeSet<_> = all.iter().copied().flat_map(pairs).collect();
     let mut chosen = Vec::new();
     while !left.is_empty() {
         let best = *all
@@ -60,7 +60,7 @@ pub fn run() -> Result<(), Failed> {
         eprintln!("{case:?}: {}", if failure.is_some() { "no verdict" } else { "judged" });
         Some(format!("{case:?}: {}", failure?.message()?))
     });
-    let failures = Vec::from_iter(failures);
+    let failures: Vec<_> = failures.collect();
     if failures.is_empty() { Ok(()) } else { Err(failures.join("\n").into()) }
 }
 

@@ -24,7 +24,7 @@ pub fn in_place() -> Result<(), Failed> {
     let (sheet, page) = rehearse(&team, &["--from", "openbao@2.6.2"], &[1])?;
     assert!(sheet.copy.headline.contains("`kv3` is dead"), "{page}");
     let plan = sheet.plan.ok_or("no plan")?;
-    let tried = Vec::from_iter(plan.procedure.trials.iter().map(|trial| trial.handling));
+    let tried: Vec<_> = plan.procedure.trials.iter().map(|trial| trial.handling).collect();
     assert_eq!(tried, [BalancerHandling::Ignore, BalancerHandling::Wait]);
     assert!(plan.procedure.undo.is_some(), "{page}");
     let [by_program, by_snapshot] = &plan.procedure.rollbacks[..] else { return Err(page.into()) };
@@ -44,7 +44,7 @@ pub fn by_new_machines() -> Result<(), Failed> {
     // Other tests can keep the machine too busy for GO.
     let (sheet, page) = rehearse(&team, &[], &[0, 2])?;
     let plan = sheet.plan.ok_or("no plan")?;
-    let kinds = Vec::from_iter(plan.procedure.turns.iter().map(|turn| turn.kind));
+    let kinds: Vec<_> = plan.procedure.turns.iter().map(|turn| turn.kind).collect();
     assert_eq!(kinds, [TurnKind::Join, TurnKind::Retire].repeat(3));
     assert!(
         page.contains("bao operator raft remove-peer kv1") && !page.contains("operator unseal"),

@@ -130,7 +130,7 @@ fn judging_and_reporting_touch_nothing_live() {
 /// A skipped field would be missing in the sandbox, where the run would then differ without a word.
 #[test]
 fn no_field_of_a_scenario_is_always_skipped() {
-    let spec = Vec::from_iter(code().into_iter().filter(|source| source.is_in("model::spec")));
+    let spec: Vec<_> = code().into_iter().filter(|source| source.is_in("model::spec")).collect();
     assert!(!spec.is_empty());
     for Source { path, code, .. } in spec {
         let skips = |line: &str| has_word(line, "skip") || has_word(line, "skip_serializing");

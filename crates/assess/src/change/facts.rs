@@ -63,7 +63,7 @@ pub fn only_schedules_backup(pair: &ChangedLine, place: &Place, deployment: &Dep
 pub fn is_more_cautious(pair: &ChangedLine) -> bool {
     let [Some(old), Some(new)] = pair else { return false };
     let differs = |index: &usize| old.words.get(*index) != new.words.get(*index);
-    let [index @ (1..)] = Vec::from_iter((0..old.words.len().max(new.words.len())).filter(differs))[..]
+    let [index @ (1..)] = (0..old.words.len().max(new.words.len())).filter(differs).collect::<Vec<_>>()[..]
     else {
         return false;
     };

@@ -89,7 +89,7 @@ fn words(line: &str, punctuation: &str) -> Vec<String> {
 
 pub fn changed(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
     let [before, after] =
-        [old, new].map(|lines| Vec::from_iter(lines.iter().map(|line| (&line.words, &line.parents))));
+        [old, new].map(|lines| lines.iter().map(|line| (&line.words, &line.parents)).collect::<Vec<_>>());
     let hunks = capture_diff_slices(Algorithm::Myers, &before, &after);
     let changes = hunks.iter().filter(|hunk| hunk.tag() != DiffTag::Equal);
     changes.flat_map(|hunk| paired(&old[hunk.old_range()], &new[hunk.new_range()])).collect()
@@ -101,10 +101,13 @@ fn paired(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
         return Vec::new();
     }
     let mut rest = old.to_vec();
-    let mut pairs = Vec::from_iter(new.iter().map(|line| {
-        let index = rest.iter().position(|other| old.len() + new.len() == 2 || other.key() == line.key());
-        [index.map(|index| rest.remove(index)), Some(line.clone())]
-    }));
+    let mut pairs: Vec<_> = new
+        .iter()
+        .map(|line| {
+            let index = rest.iter().position(|other| old.len() + new.len() == 2 || other.key() == line.key());
+            [index.map(|index| rest.remove(index)), Some(line.clone())]
+        })
+        .collect();
     pairs.extend(rest.into_iter().map(|line| [Some(line), None]));
     pairs
 }
@@ -112,7 +115,7 @@ fn paired(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
 /// Whether only such line breaks differ as end no statement: behind a backslash, or at a bracket or a comma.
 fn is_rewrapped(old: &[Line], new: &[Line]) -> bool {
     let flow = |lines: &[Line]| {
-        let text = Vec::from_iter(lines.iter().map(|line| line.words.join(" "))).join("\n");
+        let text = lines.iter().map(|line| line.words.join(" ")).collect::<Vec<_>>().join("\n");
         let breaks = [" \\\n", "{\n", "[\n", ",\n", "\n}", "\n]"];
         breaks.iter().fold(text, |text, at| text.replace(at, &at.replace("\\\n", "").replace('\n', " ")))
     };

@@ -47,7 +47,7 @@ pub fn judge_change(
         };
         let certain =
             side.risks.iter().filter(is_certain).filter(|risk| risk.events.is_empty() || other_saw(risk));
-        Vec::from_iter(certain.filter(|risk| !is_known(risk)).cloned())
+        certain.filter(|risk| !is_known(risk)).cloned().collect::<Vec<_>>()
     };
     let mut counting = only_in(new, old);
     // That the old files have it too is no excuse for a safety violation.
@@ -69,9 +69,9 @@ pub fn judge_change(
     let unclear = comparisons
         .iter()
         .filter(|comparison| comparison.outcome == Outcome::Unclear && comparison.looks_worse());
-    let mut undecided = Vec::from_iter(
-        unclear.map(|comparison| sentence(comparison) + " That may be worse, but the runs do not agree."),
-    );
+    let mut undecided: Vec<_> = unclear
+        .map(|comparison| sentence(comparison) + " That may be worse, but the runs do not agree.")
+        .collect();
     undecided.extend(untested.iter().filter(|entry| entry.is_open()).map(Difference::with_way_out));
     if both_ran {
         let guards = new.variant.plan.guards.iter();
@@ -111,9 +111,9 @@ pub fn judge_change(
     undecided.extend(
         new_files.unread.iter().map(|file| format!("{} was not compared: {}", file.path.display(), file.why)),
     );
-    let named = Vec::from_iter(untested.iter().flat_map(|entry| &entry.places).map(|place| &place.file));
+    let named: Vec<_> = untested.iter().flat_map(|entry| &entry.places).map(|place| &place.file).collect();
     let unnamed = old_files.files.iter().filter(|file| !named.contains(&&file.path));
-    let mut lost_kinds = Vec::from_iter(unnamed.map(|file| file.taken_for));
+    let mut lost_kinds: Vec<_> = unnamed.map(|file| file.taken_for).collect();
     lost_kinds.retain(|kind| !new_files.files.iter().any(|file| file.taken_for == *kind));
     lost_kinds.dedup();
     undecided.extend(
@@ -163,13 +163,17 @@ pub fn judge_change(
 fn changes_not_understood(old: &[MentioningFile], new: &[MentioningFile]) -> Vec<String> {
     let only_in = |files: &[MentioningFile], others: &[MentioningFile]| {
         let content = |file: &MentioningFile| std::fs::read(&file.path).ok();
-        let unchanged = BTreeSet::from_iter(others.iter().map(content));
-        Vec::from_iter(files.iter().filter(|file| !unchanged.contains(&content(file))).map(|file| {
-            format!(
-                "The change touches {}, which mentions the server and was not understood.",
-                file.path.display()
-            )
-        }))
+        let unchanged: BTreeSet<_> = others.iter().map(content).collect();
+        files
+            .iter()
+            .filter(|file| !unchanged.contains(&content(file)))
+            .map(|file| {
+                format!(
+                    "The change touches {}, which mentions the server and was not understood.",
+                    file.path.display()
+                )
+            })
+            .collect::<Vec<_>>()
     };
     let changed = only_in(new, old);
     if changed.is_empty() { only_in(old, new) } else { changed }

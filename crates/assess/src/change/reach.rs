@@ -79,7 +79,7 @@ impl Reach<'_> {
             .flat_map(|variant| &variant.plan.given)
             .filter(|file| file.owner != Owner::NextServer);
         let mut found = Vec::new();
-        for name in BTreeSet::from_iter(all.map(|file| Path::new(&file.name))) {
+        for name in all.map(|file| Path::new(&file.name)).collect::<BTreeSet<_>>() {
             let files = self.variants.map(|variant| variant.plan.given_file(name));
             let texts = files.map(|file| file.map(|file| file.edited.without_comments()).unwrap_or_default());
             let [old, new] = texts.map(|text| significant(name, &text));
@@ -116,7 +116,7 @@ impl Reach<'_> {
                 });
                 let side = usize::from(places[1].is_some());
                 let Some(place) = places[side].clone() else { continue };
-                let inserted = Vec::from_iter(pair[1 - side].iter().map(|line| line.text.clone()));
+                let inserted: Vec<_> = pair[1 - side].iter().map(|line| line.text.clone()).collect();
                 let undoing = Edit { file: place.file.clone(), line: place.line, removed: 1, inserted };
                 let is_settled = judged.contains(&place)
                     || needs_no_drill(&pair)
@@ -177,7 +177,7 @@ fn withheld(line: &Line, file: &GivenFile, variant: &Variant) -> String {
         return line.words.join(" ");
     }
     let kept = file.edited.text.lines().nth(line.number - 1).unwrap_or_default();
-    let [given, kept] = [line.text.as_str(), kept].map(|text| Vec::from_iter(text.trim().chars()));
+    let [given, kept] = [line.text.as_str(), kept].map(|text| text.trim().chars().collect::<Vec<_>>());
     let is_same = |(one, other): &(&char, &char)| one == other;
     let start = given.iter().zip(&kept).take_while(is_same).count();
     let end = given[start..].iter().rev().zip(kept[start..].iter().rev()).take_while(is_same).count();
@@ -231,22 +231,25 @@ fn read(path: &Path, plan: &Plan) -> Vec<Line> {
 /// Two files are versions of one if their paths end most alike, or else if they are of one kind.
 fn paired_files(deployments: [&Deployment; 2]) -> Vec<[Option<&Path>; 2]> {
     let [old, new] = deployments.map(deployed_files);
-    let mut candidates = Vec::from_iter(old.iter().flat_map(|one| {
-        new.iter().map(move |other| {
-            let ends = one.path.iter().rev().zip(other.path.iter().rev());
-            let likeness =
-                (ends.take_while(|(one, other)| one == other).count(), one.taken_for == other.taken_for);
-            (likeness, [Some(one.path.as_path()), Some(other.path.as_path())])
+    let mut candidates: Vec<_> = old
+        .iter()
+        .flat_map(|one| {
+            new.iter().map(move |other| {
+                let ends = one.path.iter().rev().zip(other.path.iter().rev());
+                let likeness =
+                    (ends.take_while(|(one, other)| one == other).count(), one.taken_for == other.taken_for);
+                (likeness, [Some(one.path.as_path()), Some(other.path.as_path())])
+            })
         })
-    }));
+        .collect();
     candidates.retain(|(likeness, _)| *likeness > (0, false));
     candidates.sort_by_key(|(likeness, _)| std::cmp::Reverse(*likeness));
-    let mut pairs = Vec::from_iter(candidates.into_iter().map(|(_, pair)| pair));
+    let mut pairs: Vec<_> = candidates.into_iter().map(|(_, pair)| pair).collect();
     pairs.extend(old.iter().map(|file| [Some(file.path.as_path()), None]));
     pairs.extend(new.iter().map(|file| [None, Some(file.path.as_path())]));
     let mut used = BTreeSet::new();
     pairs.retain(|pair| {
-        let own = BTreeSet::from_iter([0, 1].into_iter().filter_map(|side| Some((side, pair[side]?))));
+        let own: BTreeSet<_> = [0, 1].into_iter().filter_map(|side| Some((side, pair[side]?))).collect();
         let is_free = used.is_disjoint(&own);
         used.extend(own.into_iter().filter(|_| is_free));
         is_free
@@ -256,8 +259,8 @@ fn paired_files(deployments: [&Deployment; 2]) -> Vec<[Option<&Path>; 2]> {
 
 /// The files without the data, and without the statements about the deployment.
 fn deployed_files(deployment: &Deployment) -> Vec<&TakenFile> {
-    let data =
-        Vec::from_iter(deployment.snapshots.iter().chain(&deployment.audit_logs).chain(&deployment.keys));
+    let data: Vec<_> =
+        deployment.snapshots.iter().chain(&deployment.audit_logs).chain(&deployment.keys).collect();
     deployment
         .files
         .iter()

@@ -58,15 +58,18 @@ pub fn told(record: &Record) -> Table {
         ("autopilot", record.autopilot.iter().filter_map(|options| options.words()).collect()),
         ("options", options.map(|(name, value)| format!("{name} = {value}")).collect()),
         ("disks", disks.collect()),
-        ("address", Vec::from_iter(routing)),
+        ("address", routing.into_iter().collect::<Vec<_>>()),
         (
             "expiry",
-            Vec::from_iter(
-                first_expiry
-                    .map(|expiry| format!("{} on {}", expiry.of, expiry.expires.strftime("%Y-%m-%d"))),
-            ),
+            first_expiry
+                .map(|expiry| format!("{} on {}", expiry.of, expiry.expires.strftime("%Y-%m-%d")))
+                .into_iter()
+                .collect::<Vec<_>>(),
         ),
-        ("longest TTL", Vec::from_iter(longest_ttl.map(|(ttl, path)| format!("{ttl} at {path}")))),
+        (
+            "longest TTL",
+            longest_ttl.map(|(ttl, path)| format!("{ttl} at {path}")).into_iter().collect::<Vec<_>>(),
+        ),
     ];
     let line = |(label, items): (&str, Vec<String>)| {
         let more = (items.len() > ITEMS_SHOWN).then(|| format!("{} more", items.len() - ITEMS_SHOWN));
@@ -105,7 +108,7 @@ fn takeovers(takeover: &Takeover) -> Block {
 }
 
 fn incidents(past: &Past, record: &Record) -> Option<Block> {
-    let mut outages = Vec::from_iter(past.incidents.iter().filter(|incident| incident.outage_s > 0.0));
+    let mut outages: Vec<_> = past.incidents.iter().filter(|incident| incident.outage_s > 0.0).collect();
     outages.sort_by(|one, other| other.outage_s.total_cmp(&one.outage_s));
     let line = |incident: &&PastIncident| {
         row![

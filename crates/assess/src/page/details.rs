@@ -87,11 +87,11 @@ fn comparisons<'c>(all: impl IntoIterator<Item = &'c Comparison>) -> Table {
 pub fn change(assessment: &Assessment) -> Option<Block> {
     let change = assessment.change.as_ref()?;
     let new = assessment.risks.iter().filter(|risk| change.new_risks.contains(&risk.id));
-    let new = Vec::from_iter(
-        new.map(|risk| (with_code(&risk.what, Format::Html), remedy(risk, assessment, Format::Html))),
-    );
+    let new: Vec<_> = new
+        .map(|risk| (with_code(&risk.what, Format::Html), remedy(risk, assessment, Format::Html)))
+        .collect();
     let gone = list(change.gone_risks.iter().map(|what| with_code(what, Format::Html)));
-    let accepted = Vec::from_iter(change.untested.iter().filter(|entry| !entry.is_open()));
+    let accepted: Vec<_> = change.untested.iter().filter(|entry| !entry.is_open()).collect();
     let method = "A drill that looks worse is repeated. A time counts as the same if it differs by less \
                   than a quarter, or by less than 2 s.";
     Some(Main.titled(
@@ -208,8 +208,8 @@ pub fn forecast(assessment: &Assessment) -> Option<Block> {
 pub fn scope(assessment: &Assessment) -> Block {
     let sentences = |all: &[String]| list(all.iter().map(|sentence| with_code(sentence, Format::Html)));
     let needless = assessment.not_run.iter().filter(|drill| !drill.is_needed);
-    let needless =
-        Vec::from_iter(needless.map(|drill| format!("{}: {}.", describe(drill.event).title, drill.why)));
+    let needless: Vec<_> =
+        needless.map(|drill| format!("{}: {}.", describe(drill.event).title, drill.why)).collect();
     let files = assessment
         .files
         .iter()

@@ -17,8 +17,8 @@ pub fn junit(assessment: &Assessment) -> String {
     add("verdict".to_owned(), true, standing.into(), headline, undecided);
     for risk in &assessment.risks {
         let decides = change.map_or(risk.is_grave(), |change| change.new_risks.contains(&risk.id));
-        let detail =
-            Vec::from_iter(risk.places.iter().map(ToString::to_string).chain(risk.causes.iter().cloned()));
+        let detail: Vec<_> =
+            risk.places.iter().map(ToString::to_string).chain(risk.causes.iter().cloned()).collect();
         let verdict = if risk.question.is_some() { Verdict::Inconclusive } else { Verdict::Fail };
         add(format!("risk {}", risk.id), decides, verdict, &risk.in_words(), &detail);
     }

@@ -40,7 +40,7 @@ pub struct Outline<'o> {
 }
 
 fn section(title: &str, items: impl IntoIterator<Item = String>) -> Option<Block> {
-    let items = Vec::from_iter(items);
+    let items: Vec<_> = items.into_iter().collect();
     (!items.is_empty()).then(|| Main.titled(title, list(items)))
 }
 
@@ -170,8 +170,8 @@ impl Outline<'_> {
         let Variant { deployment, plan, .. } = self.variant;
         let length = time_for(plan.drills.iter().map(|drill| AROUND_THE_FAULT + drill.hold.0), self.at_once)
             + plan.of_cluster.iter().map(|drill| AROUND_THE_FAULT + drill.hold.0).max().unwrap_or_default();
-        let names =
-            Vec::from_iter(plan.drills.iter().chain(&plan.of_cluster).map(|drill| drill.event.name()));
+        let names: Vec<_> =
+            plan.drills.iter().chain(&plan.of_cluster).map(|drill| drill.event.name()).collect();
         let left_out = plan.not_run.iter().filter(|drill| self.is_verbose || drill.is_needed);
         let left_out = left_out.map(|drill| format!("not {}: {}", drill.event.name(), drill.why));
         let title =

@@ -114,7 +114,7 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
 /// The fixes that were tried for a risk, and advice if none of them helped.
 pub fn remedy(risk: &Risk, assessment: &Assessment, format: Format) -> Block {
     let paragraph = if format == Format::Terminal { Hanging } else { Small };
-    let fixes = Vec::from_iter(assessment.fixes.iter().filter(|fix| fix.risk == risk.id));
+    let fixes: Vec<_> = assessment.fixes.iter().filter(|fix| fix.risk == risk.id).collect();
     let fix = |fix: &&TriedFix| {
         paragraph.text(
             Text::from(format!("Fix at {}: ", fix.place))
@@ -152,7 +152,7 @@ pub fn outcome(fix: &TriedFix) -> String {
 
 pub fn at_a_glance(assessment: &Assessment) -> Block {
     let forecast = &assessment.forecast;
-    let mut costs = Vec::from_iter(&forecast.events);
+    let mut costs: Vec<_> = forecast.events.iter().collect();
     costs.sort_by(|a, b| b.month_s.typical.total_cmp(&a.month_s.typical));
     let rest = costs.split_off(if costs.len() > BARS_SHOWN + 1 { BARS_SHOWN } else { costs.len() });
     let share = |name: String, costs: &[&EventCost]| BudgetShare {
@@ -160,8 +160,8 @@ pub fn at_a_glance(assessment: &Assessment) -> Block {
         ms: costs.iter().map(|cost| cost.month_s.typical * 1e3).sum(),
         needs_person: costs.iter().any(|cost| cost.needs_person.is_some()),
     };
-    let mut shares =
-        Vec::from_iter(costs.iter().map(|cost| share(describe(cost.event).title.to_owned(), &[cost])));
+    let mut shares: Vec<_> =
+        costs.iter().map(|cost| share(describe(cost.event).title.to_owned(), &[cost])).collect();
     shares.extend((!rest.is_empty()).then(|| share(counted(rest.len() as u64, "other event"), &rest)));
     let has_person = shares.iter().any(|share| share.needs_person);
     let colours = if has_person { "Orange bars include a person's time to respond. " } else { "" };

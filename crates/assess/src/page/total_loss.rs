@@ -23,14 +23,14 @@ pub fn section(total: &TotalLoss, format: Format, is_verbose: bool) -> Block {
     let losses = |standing| total.losses.iter().filter(move |loss| loss.standing == standing);
     let whole = |loss: &Loss| line(loss.standing, format!("{}: {}", capitalised(loss.of.noun()), loss.text));
     let table = |rows: Vec<_>| Table::new(&[("", Short), ("", Prose)], rows).layout(Layout::Dated);
-    let mut rows = Vec::from_iter(losses(Standing::AtRisk).chain(losses(Standing::OnTrack)).map(whole));
+    let mut rows: Vec<_> = losses(Standing::AtRisk).chain(losses(Standing::OnTrack)).map(whole).collect();
     if rows.is_empty() && !total.known.is_empty() {
         rows.push(row!["Known  ", capitalised(&listed(&total.known, "and")) + "."]);
     }
     let undecided = listed(losses(Standing::Undecided).map(|loss| loss.of.noun()), "or");
     let is_folded = !is_verbose && !undecided.is_empty();
     rows.extend(is_folded.then(|| line(Standing::Undecided, format!("The loss of {undecided}."))));
-    let unknown = BTreeSet::from_iter(total.losses.iter().flat_map(|loss| &loss.unknown));
+    let unknown: BTreeSet<_> = total.losses.iter().flat_map(|loss| &loss.unknown).collect();
     let way_out = (!unknown.is_empty()).then(|| {
         let keys = listed(unknown.iter().map(|key| format!("`{key}`")), "and");
         let text = format!("Below `safeguards` in vaultquake.yaml, state `true` or `false` for {keys}.");

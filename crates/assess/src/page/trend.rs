@@ -39,7 +39,7 @@ pub fn trend(points: &[Point], colour: bool) -> String {
         ]
     };
     let of_deployment = |name: &String| {
-        let history = Vec::from_iter(points.iter().filter(|point| point.deployment == *name));
+        let history: Vec<_> = points.iter().filter(|point| point.deployment == *name).collect();
         let columns =
             ["Assessed", "Verdict", "Risks", "New", "Outage a month", "Leases"].map(|title| (title, Short));
         let latest = history.last().and_then(|point| point.since.as_ref());

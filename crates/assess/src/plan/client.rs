@@ -91,7 +91,7 @@ mod tests {
     #[test]
     fn its_template_policy_and_mounts_reach_the_drills_without_secrets() {
         let plan = plan(SETUP);
-        let all = String::from_iter(plan.texts().map(|(_, text)| text.as_str()));
+        let all: String = plan.texts().map(|(_, text)| text.as_str()).collect();
         for part in [".Data.data.key", "capabilities = [\"read\"] }", r#"mounts: {"kv":"kv-v2"}"#] {
             assert!(all.contains(part), "{part}");
         }

@@ -41,7 +41,7 @@ pub struct Timing {
 
 impl Timing {
     pub fn longest<'d>(deployments: impl IntoIterator<Item = &'d Deployment>) -> Self {
-        let all = Vec::from_iter(deployments);
+        let all: Vec<_> = deployments.into_iter().collect();
         let longest =
             |time_s: fn(&Deployment) -> Option<u64>| all.iter().copied().filter_map(time_s).fold(0, u64::max);
         let exits = all.iter().flat_map(|side| &side.clients).flat_map(|client| &client.exits_after);
@@ -214,7 +214,7 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
             let Some(devices) = deployment.facts.audit.value() else {
                 return Impossible("the audit devices are not known".to_owned());
             };
-            match Vec::from_iter(devices.iter().map(|device| &device.value))[..] {
+            match devices.iter().map(|device| &device.value).collect::<Vec<_>>()[..] {
                 [] => return NotNeeded("there is no audit device"),
                 [AuditDevice::Socket] => held(step(Kill, Target::Collector), 20),
                 ref all if all.iter().all(|device| **device == AuditDevice::Syslog) => {

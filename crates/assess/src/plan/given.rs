@@ -17,7 +17,7 @@ pub fn server_key(
     present: &[GivenHost],
     next: &[GivenHost],
 ) -> String {
-    let first = Vec::from_iter(present[0].files.iter().map(|file| &file.name));
+    let first: Vec<_> = present[0].files.iter().map(|file| &file.name).collect();
     let mut hosts = Vec::new();
     let named = |files: Option<&Vec<GivenFile>>| {
         files.into_iter().flatten().map(|file| file.edited.given.clone()).collect()
@@ -63,7 +63,7 @@ mod tests {
     fn planned(files: &[(&str, &str)]) -> (String, Vec<(String, Vec<usize>)>) {
         let deployment = variant(files).deployment;
         let hosts = hosts(&deployment, Owner::Server);
-        let given = Vec::from_iter(hosts.iter().flat_map(|host| &host.files));
+        let given: Vec<_> = hosts.iter().flat_map(|host| &host.files).collect();
         let mut differences = process_differences(&hosts);
         differences.extend(given.iter().flat_map(|file| file.edited.differences(&file.edited.text)));
         let text =

@@ -143,9 +143,9 @@ impl Plan {
             let names = listed(&rules.left_out, "and");
             format!("By their severity or their subject, these alerts page nobody for an outage: {names}.")
         }));
-        let given = Vec::from_iter(hosts.iter().flat_map(|host| host.files.clone()).chain(route.given));
-        let of_upkeep =
-            Vec::from_iter(drills.iter().flat_map(|drill| upkeep::differences(drill, deployment)));
+        let given: Vec<_> = hosts.iter().flat_map(|host| host.files.clone()).chain(route.given).collect();
+        let of_upkeep: Vec<_> =
+            drills.iter().flat_map(|drill| upkeep::differences(drill, deployment)).collect();
         Self {
             drills,
             guards,
@@ -213,7 +213,7 @@ impl Plan {
         // Comments have left blank lines behind. HAProxy refuses a last line without an end.
         let content = |(name, text): (&String, &String)| {
             let lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
-            (name.clone(), Vec::from_iter(lines).join("\n"), text.ends_with('\n'))
+            (name.clone(), lines.collect::<Vec<_>>().join("\n"), text.ends_with('\n'))
         };
         self.texts().map(content).eq(other.texts().map(content))
     }

@@ -28,7 +28,8 @@ type Planned = (Event, Fault, Node);
 /// Adds their files to `files`.
 pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> {
     let Some(record) = &writer.deployment.running else { return Vec::new() };
-    let mut planned = Vec::from_iter(writer.setting.takeover.map(|trial| takeover(writer, trial)));
+    let mut planned: Vec<_> =
+        writer.setting.takeover.map(|trial| takeover(writer, trial)).into_iter().collect();
     let voters = record.voters().count();
     let living = record.living_voters();
     if record.is_raft() && living < voters && voters <= NODES_MAX && 2 * living > voters {
@@ -104,8 +105,8 @@ fn takeover(writer: &Writer, trial: Trial) -> Planned {
 fn dead_voters(writer: &Writer, record: &Record, event: Event) -> Planned {
     let hold_s = election_s(writer.deployment) + 10;
     let dead = (record.living_voters() + 1..=record.voters().count()).zip(0..);
-    let mut steps =
-        Vec::from_iter(dead.map(|(number, at_s)| at(step(FaultKind::Kill, node(number as u64)), at_s)));
+    let mut steps: Vec<_> =
+        dead.map(|(number, at_s)| at(step(FaultKind::Kill, node(number as u64)), at_s)).collect();
     if event == Event::DeadVotersRemoved {
         steps.push(Step { when: When::Whole, ..at(step(FaultKind::RemovePeer, Target::Dead), 5) });
     }

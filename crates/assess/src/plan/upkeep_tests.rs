@@ -105,7 +105,7 @@ fn a_foreseen_failure_is_one_risk_with_its_cause_and_its_run() {
         .record(Event::SealTokenEnds, Ok(DrillResult { breakdown: Some("n2 exits".into()), ..outage(0.0) }));
     let risks = crate::risks::risks(&variant, &crate::forecast::forecast(&variant, None), Vec::new());
     let shown = risks.iter().filter(|risk| !risk.evidence.is_empty());
-    assert_eq!(Vec::from_iter(shown.map(|risk| risk.code)), [Code::SealTokenExpires]);
+    assert_eq!(shown.map(|risk| risk.code).collect::<Vec<_>>(), [Code::SealTokenExpires]);
 }
 
 #[test]

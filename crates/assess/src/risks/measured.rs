@@ -17,7 +17,7 @@ const CLIENT_DELAY_MIN_S: f64 = 30.0;
 const STALE_MIN_S: f64 = 5.0;
 
 pub fn risks(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
-    let mut risks = Vec::from_iter(lost_writes(variant, forecast));
+    let mut risks: Vec<_> = lost_writes(variant, forecast).into_iter().collect();
     risks.extend(needing_a_person(variant, forecast));
     risks.extend(slow_failover(variant, forecast));
     for client in &variant.deployment.clients {
@@ -51,7 +51,7 @@ fn subjects(costs: &[&EventCost]) -> String {
 fn lost_writes(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let losses =
         |cost: &EventCost| variant.readings(cost.event).into_iter().filter(|run| run.lost_writes > 0);
-    let costs = Vec::from_iter(forecast.events.iter().filter(|cost| losses(cost).next().is_some()));
+    let costs: Vec<_> = forecast.events.iter().filter(|cost| losses(cost).next().is_some()).collect();
     let most = costs.iter().flat_map(|cost| losses(cost)).map(|run| run.lost_writes).max()?;
     let loss = if costs.iter().all(|cost| losses(cost).any(|run| run.has_lost_store)) {
         "every secret, because all nodes come back with an empty store".to_owned()
@@ -124,7 +124,7 @@ fn needing_a_person(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
         }
     }
     let risk = |(id, blocker, seen): (String, Blocker, Seen)| {
-        let costs = Vec::from_iter(seen.iter().map(|(cost, _)| *cost));
+        let costs: Vec<_> = seen.iter().map(|(cost, _)| *cost).collect();
         let waiting_s = |(cost, share): &(&EventCost, f64)| {
             cost.per_month * share * person_s(deployment, cost.paged.as_ref())
         };
@@ -227,7 +227,7 @@ fn explain(
                 "After {events}, {part} {} keep failing, although the cluster serves.",
                 variant.plan.route
             ),
-            Vec::from_iter(route_place(deployment)),
+            route_place(deployment).into_iter().collect::<Vec<_>>(),
             Some(
                 if deployment.facts.leader_service.as_ref().is_some_and(|service| service.readiness.is_none())
                     && deployment.facts.route.value() == Some(&Route::Leader)
@@ -248,7 +248,11 @@ fn explain(
                 None => "does not reach the cluster again",
             };
             let name = client.map_or_else(|| id.clone(), Client::name);
-            (format!("{name} {does} after {events}."), Vec::from_iter(client.map(client_place)), None)
+            (
+                format!("{name} {does} after {events}."),
+                client.map(client_place).into_iter().collect::<Vec<_>>(),
+                None,
+            )
         }
     }
 }
@@ -276,7 +280,7 @@ fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
 fn returning_client(client: &Client, variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let typical = |cost: &EventCost, metric| Spread::median(variant.values(cost.event, &metric).1);
     let those = |holds: &dyn Fn(&EventCost) -> bool| {
-        Vec::from_iter(forecast.events.iter().filter(|cost| holds(cost)))
+        forecast.events.iter().filter(|cost| holds(cost)).collect::<Vec<_>>()
     };
     let staleness_s = |cost: &EventCost| typical(cost, Metric::Staleness(client.id.clone()));
     let exits = those(&|cost| typical(cost, Metric::ClientDown(client.id.clone())) > 0.5);
@@ -298,13 +302,13 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
         describe(cost.event).is_failover
             && variant.readings(cost.event).iter().any(|run| run.entrance.lasting_share == 0.0)
     };
-    let costs = Vec::from_iter(forecast.events.iter().filter(ends_by_itself));
+    let costs: Vec<_> = forecast.events.iter().filter(ends_by_itself).collect();
     let limit_s = deployment.promises.failover.map(|limit| limit.0.as_secs_f64());
     let too_slow = costs.iter().find(|cost| limit_s.is_some_and(|limit_s| cost.measured_s.typical > limit_s));
     let shown = too_slow.or(costs.first())?;
     let fixes = vaultquake_intake::fixes(deployment).into_iter();
     let is_about_it = |kind: &FixKind| matches!(kind, FixKind::FasterElection | FixKind::BalancerChecks);
-    let places = Vec::from_iter(fixes.filter(|fix| is_about_it(&fix.kind)).map(|fix| fix.place));
+    let places: Vec<_> = fixes.filter(|fix| is_about_it(&fix.kind)).map(|fix| fix.place).collect();
     let month_s: f64 = costs.iter().map(|cost| cost.per_month * cost.measured_s.typical).sum();
     let has_cause = deployment.findings.iter().any(|finding| finding.code == Code::SlowFailover);
     let can_be_faster = (has_cause || !places.is_empty()) && shown.measured_s.typical >= FAST_FAILOVER_S;
@@ -360,7 +364,7 @@ fn unpaged(deployment: &Deployment, forecast: &Forecast) -> Option<Risk> {
             Risk::new(Code::OutagePagesNobody, Harm::Unnoticed, what).at(monitoring.place().cloned()),
         );
     }
-    let costs = Vec::from_iter(forecast.events.iter().filter(|cost| cost.paged == Some(Paged::Nobody)));
+    let costs: Vec<_> = forecast.events.iter().filter(|cost| cost.paged == Some(Paged::Nobody)).collect();
     let file = deployment.rules.as_ref()?.sources.first().filter(|_| !costs.is_empty())?;
     let what = format!(
         "{} pages nobody, even if it lasts longer than your rules wait.",

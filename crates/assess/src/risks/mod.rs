@@ -87,7 +87,7 @@ fn sort(risks: &mut [Risk]) {
 
 /// Gives the risks their reasons, and returns the entries that cover none.
 pub fn accept<'e>(risks: &mut [Risk], entries: &'e [AcceptedFinding]) -> Vec<&'e AcceptedFinding> {
-    let mut stale = Vec::from_iter(entries);
+    let mut stale: Vec<_> = entries.iter().collect();
     for risk in risks.iter_mut() {
         let finding = risk.as_finding();
         let covers = |entry: &AcceptedFinding| {
@@ -171,7 +171,7 @@ impl Risk {
     }
 
     pub fn at(mut self, places: impl IntoIterator<Item = Place>) -> Self {
-        add_places(&mut self, &Vec::from_iter(places));
+        add_places(&mut self, &places.into_iter().collect::<Vec<_>>());
         self
     }
 

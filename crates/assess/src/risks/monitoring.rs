@@ -11,7 +11,7 @@ use vaultquake_intake::{Code, Harm};
 pub fn risks(variant: &Variant) -> Vec<Risk> {
     let Some(rules) = &variant.deployment.rules else { return Vec::new() };
     let readings = variant.all_readings();
-    let watched = Vec::from_iter(readings.filter_map(|reading| Some((reading.run, reading.monitoring?))));
+    let watched: Vec<_> = readings.filter_map(|reading| Some((reading.run, reading.monitoring?))).collect();
     let mut by_words = BTreeMap::<_, Vec<_>>::new();
     for (run, failures) in &watched {
         failures.iter().for_each(|failure| by_words.entry(&failure.what).or_default().push((run, failure)));

@@ -116,8 +116,8 @@ impl<'r> Growth<'r> {
             harm: Harm::Outage,
         };
         let warns = format!("the leases pass the server's warning at {}", thousands(LEASES_MAX as u64));
-        let mut limits =
-            Vec::from_iter((now < LEASES_MAX).then(|| limit(LEASES_MAX, warns, Code::LeasesGrow)));
+        let mut limits: Vec<_> =
+            (now < LEASES_MAX).then(|| limit(LEASES_MAX, warns, Code::LeasesGrow)).into_iter().collect();
         if let Some((takeover, promise)) = variant.takeover.get().zip(variant.deployment.promises.failover) {
             let promise_s = promise.0.as_secs_f64();
             let what =

@@ -22,7 +22,7 @@ pub fn unscraped(record: &Record) -> Option<Risk> {
         !history.sees_all_nodes
             && record.collected_at.as_second() - history.until.as_second() > SCRAPE_LAG_MAX_S
     });
-    let mut nodes = Vec::from_iter(record.unscraped.iter().filter(|node| Some(*node) != leader).cloned());
+    let mut nodes: Vec<_> = record.unscraped.iter().filter(|node| Some(*node) != leader).cloned().collect();
     let leader = leader.filter(|name| record.unscraped.contains(name) || misses_leader && nodes.is_empty());
     nodes.extend(leader.map(|name| format!("{name}, which is the leader")));
     nodes.first()?;
@@ -56,8 +56,8 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
         statements.state(Topic::Past, Standing::Undecided, before, text, None);
         return Past::default();
     };
-    let incidents =
-        Vec::from_iter(history.incidents.iter().map(|incident| compared(incident, history, forecast)));
+    let incidents: Vec<_> =
+        history.incidents.iter().map(|incident| compared(incident, history, forecast)).collect();
     let sum =
         |part: fn(&PastIncident) -> f64| incidents.iter().fold(0.0, |sum, incident| sum + part(incident));
     let percent = |outage_s: f64| (100.0 - outage_s / observed_s * 100.0).max(0.0);

@@ -182,7 +182,7 @@ mod tests {
     #[tokio::test]
     async fn all_bytes_and_the_end_are_read_whatever_their_pieces() {
         let (mut stream, mut server) = connected().await;
-        let sent = Vec::from_iter((0..300_000_u32).map(|number| number as u8));
+        let sent: Vec<_> = (0..300_000_u32).map(|number| number as u8).collect();
         let pieces = sent.clone();
         std::thread::spawn(move || pieces.chunks(977).for_each(|piece| server.write_all(piece).unwrap()));
         let mut read = Vec::new();

@@ -88,7 +88,8 @@ pub fn for_comparison(config: &str) -> String {
 /// Changes a file that [`render`] has written.
 pub fn set_plugin_directory(file: &Path, folder: &Path) -> std::io::Result<()> {
     let config = std::fs::read_to_string(file)?;
-    let others = Vec::from_iter(config.lines().filter(|line| !line.contains("plugin_directory"))).join("\n");
+    let others =
+        config.lines().filter(|line| !line.contains("plugin_directory")).collect::<Vec<_>>().join("\n");
     std::fs::write(file, format!("{others}\nplugin_directory = {:?}\n", folder.display().to_string()))
 }
 

@@ -47,7 +47,8 @@ impl NodeSeals {
         let mut files = BTreeMap::new();
         for (node, path) in configs {
             let (without_seal, original) = split_seal(&fs::read_to_string(&path)?);
-            let mut stanzas = BTreeMap::from_iter(original.map(|stanza| (TargetSeal::Original, stanza)));
+            let mut stanzas: BTreeMap<_, _> =
+                original.map(|stanza| (TargetSeal::Original, stanza)).into_iter().collect();
             let folder = path.with_file_name("new-seal");
             fs::create_dir_all(&folder)?;
             for seal in &new {
@@ -89,7 +90,7 @@ impl NodeSeals {
         let disabled = config.disabled.and_then(|seal| file.stanzas.get(&seal));
         let disabled = disabled.map(|stanza| stanza.replacen("{\n", "{\n  disabled = \"true\"\n", 1));
         let parts = [Some(&file.without_seal), file.stanzas.get(&config.seal), disabled.as_ref()];
-        let text = String::from_iter(parts.into_iter().flatten().map(|part| format!("{part}\n")));
+        let text: String = parts.into_iter().flatten().map(|part| format!("{part}\n")).collect();
         put_whole(&file.path, text.as_bytes(), 0o600)?;
         *file.written.lock().unwrap() = config;
         Ok(())
@@ -120,7 +121,7 @@ mod tests {
         let seals = NodeSeals::new([(node.clone(), path.clone())].into_iter(), Vec::new()).unwrap();
         let written = |to| {
             seals.configure(&node, seals.config_for(to)).unwrap();
-            Vec::from_iter(fs::read_to_string(&path).unwrap().split_whitespace()).join(" ")
+            fs::read_to_string(&path).unwrap().split_whitespace().collect::<Vec<_>>().join(" ")
         };
         let rest = r#"ui = false log_level = "info""#;
         assert_eq!(

@@ -114,7 +114,7 @@ mod tests {
 
     #[test]
     fn the_entrypoint_stays_and_its_arguments_go() {
-        let words = |text: &str| Vec::from_iter(text.split_whitespace().map(str::to_owned));
+        let words = |text: &str| text.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
         for (entrypoint, command, launcher) in [
             ("docker-entrypoint.sh", "server -dev", "docker-entrypoint.sh"),
             ("tini --", "vault server -config=/a", "tini -- vault"),

@@ -92,8 +92,8 @@ fn write_layer<W: Write>(recipe: &Recipe, to: W) -> io::Result<W> {
     // Without entries of their own, the folders would be created for root only.
 
     let above = recipe.linked.iter().flat_map(|(name, _)| Path::new(name).ancestors().skip(1));
-    let mut folders =
-        BTreeMap::from_iter(above.filter(|folder| *folder != Path::new("")).map(|folder| (folder, 0o755)));
+    let mut folders: BTreeMap<_, _> =
+        above.filter(|folder| *folder != Path::new("")).map(|folder| (folder, 0o755)).collect();
     folders.extend([(Path::new("bin"), 0o755), (Path::new("tmp"), 0o1777)]);
     let mut layer = Builder::new(to);
     for (folder, mode) in folders {

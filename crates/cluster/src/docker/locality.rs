@@ -44,7 +44,7 @@ fn network_and_root(pid: &str) -> Option<(u64, String)> {
     let mounts = fs::read_to_string(format!("/proc/{pid}/mountinfo")).ok()?;
     let root = mounts
         .lines()
-        .map(|line| Vec::from_iter(line.split(' ')))
+        .map(|line| line.split(' ').collect::<Vec<_>>())
         .rfind(|fields| fields.get(4) == Some(&"/"))?;
     Some((fs::metadata(format!("/proc/{pid}/net/dev")).ok()?.ino(), root[2..4].concat()))
 }

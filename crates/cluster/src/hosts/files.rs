@@ -169,10 +169,10 @@ impl HostFiles {
 
     /// The same for these folders.
     pub fn empty(&self, folders: &[impl AsRef<Path>]) -> io::Result<Vec<PathBuf>> {
-        let mut folders = Vec::from_iter(folders.iter().map(inside));
+        let mut folders: Vec<_> = folders.iter().map(inside).collect();
         folders.retain(|folder| self.outside(folder).is_dir());
         let is_volatile = |path: &Path| folders.iter().any(|folder| path.starts_with(folder));
-        let mut bound = Vec::from_iter(self.binds.lock().unwrap().keys().cloned());
+        let mut bound: Vec<_> = self.binds.lock().unwrap().keys().cloned().collect();
         bound.retain(|path| is_volatile(path) && self.outside(path).is_dir());
         for folder in bound.iter().chain(&folders).filter(|folder| self.outside(folder).is_dir()) {
             for entry in fs::read_dir(self.outside(folder))? {

@@ -50,7 +50,7 @@ impl Network {
         names: &[impl AsRef<str>],
         interface: &str,
     ) -> io::Result<Arc<Host>> {
-        let names = Vec::from_iter(names.iter().map(AsRef::as_ref));
+        let names: Vec<_> = names.iter().map(AsRef::as_ref).collect();
         let mut hosts = self.hosts.lock().unwrap();
         let number = hosts.len() + 1;
         if number > HOSTS_MAX {

@@ -45,7 +45,7 @@ fn total_s() -> Option<f64> {
 
 /// With the time of its ended children, so that the short processes of a build count. `None` at any other priority.
 fn idle_seconds(stat: &str) -> Option<f64> {
-    let fields = Vec::from_iter(stat.rsplit_once(')')?.1.split_whitespace());
+    let fields: Vec<_> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     // As `proc_pid_stat(5)` numbers them.
     let field = |number: usize| fields.get(number - 3).copied();
     let ticks: f64 = (14..=17).map(|number| field(number)?.parse::<f64>().ok()).sum::<Option<_>>()?;

@@ -173,7 +173,7 @@ mod tests {
         let mut all = Vec::new();
         for len in [5 * PAYLOAD_MAX + 1, 0, 7] {
             let (mut near, far) = duplex(4096);
-            let sent = Vec::from_iter((0..len).map(|index| (index % 251) as u8));
+            let sent: Vec<_> = (0..len).map(|index| (index % 251) as u8).collect();
             opening.open(far).await;
             near.write_all(&sent).await.unwrap();
             all.push((sent, accepting.accept().await.unwrap()));

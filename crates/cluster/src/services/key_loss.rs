@@ -103,9 +103,9 @@ listener "tcp" {{ address = "{api}", cluster_address = "{cluster}", tls_disable 
         let began = Instant::now();
         while self.client.get("sys/seal-status").await.is_err() {
             if process.ended().is_some() {
-                let lines = Vec::from_iter(fs::read_to_string(&log)?.lines().map(str::to_owned));
+                let lines: Vec<_> = fs::read_to_string(&log)?.lines().map(str::to_owned).collect();
                 let cause = lines.iter().rev().find_map(|line| line.trim().strip_prefix("* "));
-                return Ok(Some(Vec::from_iter(exit_reason(&lines).into_iter().chain(cause)).join(" ")));
+                return Ok(Some(exit_reason(&lines).into_iter().chain(cause).collect::<Vec<_>>().join(" ")));
             } else if began.elapsed() > WITHIN {
                 bail!("the server neither responded nor exited within {} s", WITHIN.as_secs());
             }
@@ -147,7 +147,7 @@ listener "tcp" {{ address = "{api}", cluster_address = "{cluster}", tls_disable 
             return Ok(Some(error));
         }
         let response = self.client.call(Method::PUT, "sys/unseal", Some(request)).await?;
-        let error = || Vec::from_iter(response.errors().split_whitespace()).join(" ");
+        let error = || response.errors().split_whitespace().collect::<Vec<_>>().join(" ");
         Ok((response.body["sealed"] != false).then(error))
     }
 }

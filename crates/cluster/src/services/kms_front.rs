@@ -46,7 +46,7 @@ pub struct KmsFront {
 /// The same text for the id and the ARN of a key, and for the replicas of a multi-region key. `None` if the
 /// ARN is of another region, which AWS refuses.
 pub fn aws_key_identity(region: &str, key: &str) -> Option<String> {
-    let name = match Vec::from_iter(key.splitn(6, ':'))[..] {
+    let name = match key.splitn(6, ':').collect::<Vec<_>>()[..] {
         ["arn", _, "kms", own, _, name] => (own == region).then_some(name.trim_start_matches("key/"))?,
         _ => key,
     };
@@ -89,7 +89,7 @@ impl KmsFront {
         let Some(path) = path.strip_prefix("/v1/").filter(|_| !token.is_empty()) else { return refused };
         // A namespace may as well be the beginning of the path.
         let parts = header(head, "x-vault-namespace").split('/').chain(path.split('/'));
-        let parts = Vec::from_iter(parts.filter(|part| !part.is_empty()));
+        let parts: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
         match parts.strip_prefix(&["root"]).unwrap_or(&parts) {
             [.., "auth", "token", "renew-self"] if self.short_token.issued.get().is_some() => {
                 let (status, mut renewed) = self.ask("auth/token/renew-self", body).await?;

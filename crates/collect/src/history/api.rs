@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn windows_are_aligned_and_short_and_have_each_step_once() {
-        let all = Vec::from_iter(windows(70, WINDOW_S + 250, 60).map(|[start, end]| (start.1, end.1)));
+        let all: Vec<_> = windows(70, WINDOW_S + 250, 60).map(|[start, end]| (start.1, end.1)).collect();
         assert_eq!(all, [(60, WINDOW_S + 60), (WINDOW_S + 120, WINDOW_S + 240)]);
     }
 

@@ -127,9 +127,10 @@ pub fn history(changes: &[Change], until: i64, step: i64, voters: Voters) -> Opt
     let is_led = |period: &Period| period.with_role(Role::Leader).next().is_some();
     let periods = &periods[periods.iter().position(is_led)?..=periods.iter().rposition(is_led)?];
     let last = periods.last()?;
-    let last_seen = BTreeMap::from_iter(
-        periods.iter().flat_map(|period| period.responding.keys().map(|process| (*process, period.until))),
-    );
+    let last_seen: BTreeMap<_, _> = periods
+        .iter()
+        .flat_map(|period| period.responding.keys().map(|process| (*process, period.until)))
+        .collect();
     let needed = if voters.living == 0 { 2 } else { voters.living };
     // The cluster may have had fewer nodes before, and may lack one now.
     let complete_s = length(periods.iter().filter(|period| period.responding.len() >= needed));
@@ -219,7 +220,7 @@ fn changes_of_leader(
                 .iter()
                 .rev()
                 .take_while(|period| period.until >= before.until - 2 * step);
-            let members = BTreeSet::from_iter(recent.flat_map(|period| period.responding.keys().copied()));
+            let members: BTreeSet<_> = recent.flat_map(|period| period.responding.keys().copied()).collect();
             let all_ended = members.iter().all(has_ended);
             let election_s = History::ELECTION_MAX_S + step;
             let is_hidden = length(gap.iter().filter(|period| may_hide_leader(period))) > election_s;

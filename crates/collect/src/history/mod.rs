@@ -52,7 +52,7 @@ pub async fn add_history(record: &mut Record, prometheus: &Prometheus, selector:
         let shows =
             |series: &&Series| series.points().any(|(at, value)| value == up && now - at < UNSCRAPED_AFTER_S);
         let targets = scrapes.iter().filter(shows).filter(|series| up == 0.0 || scope.node(series).is_some());
-        BTreeSet::from_iter(targets.filter_map(|series| Some(series.metric.get("instance")?.as_str())))
+        targets.filter_map(|series| Some(series.metric.get("instance")?.as_str())).collect::<BTreeSet<_>>()
     });
     record.unscraped = unscraped(record, &scraped, &failing);
     let interval = scrape_interval(&scrapes).ok_or("it has too few samples")?;
@@ -92,7 +92,7 @@ pub async fn add_history(record: &mut Record, prometheus: &Prometheus, selector:
             .range(&scope.leases(), since, until, step.max((until - since) / GROWTH_POINTS))
             .await?;
         let leases = leases.iter().filter(|series| scope.node(series).is_some());
-        history.leases = growth(&Vec::from_iter(leases.flat_map(Series::points)));
+        history.leases = growth(&leases.flat_map(Series::points).collect::<Vec<_>>());
     } else if record.unscraped.is_empty() {
         bail!(
             "it has never seen a leader; it needs the metrics `core_active` and `core_unsealed` of every node"
@@ -109,7 +109,7 @@ pub async fn add_history(record: &mut Record, prometheus: &Prometheus, selector:
 /// A time before the first scrape, the time of the last, and the scrapes of the last hour.
 async fn extent(prometheus: &Prometheus, up: &str, now: i64) -> Result<(i64, i64, Vec<Series>)> {
     let times =
-        |series: &[Series]| BTreeSet::from_iter(series.iter().flat_map(Series::points).map(|(at, _)| at));
+        |series: &[Series]| series.iter().flat_map(Series::points).map(|(at, _)| at).collect::<BTreeSet<_>>();
     let hours = times(
         &prometheus.range(&format!("count(count_over_time({up}[1h]))"), now - HISTORY_S, now, 3600).await?,
     );
@@ -176,7 +176,7 @@ fn scrape_interval(series: &[Series]) -> Option<i64> {
 
 /// The median slope between points that are half the time apart. So neither a failover nor a weekend moves it.
 fn growth(points: &[(i64, f64)]) -> Option<LeaseGrowth> {
-    let points = Vec::from_iter(std::collections::BTreeMap::from_iter(points.iter().copied()));
+    let points: Vec<_> = std::collections::BTreeMap::from_iter(points.iter().copied()).into_iter().collect();
     let (early, late) = points.split_at(points.len() / 2);
     let slopes = early.iter().zip(late).map(|(one, other)| (other.1 - one.1) / (other.0 - one.0) as f64);
     Some(LeaseGrowth {
@@ -206,7 +206,7 @@ mod tests {
         let per_day = |slope: i64| {
             let points =
                 (0..14).map(|day| (day * DAY_S, (day * slope + if day % 7 < 2 { 0 } else { 5_000 }) as f64));
-            growth(&Vec::from_iter(points)).unwrap().per_day
+            growth(&points.collect::<Vec<_>>()).unwrap().per_day
         };
         assert_eq!([per_day(0), per_day(90)], [0.0, 90.0]);
     }

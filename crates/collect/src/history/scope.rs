@@ -114,7 +114,7 @@ impl Scope {
                 .points()
                 .for_each(|(at, started)| moments.entry(at).or_default().push((&series.metric, started)));
         }
-        let pairs = Vec::from_iter(moments.values().map(|leaders| rivals(leaders)));
+        let pairs: Vec<_> = moments.values().map(|leaders| rivals(leaders)).collect();
         let lasting = pairs.windows(RIVALS_IN_A_ROW).find(|row| row.iter().all(Option::is_some));
         let Some(pair) = lasting.and_then(|row| row[0]) else { return Ok(false) };
         for label in differing(pair) {
@@ -154,7 +154,7 @@ impl Scope {
             .of_servers(name)
             .into_iter()
             .map(|selector| format!("max by (instance, cluster) ({selector}{offset})"));
-        format!("max by (instance) ({})", Vec::from_iter(parts).join(" or "))
+        format!("max by (instance) ({})", parts.collect::<Vec<_>>().join(" or "))
     }
 
     fn up(&self, offset: &str) -> String {
@@ -231,7 +231,7 @@ fn differing([one, other]: [&Labels; 2]) -> impl Iterator<Item = &str> {
 }
 
 fn several(label: &str, values: &BTreeSet<String>) -> String {
-    let choices = Vec::from_iter(values.iter().take(5).map(|value| format!("'{}'", matcher(label, value))));
+    let choices: Vec<_> = values.iter().take(5).map(|value| format!("'{}'", matcher(label, value))).collect();
     format!(
         "these metrics have several values of `{label}`; choose yours in --selector, such as {}",
         choices.join(" or ")
@@ -252,7 +252,7 @@ mod tests {
     fn the_nodes_of_another_cluster_are_never_taken() {
         let series = ["instance=a cluster=prod", "instance=b cluster=test"].map(labels);
         let chosen = |name| Scope::new(name, "").choose(series.to_vec()).map(|scope| scope.instances);
-        assert_eq!(Vec::from_iter(chosen("prod").unwrap()), ["a"]);
+        assert_eq!(chosen("prod").unwrap().into_iter().collect::<Vec<_>>(), ["a"]);
         assert!(chosen("other").unwrap_err().to_string().contains("--selector 'job=\"vault\"'"));
     }
 
@@ -268,7 +268,7 @@ mod tests {
             let nodes = ["instance=a cluster=prod env=live", "instance=b cluster=prod env=live"].map(labels);
             let mut scope = Scope::new("prod", "").choose(nodes.to_vec()).unwrap();
             let leaders = [(one, "1"), (other, started)].map(|(target, started)| {
-                let values = Vec::from_iter((0..9).map(|at| (at, started)));
+                let values: Vec<_> = (0..9).map(|at| (at, started)).collect();
                 serde_json::from_value(json!({ "metric": labels(target), "values": values })).unwrap()
             });
             let result =

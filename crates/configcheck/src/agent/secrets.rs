@@ -28,7 +28,7 @@ const OF_CERTIFICATES: [&str; 9] = [
 pub fn replace_agent_secrets(file: &mut EditedFile) {
     replace_hcl_secrets(file);
     let Ok(hcl) = Hcl::parse(&file.text) else { return };
-    let mut parts = Vec::from_iter(commands(&hcl).into_iter().filter_map(without_arguments));
+    let mut parts: Vec<_> = commands(&hcl).into_iter().filter_map(without_arguments).collect();
     for stanza in template_stanzas(&hcl) {
         for option in stanza.entries().into_iter().filter(|option| option.name() == "contents") {
             let (span, Some(text)) = (option.value_span.clone(), option.value.text()) else { continue };

@@ -31,7 +31,7 @@ pub fn words(text: &str) -> Option<Vec<Word>> {
     Sections::parse(text).ok()?;
     // The parser skips lines such as `.if`, so it gets them without their dot, and inside a section.
     let undotted = |line: &str| line.replacen('.', " ", line.trim_start().starts_with('.').into());
-    let text = HEAD.to_owned() + &String::from_iter(text.split_inclusive('\n').map(undotted));
+    let text = HEAD.to_owned() + &text.split_inclusive('\n').map(undotted).collect::<String>();
     let sections = Sections::parse(&text).ok()?;
     let mut found = Vec::new();
     for section in &sections.0 {
@@ -59,7 +59,7 @@ pub fn words(text: &str) -> Option<Vec<Word>> {
 /// A section that checks a path outside the API is that of another application.
 fn may_check_nodes(section: &Section) -> bool {
     let words = section.with("option http-check").flat_map(|line| &line.words);
-    let paths = Vec::from_iter(words.filter(|word| unquoted(word).starts_with('/')));
+    let paths: Vec<_> = words.filter(|word| unquoted(word).starts_with('/')).collect();
     paths.is_empty() || paths.iter().any(|path| path.contains("/v1/"))
 }
 

@@ -39,7 +39,8 @@ fn replace(file: &mut EditedFile, program: Program, words: fn(&str) -> Option<Ve
     };
     follow_variables(&file.text, &mut words);
     let public = Public::new(program, &file.text, &words);
-    let mut pieces = Vec::from_iter(words.iter().flat_map(|word| fitted(word, public.private_pieces(word))));
+    let mut pieces: Vec<_> =
+        words.iter().flat_map(|word| fitted(word, public.private_pieces(word))).collect();
     mark_partial_matches(&file.text, &mut pieces);
     let mut minor = Vec::new();
     let mut decisive = Vec::new();
@@ -114,7 +115,7 @@ fn fitted(word: &Word, pieces: Vec<Piece>) -> Vec<Piece> {
 /// A pattern may match a part of a value that the file sets, or several that it joins. Their stand-ins do not.
 fn mark_partial_matches(text: &str, pieces: &mut [Piece]) {
     let values = pieces.iter().filter(|piece| piece.effect == Effect::Request);
-    let values = BTreeSet::from_iter(values.map(|piece| &text[piece.span.clone()]));
+    let values: BTreeSet<_> = values.map(|piece| &text[piece.span.clone()]).collect();
     for piece in pieces.iter_mut().filter(|piece| piece.effect == Effect::Match) {
         let pattern = &text[piece.span.clone()];
         if values.iter().any(|own| *own != pattern && (own.contains(pattern) || pattern.contains(own))) {

@@ -38,7 +38,7 @@ fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
     }
     let is_table = is_in("map geo split_clients types charset_map", block.name());
     for directive in block.inside() {
-        let words = Vec::from_iter(directive.words.iter().map(String::as_str));
+        let words: Vec<_> = directive.words.iter().map(String::as_str).collect();
         let mut first = 0;
         for (index, span) in directive.word_spans.iter().cloned().enumerate() {
             // After a forgotten `;`, the words of the next directive must not pass for names.

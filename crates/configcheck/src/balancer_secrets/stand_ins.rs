@@ -63,7 +63,7 @@ pub fn stand_ins(text: &str, pieces: &[Piece]) -> Vec<String> {
     let stand_in = |piece: &Piece| {
         let written = &text[piece.span.clone()];
         let Spellings { number, all, effect } = &known[&written.to_lowercase()];
-        let case = String::from_iter(all[1..].iter().map(|own| if *own == written { 'X' } else { 'x' }));
+        let case: String = all[1..].iter().map(|own| if *own == written { 'X' } else { 'x' }).collect();
         match (piece.alphabet, effect) {
             (Alphabet::Hex | Alphabet::Base64, _) => format!("{STAND_IN_BYTES}{number:08}"),
             (Alphabet::Plain, Effect::Display) => format!("{STAND_IN_TEXT}-{number:03}{case}"),

@@ -55,7 +55,7 @@ fn replacements(option: &Attribute, public: Public, strings: &[Range<usize>]) ->
         (new != *value).then(|| (span.clone(), new.to_string()))
     };
     if let Hcl::Scalar(value) = &option.value {
-        return Vec::from_iter(replaced((value, span)));
+        return replaced((value, span)).into_iter().collect::<Vec<_>>();
     }
     let inner = option.value.entries();
     let is_item = |string: &&Range<usize>| {

@@ -102,7 +102,7 @@ proptest! {
             let file = cleaned(&text);
             let keys = |text: &str| {
                 let hcl = Hcl::parse(text).unwrap();
-                Vec::from_iter(hcl.descendants().iter().map(|option| (option.key.clone(), option.line)))
+                hcl.descendants().iter().map(|option| (option.key.clone(), option.line)).collect::<Vec<_>>()
             };
             prop_assert!(!file.text.contains("CANARY"), "{}", file.text);
             prop_assert_eq!(keys(&file.text), keys(&text));

@@ -76,7 +76,7 @@ fn without_private_path(url: &str) -> String {
     };
     let is_public = |segment: &str| segment.is_empty() || is_in(API_SEGMENTS, segment);
     let segments = url[start..end].split('/').map(|own| if is_public(own) { own } else { STAND_IN_SECRET });
-    [&url[..start], &Vec::from_iter(segments).join("/"), &url[end..]].concat()
+    [&url[..start], &segments.collect::<Vec<_>>().join("/"), &url[end..]].concat()
 }
 
 /// It is empty or a switch, or it says where the secret is.

@@ -160,7 +160,7 @@ fn of_stanza<'c>(config: &Config, stanza: &Stanza<'c>, is_remote_storage: bool) 
             let text = if elects { "\"inmem_ha\"" } else { "\"inmem\"" };
             vec![Splice { path, span: label.key_span.clone(), text: text.to_owned() }]
         }
-        (Section::Raft, _) => Vec::from_iter(add("performance_multiplier", "1")),
+        (Section::Raft, _) => add("performance_multiplier", "1").into_iter().collect::<Vec<_>>(),
         // Without a certificate, OpenBao would order one by ACME.
         (Section::Listener, _) if !config.release.is_vault() && stanza.get("tls_cert_file").is_none() => {
             [add("tls_cert_file", CERTIFICATE), add("tls_key_file", KEY)].into_iter().flatten().collect()

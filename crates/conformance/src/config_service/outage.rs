@@ -285,9 +285,11 @@ async fn redis_facts(watch: RedisWatch, address: &RedisAddress, values: &Values)
     let in_words = |stop: CaseError| format!("{stop:?}");
     let heard = watch.end().await?;
     let stored = RedisSession::open(address).await?.everything().await?;
-    let bytes =
-        Vec::from_iter(stored.into_iter().flat_map(|stored| stored.parts.into_iter().chain([stored.key])))
-            .join(&b'\n');
+    let bytes = stored
+        .into_iter()
+        .flat_map(|stored| stored.parts.into_iter().chain([stored.key]))
+        .collect::<Vec<_>>()
+        .join(&b'\n');
     let any = |[one, other]: [&String; 2], bytes: &[u8]| -> Result<bool> {
         Ok(found(one, bytes).map_err(in_words)? || found(other, bytes).map_err(in_words)?)
     };

@@ -145,7 +145,7 @@ impl Service {
         let stored = session.everything().await.map_err(CaseError::broken)?;
         let keys = stored.len();
         let parts = stored.into_iter().flat_map(|stored| stored.parts.into_iter().chain([stored.key]));
-        let bytes = Vec::from_iter(parts).join(&b'\n');
+        let bytes = parts.collect::<Vec<_>>().join(&b'\n');
         Ok(self.ctx.seen("Redis", json!({ "holds": found(value, &bytes)?, "keys": keys })))
     }
 

@@ -16,7 +16,7 @@ pub(super) fn obstacle(name: impl Into<String>, verdict: Verdict, what: String, 
 
 /// `version` is the one that the rehearsal began with.
 pub(super) fn obstacles(record: &Record, version: &str) -> Vec<Obstacle> {
-    let mut found = Vec::from_iter(record.members.iter().filter_map(|member| of_member(member, version)));
+    let mut found: Vec<_> = record.members.iter().filter_map(|member| of_member(member, version)).collect();
     if record.has_leader == Some(false) {
         found.push(obstacle("leader", Fail, "The cluster has no leader.".into(), "Let it serve first."));
     }
@@ -128,9 +128,10 @@ mod tests {
         let found = |edit: fn(&mut Record)| {
             let mut record = sound.clone();
             edit(&mut record);
-            String::from_iter(
-                obstacles(&record, sound.version.as_ref().unwrap()).into_iter().map(|it| it.1.what),
-            )
+            obstacles(&record, sound.version.as_ref().unwrap())
+                .into_iter()
+                .map(|it| it.1.what)
+                .collect::<String>()
         };
         assert_eq!(found(|_| {}), "");
         assert!(found(|it| it.members[1].is_alive = Some(false)).contains("dead and still a voter"));

@@ -186,13 +186,13 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     if record.seal.as_ref().is_some_and(|seal| (seal == "shamir") != (plan.procedure.key_threshold > 0)) {
         found.push(differs("seal", "It has another kind of seal.".into()));
     }
-    let voters = Vec::from_iter(record.voters().map(|voter| &*voter.id));
+    let voters: Vec<_> = record.voters().map(|voter| &*voter.id).collect();
     if voters.is_empty() {
         found.push(unread("voters"));
     } else if voters.len() != nodes.len()
         || nodes.iter().flat_map(|node| &node.raft_id).any(|id| !voters.contains(&&**id))
     {
-        let planned = Vec::from_iter(nodes.iter().map(|node| node.name())).join(", ");
+        let planned = nodes.iter().map(|node| node.name()).collect::<Vec<_>>().join(", ");
         found.push(differs(
             "voters",
             format!("Its voters are {}, and the steps are for {planned}.", voters.join(", ")),
@@ -212,7 +212,7 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     }
     for (kind, table) in [ResourceKind::Mount, ResourceKind::Auth].into_iter().zip(&today.mount_tables) {
         let rehearsed = sheet.things.iter().filter(|row| row.kind == kind && row.before != Seen::Missing);
-        let rehearsed = BTreeSet::from_iter(rehearsed.map(|row| &*row.path));
+        let rehearsed: BTreeSet<_> = rehearsed.map(|row| &*row.path).collect();
         found.extend(table.is_null().then(|| unread(&format!("{}s", kind.words()))));
         let paths = table.as_object().into_iter().flatten().map(|(path, _)| path.trim_end_matches('/'));
         for name in paths
@@ -270,7 +270,7 @@ mod tests {
             let mut today =
                 Today { record: record.clone(), cluster_id: "one".into(), leader: Value::Null, mount_tables };
             edit(&mut today);
-            String::from_iter(differences(&sheet, &plan, &today).into_iter().map(|(name, _)| name))
+            differences(&sheet, &plan, &today).into_iter().map(|(name, _)| name).collect::<String>()
         };
         assert_eq!(found(|_| {}), "");
         assert_eq!(found(|it| it.cluster_id = "two".into()), "id");

@@ -94,7 +94,7 @@ impl Run<'_> {
         let say = |text: &str| progress.note(text);
         let image = unless_stopped(stop, engine.runner_image(files, &say)).await?;
         let job = Job::of(request).ok_or("the nodes are no containers")?;
-        let env = Vec::from_iter(licence_variable()?);
+        let env: Vec<_> = licence_variable()?.into_iter().collect();
         let owner = Owner { run_id: random_run_id(), lock: std::path::absolute(folder.lock())? };
         let made = MadeList::open(&made_file(&folder.private()))?;
         let run = async {
@@ -107,7 +107,7 @@ impl Run<'_> {
             vec!["the engine does not respond, so the nodes may be left".into()]
         };
         if !errors.is_empty() {
-            let all = Vec::from_iter(end.err().map(String::from).into_iter().chain(errors));
+            let all: Vec<_> = end.err().map(String::from).into_iter().chain(errors).collect();
             bail!("{}; `vaultquake clean` tries again", all.join("; "));
         }
         made.all_removed()?;
@@ -148,6 +148,6 @@ impl Run<'_> {
             }
         };
         let errors = timeout(LAST_WORDS_WITHIN, errors).await.ok().and_then(|it| it.ok()).unwrap_or_default();
-        bail!("{}", Vec::from_iter([&*lost].into_iter().chain(errors.trim().lines().take(3))).join(": "))
+        bail!("{}", [&*lost].into_iter().chain(errors.trim().lines().take(3)).collect::<Vec<_>>().join(": "))
     }
 }

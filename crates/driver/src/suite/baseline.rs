@@ -75,7 +75,7 @@ impl Baseline {
 fn edits(earlier: &ClusterSpec, tonight: &ClusterSpec) -> Vec<String> {
     let [earlier, tonight] = [earlier, tonight].map(|spec| {
         let balancer = spec.balancer.iter().filter_map(|kind| Some(kind.file()?.0));
-        Vec::from_iter(balancer.chain(spec.hosts.iter().flat_map(|host| &host.config)))
+        balancer.chain(spec.hosts.iter().flat_map(|host| &host.config)).collect::<Vec<_>>()
     });
     let name = |file: &ConfigFile| file.path.file_name().unwrap_or_default().display().to_string();
     let is_among =
@@ -91,7 +91,7 @@ fn edits(earlier: &ClusterSpec, tonight: &ClusterSpec) -> Vec<String> {
     let removed = earlier
         .iter()
         .filter(|old| !is_among(old, &tonight) && tonight.iter().all(|new| name(new) != name(old)));
-    BTreeSet::from_iter(changed.chain(removed.map(|old| name(old) + " (removed)"))).into_iter().collect()
+    changed.chain(removed.map(|old| name(old) + " (removed)")).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// The paths of `--like`, if they are all in one repository.
@@ -131,8 +131,8 @@ impl TrackedFiles {
                     .args(paths),
             )
         };
-        let folders =
-            Vec::from_iter(self.paths.iter().map(|path| folder_of(&self.root.join(path)).to_owned()));
+        let folders: Vec<_> =
+            self.paths.iter().map(|path| folder_of(&self.root.join(path)).to_owned()).collect();
         let is_id = commit.bytes().all(|byte| byte.is_ascii_hexdigit());
         let Some(names) = is_id.then(|| diff(&["--name-only", "-z"], &folders)).flatten() else {
             bail!("this clone lacks the commit {commit:.8} of the earlier night; fetch the whole history")

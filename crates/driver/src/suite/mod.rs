@@ -140,7 +140,7 @@ fn history_key(plan: &Plan, TwinOfRun { options, twin, .. }: &TwinOfRun) -> Stri
     let shard = plan.split.as_ref().map(|split| split.for_report().label);
     let names =
         [Some(&*plan.suite.name), twin.name(), Some(options.server.product().name()), shard.as_deref()];
-    Vec::from_iter(names.into_iter().flatten()).join(", ")
+    names.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 /// The versions that the built-in suite names are those of OpenBao, and give way to the user's.

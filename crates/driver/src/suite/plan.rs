@@ -178,11 +178,11 @@ impl LoadedSuite {
         }
         let (tonight, left_out) = each_once(tonight, left_out);
         spare.retain(|(_, entry)| left_out.iter().any(|left| left.item == entry.item));
-        let mut seen = BTreeSet::from_iter(tonight.iter().map(|entry| entry.item.scenario.clone()));
+        let mut seen: BTreeSet<_> = tonight.iter().map(|entry| entry.item.scenario.clone()).collect();
         let rank = |(turn, entry): (u64, SuiteEntry)| {
             ((!seen.insert(entry.item.scenario.clone()), Reverse(turn)), entry)
         };
-        let mut spare = Vec::from_iter(spare.into_iter().map(rank));
+        let mut spare: Vec<_> = spare.into_iter().map(rank).collect();
         spare.sort_by_key(|(rank, _)| *rank);
         Plan {
             suite: self.suite.clone(),
@@ -283,9 +283,13 @@ pub(super) mod tests {
         suite.keep_to(Product::Vault);
         suite.upgrade_from("vault@1.19.0", Product::Vault, Some("vault@1.21.4".into()));
         let plan = suite.in_night(Night { number: 1, first_seed: 1 });
-        let items =
-            Vec::from_iter(plan.tonight.iter().chain(&plan.spare).map(|entry| entry.item.to_string()))
-                .join("\n");
+        let items = plan
+            .tonight
+            .iter()
+            .chain(&plan.spare)
+            .map(|entry| entry.item.to_string())
+            .collect::<Vec<_>>()
+            .join("\n");
         assert!(
             items.contains("rolling on process, vault@1.19.0 → vault@1.21.4") && !items.contains("openbao@"),
             "{items}"
@@ -335,7 +339,7 @@ pub(super) mod tests {
     #[test]
     fn nights_that_are_too_short_leave_out_other_runs_in_the_next_rotation() {
         let names =
-            |entries: &[SuiteEntry]| Vec::from_iter(entries.iter().map(|entry| entry.item.to_string()));
+            |entries: &[SuiteEntry]| entries.iter().map(|entry| entry.item.to_string()).collect::<Vec<_>>();
         let mut history = NightHistory::default();
         let mut planned = BTreeSet::new();
         for night in 0..2 * shipped(0).nights {

@@ -105,7 +105,7 @@ impl SuiteRunner {
         std::thread::scope(|scope| {
             let mut running: Vec<(Reservation, _)> = Vec::new();
             loop {
-                let reserved = Vec::from_iter(running.iter().map(|(reservation, _)| *reservation));
+                let reserved: Vec<_> = running.iter().map(|(reservation, _)| *reservation).collect();
                 match if interrupts.caught() { Next::Nothing } else { self.next(&reserved) } {
                     Next::Alone(entry) => {
                         self.run_alone(entry, interrupts);

@@ -19,15 +19,19 @@ pub fn terms(
     let TwinOfRun { options, twin, .. } = cluster;
     let is_own = |planned: &&LoadedScenario| shipped_name(&planned.path).is_none();
     // Only the entries of tonight are on the twin already.
-    let mut others = Vec::from_iter(
-        plan.first.iter().chain(plan.spare.iter().map(|entry| &entry.planned).filter(is_own)).cloned(),
-    );
+    let mut others: Vec<_> = plan
+        .first
+        .iter()
+        .chain(plan.spare.iter().map(|entry| &entry.planned).filter(is_own))
+        .cloned()
+        .collect();
     others.retain_mut(|planned| planned.use_twin(twin).is_ok());
     let tonight =
         plan.tonight.iter().map(|entry| &entry.planned).filter(|planned| twin.is_whole() || is_own(planned));
-    let scenarios = Vec::from_iter(others.iter().chain(tonight).map(|planned| &planned.scenario));
+    let scenarios: Vec<_> = others.iter().chain(tonight).map(|planned| &planned.scenario).collect();
     // It has its row even if no scenario of tonight has a failover.
-    let mut promises = Vec::from_iter(twin.spec.failover_promise(ObjectiveId::FailoverMttr.name()));
+    let mut promises: Vec<_> =
+        twin.spec.failover_promise(ObjectiveId::FailoverMttr.name()).into_iter().collect();
     for scenario in &scenarios {
         for objective in &scenario.blueprint.objectives {
             if scenario.source_of_limit(objective) != Objective::DEFAULT_SOURCE
@@ -99,6 +103,6 @@ mod tests {
         let plan = crate::suite::plan::tests::shipped(0);
         let promise = plan.tonight[0].planned.scenario.blueprint.objective(ObjectiveId::ReadP99).cloned();
         let limits = unpromised_latencies(&plan, promise.as_slice());
-        assert_eq!(Vec::from_iter(limits.iter().map(|limit| &limit.id)), ["write.p99"]);
+        assert_eq!(limits.iter().map(|limit| &limit.id).collect::<Vec<_>>(), ["write.p99"]);
     }
 }

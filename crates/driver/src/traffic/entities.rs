@@ -75,7 +75,7 @@ mod tests {
         let logins = (0..100).map(|minute| entry(minute, "update", "auth/gcp/login", minute < created));
         let deletions = (0..deleted).map(|minute| entry(minute, "delete", "identity/entity/id/e", false));
         let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, String::from_iter(logins.chain(deletions))).unwrap();
+        std::fs::write(&file, logins.chain(deletions).collect::<String>()).unwrap();
         let log = vaultquake_auditlog::read(&[file.path().to_owned()], &Default::default(), &mut |_, _| ());
         rates(&log.unwrap()).unwrap()
     }

@@ -50,7 +50,7 @@ pub(super) fn unread(traffic: &Traffic) -> Vec<String> {
 
 /// Sentences for the head of the scenario. `failed` requests were denied or had an error.
 pub(super) fn comments(traffic: &Traffic, failed: u64) -> Vec<String> {
-    let mut comments = Vec::from_iter(idle_time(traffic));
+    let mut comments: Vec<_> = idle_time(traffic).into_iter().collect();
     comments.push(lines(traffic));
     comments.extend(unread(traffic));
     for (count, noun, why) in [

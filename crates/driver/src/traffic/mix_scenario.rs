@@ -122,7 +122,7 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
         let lifetimes = Lifetimes::new(traffic, is_of_line);
         let replaced =
             traffic.requests.iter().filter(|request| is_of_line(request) && own_workload(request).is_none());
-        for kind in BTreeSet::from_iter(replaced.map(kind)).iter().take(COMMENTS_MAX) {
+        for kind in replaced.map(kind).collect::<BTreeSet<_>>().iter().take(COMMENTS_MAX) {
             let _ = writeln!(text, "  # This also stands for `{kind}`, whose method has no workload.");
         }
         let creates = line == CREATE_TOKEN;

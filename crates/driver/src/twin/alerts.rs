@@ -77,12 +77,12 @@ pub fn differences(rules: &Rules, scale: f64) -> Vec<FileDifference> {
         scale * 100.0
     );
     let scaled = FileDifference::minor(done, "who is notified, and with what text");
-    let mut all = Vec::from_iter(rules.sources.iter().map(|source| scaled.clone().in_file(&source.file)));
+    let mut all: Vec<_> = rules.sources.iter().map(|source| scaled.clone().in_file(&source.file)).collect();
     if rules.scrape.is_none() {
         let mut labels = rules.labels.clone();
         labels.entry("job".to_owned()).or_insert_with(|| "vault".to_owned());
         let labels =
-            Vec::from_iter(labels.iter().map(|(name, value)| format!("`{name}={value}`"))).join(", ");
+            labels.iter().map(|(name, value)| format!("`{name}={value}`")).collect::<Vec<_>>().join(", ");
         let done =
             format!("Each node was scraped with {labels}, and without a token if a listener allows it.");
         all.push(FileDifference::minor(done, "the jobs of your prometheus.yml"));

@@ -230,7 +230,7 @@ impl<'d> Description<'d> {
         let mut given = hosts(deployment, Owner::Server);
         given.truncate(self.facts.node_count().into());
         given.sort_by_key(|host| self.origins.dead_voters.iter().any(|id| host.is_member(id)));
-        let files = Vec::from_iter(given.iter().flat_map(|host| &host.files));
+        let files: Vec<_> = given.iter().flat_map(|host| &host.files).collect();
         self.differences.extend(
             files.iter().copied().flat_map(GivenFile::differences).chain(process_differences(&given)),
         );
@@ -321,15 +321,14 @@ impl<'d> Description<'d> {
         let mut guessed = self.facts.sheet();
         guessed.retain(|row| row.reason.is_some() && decisive.contains(&row.fact));
         if !guessed.is_empty() {
-            let keys = Vec::from_iter(guessed.iter().map(|row| format!("`{}`", row.fact.describe().key)));
+            let keys: Vec<_> = guessed.iter().map(|row| format!("`{}`", row.fact.describe().key)).collect();
             self.origins.stand_in(format!("guesses for {}", keys.join(", ")));
         }
         let unread =
             deployment.unread.iter().filter(|file| file.contradiction().is_none()).map(|file| &file.path);
         let clients = deployment.clients.iter().map(|client| &client.source.file);
-        let unused = Vec::from_iter(
-            unread.chain(clients).chain(deployment.not_understood.iter().map(|file| &file.path)),
-        );
+        let unused: Vec<_> =
+            unread.chain(clients).chain(deployment.not_understood.iter().map(|file| &file.path)).collect();
         if !unused.is_empty() {
             self.origins.stand_in(format!("nothing for {}, which `assess --plan` lists", file_names(unused)));
         }
@@ -446,7 +445,7 @@ fn file_name(path: &Path) -> String {
 
 /// Such as `vault-1.hcl and 4 more files`.
 fn file_names<'p>(paths: impl IntoIterator<Item = &'p PathBuf>) -> String {
-    match Vec::from_iter(BTreeSet::from_iter(paths))[..] {
+    match paths.into_iter().collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>()[..] {
         [] => String::new(),
         [only] => file_name(only),
         [first, ref rest @ ..] => {

@@ -86,7 +86,7 @@ pub fn command_for_sheet(paths: &[PathBuf], name: Option<&str>) -> String {
     let sheet = name.map_or("vaultquake.yaml".to_owned(), |name| format!("vaultquake-{name}.yaml"));
     let quoted = |path: &PathBuf| shell_quote(&path.to_string_lossy());
     let choice = name.map(|name| format!(" --env {}", shell_quote(name))).unwrap_or_default();
-    let paths = String::from_iter(paths.iter().map(|path| format!(" {}", quoted(path))));
+    let paths: String = paths.iter().map(|path| format!(" {}", quoted(path))).collect();
     format!("vaultquake assess{paths}{choice} --plan --write {}", quoted(&folder.join(sheet)))
 }
 

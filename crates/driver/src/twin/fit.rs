@@ -49,7 +49,7 @@ impl Twin {
             return Ok(None);
         }
         let mut scenario = load_scenario_given(path, Some(&self.spec), rules).map_err(|errors| {
-            let mut problems = Vec::from_iter(errors.diagnostics.into_iter().map(|error| error.message));
+            let mut problems: Vec<_> = errors.diagnostics.into_iter().map(|error| error.message).collect();
             problems.dedup();
             let own = if self.is_whole() { "cluster" } else { "configuration" };
             format!("it does not work with your {own}: {}", problems.join("; "))

@@ -47,9 +47,12 @@ impl GivenFile {
     /// With the user's own path and lines.
     pub(super) fn differences(&self) -> impl Iterator<Item = FileDifference> {
         self.edited.differences(&self.edited.text).into_iter().map(|difference| {
-            let lines =
-                BTreeSet::from_iter(difference.lines.iter().map(|line| self.source.place(*line).line));
-            FileDifference { lines: Vec::from_iter(lines), ..difference.in_file(&self.source.file) }
+            let lines: BTreeSet<_> =
+                difference.lines.iter().map(|line| self.source.place(*line).line).collect();
+            FileDifference {
+                lines: lines.into_iter().collect::<Vec<_>>(),
+                ..difference.in_file(&self.source.file)
+            }
         })
     }
 }
@@ -105,9 +108,9 @@ pub fn hosts(deployment: &Deployment, owner: Owner) -> Vec<GivenHost> {
             _ => format!("files/{prefix}-{}-{part}.hcl", index + 1),
         };
         let parts = (1..).zip(&host.configuration);
-        let mut files = Vec::from_iter(
-            parts.map(|(part, source)| GivenFile::new(owner, name(part), source, replace_hcl_secrets)),
-        );
+        let mut files: Vec<_> = parts
+            .map(|(part, source)| GivenFile::new(owner, name(part), source, replace_hcl_secrets))
+            .collect();
         files.iter_mut().for_each(|file| stand_ins.fill_file(&mut file.edited));
         stand_ins.fill_process(&mut host.process);
         GivenHost { files, host }
@@ -128,6 +131,9 @@ pub fn process_differences(hosts: &[GivenHost]) -> Vec<FileDifference> {
         all.entry(difference).or_default().extend(lines);
     }
     all.into_iter()
-        .map(|(difference, lines)| FileDifference { lines: Vec::from_iter(lines), ..difference })
+        .map(|(difference, lines)| FileDifference {
+            lines: lines.into_iter().collect::<Vec<_>>(),
+            ..difference
+        })
         .collect()
 }

@@ -188,7 +188,7 @@ fn add_limits(scenario: &Scenario, own: &mut Origins) {
     let (default, promised): (Vec<_>, Vec<_>) =
         deciding.partition(|objective| scenario.source_of_limit(objective) == Objective::DEFAULT_SOURCE);
     let ids = |objectives: &[&Objective]| {
-        Vec::from_iter(objectives.iter().map(|objective| &*objective.id)).join(", ")
+        objectives.iter().map(|objective| &*objective.id).collect::<Vec<_>>().join(", ")
     };
     if !promised.is_empty() {
         own.yours(format!("the limit of {}", ids(&promised)));

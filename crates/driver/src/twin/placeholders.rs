@@ -35,7 +35,7 @@ impl StandIns {
         };
         let is_address = |name: &String| name.parse::<IpAddr>().is_ok();
         let peers = hosts.iter().flat_map(|host| values(host, "storage", "leader_api_addr"));
-        let mut peers = Vec::from_iter(peers.filter_map(|text| known(&text)).filter(is_address));
+        let mut peers: Vec<_> = peers.filter_map(|text| known(&text)).filter(is_address).collect();
         peers.sort();
         peers.dedup();
         let name = |node: usize| {
@@ -45,8 +45,12 @@ impl StandIns {
             });
             own.or(peers.get(node).cloned()).unwrap_or_else(|| format!("10.231.88.{}", node + 1))
         };
-        let names = Vec::from_iter((0..hosts.len().max(nodes.into())).map(name));
-        Vec::from_iter(hosts.iter().enumerate().map(|(index, host)| Self::new(host, index, names.clone())))
+        let names: Vec<_> = (0..hosts.len().max(nodes.into())).map(name).collect();
+        hosts
+            .iter()
+            .enumerate()
+            .map(|(index, host)| Self::new(host, index, names.clone()))
+            .collect::<Vec<_>>()
     }
 
     fn new(host: &ServerHost, index: usize, hosts: Vec<String>) -> Self {
@@ -185,7 +189,8 @@ fn marked(text: &str) -> String {
 }
 
 fn values(host: &ServerHost, stanza: &str, key: &str) -> Vec<String> {
-    let files = Vec::from_iter(host.configuration.iter().filter_map(|source| Hcl::parse(&source.text).ok()));
+    let files: Vec<_> =
+        host.configuration.iter().filter_map(|source| Hcl::parse(&source.text).ok()).collect();
     let stanzas = files.iter().flat_map(Hcl::entries).filter(|entry| entry.name() == stanza);
     let options = stanzas.flat_map(|entry| entry.value.descendants().into_iter().chain([entry]));
     options.filter(|option| option.name() == key).filter_map(|option| option.value.text()).collect()

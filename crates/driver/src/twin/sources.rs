@@ -143,7 +143,7 @@ impl Sources {
                 .chain(&host.names)
                 .chain(host.process.environment.values())
         });
-        let text = Vec::from_iter(texts.map(String::as_str)).join("\n");
+        let text = texts.map(String::as_str).collect::<Vec<_>>().join("\n");
         Some(if deployment.is_on_kubernetes { text.replace("192.0.2.", "") } else { text })
     }
 

@@ -76,8 +76,8 @@ backend nodes
     }
     if check.protocol != CheckProtocol::Tcp {
         text += &format!("  option httpchk GET {}\n", uri(&check.path));
-        let ranges =
-            Vec::from_iter(check.statuses.iter().map(|range| format!("{}-{}", range.start(), range.end())));
+        let ranges: Vec<_> =
+            check.statuses.iter().map(|range| format!("{}-{}", range.start(), range.end())).collect();
         if !ranges.is_empty() {
             text += &format!("  http-check expect status {}\n", ranges.join(","));
         }
@@ -108,7 +108,7 @@ fn uri(given: &str) -> String {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
         name.ends_with("standbyok") || name.ends_with("code") && value.parse::<u16>().is_ok()
     };
-    let query = Vec::from_iter(query.split('&').filter(is_known)).join("&");
+    let query = query.split('&').filter(is_known).collect::<Vec<_>>().join("&");
     let escaped = |byte: u8| {
         let is_plain = byte.is_ascii_alphanumeric() || b"/?&=_-.".contains(&byte);
         if is_plain { char::from(byte).to_string() } else { format!("%{byte:02X}") }

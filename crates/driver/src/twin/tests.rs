@@ -117,7 +117,7 @@ fn the_load_takes_the_route_of_the_team_and_its_promise_decides() {
     let scenario = planned(&twin, "leader-isolated").unwrap();
     let balanced = scenario.load.iter().filter(|load| load.route == Route::balancer());
     assert_eq!(
-        Vec::from_iter(balanced.map(|load| load.connections)),
+        balanced.map(|load| load.connections).collect::<Vec<_>>(),
         [Connections::Fresh, Connections::Kept]
     );
     for id in ["failover.mttr", "failover.rto.service:balancer"] {
@@ -241,7 +241,7 @@ fn of_sources(sources: [&str; 2], storage: &str, seal: &str) -> (Team, Twin) {
     let (_, blueprint) =
         shipped_files().find(|(path, _)| path.ends_with("blueprints/workflow.yaml")).unwrap();
     let mut team = Team::new(storage, seal);
-    let mut like = Vec::from_iter(sources.contains(&"folder").then_some(""));
+    let mut like: Vec<_> = sources.contains(&"folder").then_some("").into_iter().collect();
     for (source, name, text) in [
         (
             "sheet",
@@ -333,7 +333,7 @@ fn the_rules_of_the_team_replace_those_of_a_built_in_blueprint() {
     let twin = Team::usual("").with("alerts.yml", rules).twin().unwrap();
     for (name, any_may_fire) in [("node-down", true), ("sealed", true), ("silent", false)] {
         let scenario = planned(&twin, name).unwrap();
-        assert_eq!(Vec::from_iter(scenario.blueprint.alerts.iter().map(|rule| &*rule.name)), ["Ours"]);
+        assert_eq!(scenario.blueprint.alerts.iter().map(|rule| &*rule.name).collect::<Vec<_>>(), ["Ours"]);
         let extras = &scenario.deployment.rules;
         assert_eq!((extras.any_may_fire, &*extras.target_labels["job"]), (any_may_fire, "prod"));
         assert!(scenario.alerts.is_some_and(|watch| watch.scale == 0.05 && watch.fires.is_empty()));
@@ -352,7 +352,7 @@ fn a_run_outlasts_the_slowest_rule_or_names_it() {
     assert_eq!([sealed.timeline[0].heal_after, Some(silent.steady)], [Some(Span::from_secs(180)); 2]);
     let done = silent.deployment.twin.unwrap().differences.into_iter().map(|difference| difference.done);
     assert_eq!(
-        Vec::from_iter(done.filter(|text| text.contains("too short"))),
+        done.filter(|text| text.contains("too short")).collect::<Vec<_>>(),
         ["The run was too short for the rule Hourly."]
     );
 }
@@ -443,8 +443,11 @@ fn the_balancer_gets_the_rate_that_the_scenarios_metrics_need() {
 #[test]
 fn a_renewed_token_outlasts_the_election_of_the_twin() {
     let twin = Team::usual("").twin().unwrap();
-    let ttls = Vec::from_iter(
-        planned(&twin, "every-end-under-leader-kill").unwrap().timeline.iter().flat_map(|step| step.ttl),
-    );
+    let ttls: Vec<_> = planned(&twin, "every-end-under-leader-kill")
+        .unwrap()
+        .timeline
+        .iter()
+        .flat_map(|step| step.ttl)
+        .collect();
     assert_eq!(ttls[..5], [38, 38, 20, 20, 6].map(Span::from_secs));
 }

@@ -121,9 +121,9 @@ pub(crate) fn show_plan<'s>(scenarios: impl Iterator<Item = (&'s LoadedScenario,
     for (twin, names) in &groups {
         outln!("Would run: {}\n{}", names.join(", "), report::twin_terminal(twin, wants_colour()));
     }
-    print_json(&Vec::from_iter(
-        groups.iter().map(|(twin, names)| json!({ "scenarios": names, "twin": twin })),
-    ));
+    print_json(
+        &groups.iter().map(|(twin, names)| json!({ "scenarios": names, "twin": twin })).collect::<Vec<_>>(),
+    );
     if groups.is_empty() { Exit::Inconclusive } else { Exit::Pass }
 }
 

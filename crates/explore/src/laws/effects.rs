@@ -79,7 +79,7 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
     let subject = format!("{}{about}, then {}", cause.request.operation, probe.request.operation);
     let own = effect.then.iter().flat_map(|(_, arguments)| arguments.keys());
     let mut case = Case::new(law, subject)
-        .given(&Vec::from_iter(exchanges.iter().map(|exchange| exchange.id)))
+        .given(&exchanges.iter().map(|exchange| exchange.id).collect::<Vec<_>>())
         .keeping(effect.with.keys().chain(own).chain(&taken));
     if matches!(effect.expect, Expectation::Refusal) && probe.response.is_refusal() {
         return spelling::check(session, probe, case, true);
@@ -89,7 +89,7 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
         return batches::check(session, probe);
     }
     if let Some((field, relation, value)) = violation {
-        case = case.when(relation.of(probe.id.at(&Vec::from_iter(field.split('.'))), value));
+        case = case.when(relation.of(probe.id.at(&field.split('.').collect::<Vec<_>>()), value));
     }
     session.suspect(case);
     batches::check(session, probe)

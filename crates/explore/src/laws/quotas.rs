@@ -31,8 +31,9 @@ pub fn check(session: &mut Session, mount: &str, login: &Request) -> Option<()> 
                         Law::TakesEffect,
                         format!("{}{encoding} escapes the quota of its {scope}", login.operation),
                     );
-                    let case =
-                        case.given(&[limit.id]).given(&Vec::from_iter(logins.iter().map(|login| login.id)));
+                    let case = case
+                        .given(&[limit.id])
+                        .given(&logins.iter().map(|login| login.id).collect::<Vec<_>>());
                     session
                         .suspect(case.keeping(limit.request.arguments.keys().chain(login.arguments.keys())));
                     break;

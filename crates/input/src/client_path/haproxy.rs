@@ -217,7 +217,7 @@ impl Rewriting<'_> {
             let change = fewer_servers(section.head.number, lines.len(), self.at)?;
             lines.truncate(nodes.len());
             let words = lines.iter().take(1).flat_map(|first| first.split_whitespace().skip(3));
-            let options = Vec::from_iter(words).join(" ");
+            let options = words.collect::<Vec<_>>().join(" ");
             let joining = (1..).zip(self.at.joining);
             lines.extend(
                 joining.map(|(number, address)| format!("  server new-{number} {address} {options}")),

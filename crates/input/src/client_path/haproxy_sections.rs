@@ -152,7 +152,7 @@ impl<'t> Sections<'t> {
         const NAMES_MAX: usize = 20;
         let mut names =
             self.0.iter().filter(|it| is_in(kinds, it.kind())).map(|it| format!("`{}`", it.name()));
-        let shown = Vec::from_iter(names.by_ref().take(NAMES_MAX)).join(", ");
+        let shown = names.by_ref().take(NAMES_MAX).collect::<Vec<_>>().join(", ");
         if names.next().is_some() { shown + ", and more" } else { shown }
     }
 }

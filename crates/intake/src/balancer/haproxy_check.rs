@@ -48,7 +48,7 @@ impl<'s> HttpCheck<'s> {
 
     /// `None` if that depends on more than the status.
     pub fn passes(&self, status: u16) -> Option<bool> {
-        let results = Vec::from_iter(self.rules("expect").map(|line| fits(line, status)));
+        let results: Vec<_> = self.rules("expect").map(|line| fits(line, status)).collect();
         match &results[..] {
             [] => Some((200..400).contains(&status)),
             _ if results.contains(&Some(false)) => Some(false),

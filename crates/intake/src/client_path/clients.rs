@@ -47,7 +47,7 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
 /// An Agent with templates that exits after its login, although its unit is that of a daemon.
 pub(crate) fn ended_agent(deployment: &Deployment, tree: &Tree) -> Option<[Place; 2]> {
     deployment.operations.notes.lasting_clients.iter().find_map(|unit| {
-        let named = Vec::from_iter(tree.sources().filter(|source| source.file.ends_with(&unit.value)));
+        let named: Vec<_> = tree.sources().filter(|source| source.file.ends_with(&unit.value)).collect();
         let [source] = named[..] else { return None };
         let file = Hcl::parse(&source.text).ok().filter(|file| file.is_on("exit_after_auth"))?;
         file.get("template")?;
@@ -63,8 +63,8 @@ fn role<'r>(client: &Client, options: &Options, roles: &'r [Role]) -> Option<&'r
     let files = ["role_id_file_path", "secret_id_file_path", "secret_id_response_wrapping_path"];
     let paths = files.iter().filter_map(|key| options.of_method(&["config", key])?.value.text());
     let paths: String = paths.chain([client.id.clone()]).map(|path| words(&path)).collect();
-    let secrets =
-        String::from_iter(super::client_files::requests(client).iter().map(|read| words(&read.path)));
+    let secrets: String =
+        super::client_files::requests(client).iter().map(|read| words(&read.path)).collect();
     let named_in = |text: &str| {
         roles.iter().filter(|role| text.contains(&words(&role.name))).max_by_key(|role| role.name.len())
     };

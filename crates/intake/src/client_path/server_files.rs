@@ -76,7 +76,7 @@ impl ServerFiles {
             let entries =
                 self.nodes.iter().flat_map(|files| &files.0).flat_map(|(_, file)| file.descendants());
             let urls = entries.filter(|entry| entry.key == key).filter_map(|entry| entry.value.text());
-            BTreeSet::from_iter(urls.map(|url| Address::of(&url)))
+            urls.map(|url| Address::of(&url)).collect::<BTreeSet<_>>()
         };
         let several =
             ["api_addr", "leader_api_addr"].map(of).into_iter().filter(|found| found.len() > 1).flatten();

@@ -246,7 +246,7 @@ fn no_fix_makes_a_client_exit_sooner_or_miss_its_new_secret_id() {
         let mut deployment = changed(NGINX, ("", ""));
         deployment.clients = vec![client::recognise(&source).unwrap().unwrap()];
         deployment.operations.restarts_clients = Some(Placed { value: true, place: source.place(1) });
-        Vec::from_iter(crate::fixes(&deployment).into_iter().map(|fix| fix.kind))
+        crate::fixes(&deployment).into_iter().map(|fix| fix.kind).collect::<Vec<_>>()
     };
     assert!(matches!(fixes(("", ""))[..], [FixKind::ClientKeepsRunning(_)]));
     assert_eq!(fixes(WRAPPED), []);

@@ -112,7 +112,7 @@ fn check_timing<'s>(
         return Vec::new();
     }
     let inter = old.clamp(INTER_MIN, INTER_MAX);
-    let mut options = Vec::from_iter((inter != old).then(|| ("inter", inter.to_string())));
+    let mut options: Vec<_> = (inter != old).then(|| ("inter", inter.to_string())).into_iter().collect();
     for option in ["fastinter", "downinter"] {
         let time = backend.value(server, option).and_then(|time| duration(time, "ms"));
         options.extend(time.is_none_or(|time| time > Span::from_secs(1)).then(|| (option, "1s".to_owned())));

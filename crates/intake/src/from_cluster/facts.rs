@@ -42,7 +42,7 @@ pub fn facts(record: &Record) -> Facts {
 /// Files in different folders fail together if they are on one disk.
 fn audit_devices(record: &Record) -> Fact<Vec<Placed<AuditDevice>>> {
     let Some(all) = &record.audit else { return Fact::Unknown };
-    let devices = Vec::from_iter(all.iter().filter_map(device));
+    let devices: Vec<_> = all.iter().filter_map(device).collect();
     let disks = all.iter().map(|device| record.nodes.first()?.disk_of(device.file.as_ref()?));
     let fact = |devices| read(Some(devices), "sys/audit");
     match disks.collect::<Option<Vec<_>>>() {
@@ -175,7 +175,7 @@ fn written_values(section: Section, name: &str, files: &NodeFiles) -> Vec<(Optio
         Some(option) => (Some(option.value.clone()), option.place),
         None => (None, stanza.place),
     };
-    let mut found = Vec::from_iter(stanzas.into_iter().map(value));
+    let mut found: Vec<_> = stanzas.into_iter().map(value).collect();
     // The top levels of all files are merged.
     if section == Section::Top && found.iter().any(|(value, _)| value.is_some()) {
         found.retain(|(value, _)| value.is_some());

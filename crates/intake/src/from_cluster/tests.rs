@@ -18,7 +18,7 @@ fn surveyed(record: &str, files: &[(&str, &str)]) -> Deployment {
 fn each_weakness_is_the_only_finding() {
     use {Code::*, Harm::*};
     let found = |text: &str| {
-        Vec::from_iter(surveyed(text, &[]).findings.iter().map(|finding| (finding.code, finding.harm)))
+        surveyed(text, &[]).findings.iter().map(|finding| (finding.code, finding.harm)).collect::<Vec<_>>()
     };
     assert_eq!(found(SOUND), []);
     for (old, new, code, harm) in [
@@ -75,7 +75,7 @@ fn the_cluster_overrides_the_files_and_each_disagreement_is_named() {
         let deployment = surveyed(SOUND, &[("vault.hcl", file)]);
         assert_eq!(deployment.facts.seal.known().unwrap(), "awskms");
         let differing = deployment.findings.iter().filter(|finding| finding.code == Code::ClusterDiffers);
-        Vec::from_iter(differing.map(|finding| finding.places()[0].line))
+        differing.map(|finding| finding.places()[0].line).collect::<Vec<_>>()
     };
     assert_eq!(surveyed(SOUND, &[("vaultquake.yaml", "nodes: 5")]).facts.node_count(), 3);
     let one_share = format!("{SOUND}shares: {{ total: 1, threshold: 1 }}");

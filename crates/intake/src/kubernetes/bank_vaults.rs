@@ -39,7 +39,7 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
     }
     let mut set = object("StatefulSet", "spec", json!({ "spec": stateful_set(resource) }));
     override_pod(&mut set, resource);
-    let objects = Vec::from_iter(made.iter().chain(beside.iter().copied()));
+    let objects: Vec<_> = made.iter().chain(beside.iter().copied()).collect();
     let mut deployed = workload::read(&set, &objects, &in_resource)?;
     deployed.by = "a Bank-Vaults resource";
     deployed.place = resource.place.clone();

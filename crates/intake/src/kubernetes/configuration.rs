@@ -29,7 +29,7 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
         let source = node.and_then(Node::as_source).filter(is_same).cloned();
         source.unwrap_or_else(|| Source::implied(&node.unwrap_or(container).place, file.text.clone()))
     };
-    let mut sources = Vec::from_iter(process.files.iter().map(written));
+    let mut sources: Vec<_> = process.files.iter().map(written).collect();
     let is_followed = process.is_dev || !sources.is_empty() && process.unseen.is_empty();
     if sources.is_empty() && process.is_dev {
         sources.push(Source::implied(&container.place_of("args"), DEV_MODE.into()));
@@ -37,7 +37,7 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
         sources = mounted_configurations(workload, objects);
     }
     deployed.variables = server.config.surroundings.variables.clone();
-    let mut texts = Vec::from_iter(sources.iter().map(server_text));
+    let mut texts: Vec<_> = sources.iter().map(server_text).collect();
     let has = |word: &str| sources.iter().any(|source| source.text.contains(word));
     let is_whole = is_followed
         && process.environment.unseen.is_empty()

@@ -103,8 +103,8 @@ fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -
             })
     };
     let sources = objects.iter().filter(is_source);
-    let urls =
-        Vec::from_iter(sources.filter_map(|source| ADDRESSES.iter().find_map(|path| source.text(path))));
+    let urls: Vec<_> =
+        sources.filter_map(|source| ADDRESSES.iter().find_map(|path| source.text(path))).collect();
     (!urls.is_empty() && urls.iter().all(is_own)).then(|| Sighting {
         name: secret.to_owned(),
         ..Sighting::new(Property::SecretFromOwnCluster, &writer.place)

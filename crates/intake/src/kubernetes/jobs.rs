@@ -53,7 +53,7 @@ impl<'o> Job<'o> {
         let pod = pod_path(written);
         let map = |name: Option<&str>| referred(objects, written, "ConfigMap", name?)?.get("data");
         let volumes = written.list(&format!("{pod}.volumes")).iter();
-        let mounted = Vec::from_iter(volumes.filter_map(|volume| map(volume.text("configMap.name"))));
+        let mounted: Vec<_> = volumes.filter_map(|volume| map(volume.text("configMap.name"))).collect();
         let mut job = Self { object: written.clone(), maps: mounted.clone() };
         for list in ["containers", "initContainers"] {
             for (index, container) in written.list(&format!("{pod}.{list}")).iter().enumerate() {
@@ -61,9 +61,11 @@ impl<'o> Job<'o> {
                     let node = Node { place: container.place_of(field), value: Value::List(items) };
                     job.object.set(&format!("{pod}.{list}[{index}].{field}"), node);
                 };
-                let sources = Vec::from_iter(
-                    container.list("envFrom").iter().filter_map(|from| map(from.text("configMapRef.name"))),
-                );
+                let sources: Vec<_> = container
+                    .list("envFrom")
+                    .iter()
+                    .filter_map(|from| map(from.text("configMapRef.name")))
+                    .collect();
                 let variables = sources.iter().flat_map(|data| data.entries()).map(|(name, value)| {
                     Node::from_json(&json!({ "name": name, "value": value.as_text() }), &value.place)
                 });
@@ -110,13 +112,13 @@ impl<'o> Job<'o> {
         let text = self.text();
         let own_namespace = server.set.metadata.namespace.as_deref();
         let is_near = may_be_in(&self.object, own_namespace);
-        let services = Vec::from_iter(server.services().into_iter().map(resources::name));
+        let services: Vec<_> = server.services().into_iter().map(resources::name).collect();
         let is_own = |host: &str| {
             let of_pod = host
                 .split_once('.')
                 .filter(|(_, rest)| rest.split('.').next() == Some(server.headless_service()));
             let names = [Some(host), of_pod.map(|(_, service)| service)];
-            names.into_iter().flatten().any(|name| match Vec::from_iter(name.split('.'))[..] {
+            names.into_iter().flatten().any(|name| match name.split('.').collect::<Vec<_>>()[..] {
                 [service] => services.contains(&service) && is_near,
                 [service, space] | [service, space, "svc", ..] => {
                     services.contains(&service)

@@ -29,7 +29,7 @@ use vaultquake_kubecheck::check::harm_with_unsealer;
 
 /// One deployment for each workload with servers, and for each resource of Bank-Vaults.
 pub(crate) fn of_objects(objects: &[Node]) -> Vec<Deployed> {
-    let all = Vec::from_iter(objects);
+    let all: Vec<_> = objects.iter().collect();
     // The objects of a running cluster have both the resource and what its operator has made of it.
     let is_of_operator = |workload: &Node| {
         let owner = workload.text("metadata.labels.vault_cr");

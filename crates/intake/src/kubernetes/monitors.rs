@@ -84,7 +84,7 @@ pub fn add(server: &Server, workload: &Node, objects: &[&Node], deployed: &mut D
         let place = selections.first().map(|selection| selection.monitor.place.clone());
         deployed.operations.details.saw(Property::OnlyLeaderSelected, place);
     }
-    let mut jobs = Vec::from_iter(selections.iter().flat_map(|selection| selection.jobs(workload)));
+    let mut jobs: Vec<_> = selections.iter().flat_map(|selection| selection.jobs(workload)).collect();
     if jobs.is_empty() {
         let astray = of_services.chain(of_pods).filter(|monitor| monitor.mentions("sys/metrics"));
         jobs.extend(astray.map(|monitor| Node::from_json(&json!({ "node_sd_configs": [] }), &monitor.place)));

@@ -23,7 +23,7 @@ pub fn hosts(server: &Server, workload: &Node, container: &Node, deployed: &Depl
         let mut process = shared.clone();
         started.environment.all().for_each(|(name, value)| process.set_variable(name, value));
         process.set_flags(&[&["server".to_owned()], &started.arguments[..]].concat());
-        let mut configuration = Vec::from_iter(texts.iter().map(|text| text.source.clone()));
+        let mut configuration: Vec<_> = texts.iter().map(|text| text.source.clone()).collect();
         for (source, file) in configuration.iter_mut().zip(&started.files) {
             *source = server_text(&Source { text: file.text.clone(), ..source.clone() }).source;
         }
@@ -33,10 +33,10 @@ pub fn hosts(server: &Server, workload: &Node, container: &Node, deployed: &Depl
             Some((other, rest)) if pods.iter().any(|known| known == other) => format!("{pod}.{rest}"),
             _ => word.to_owned(),
         };
-        let words = Vec::from_iter(all.flat_map(|text| text.split(['"', '/', ':'])).map(as_own));
+        let words: Vec<_> = all.flat_map(|text| text.split(['"', '/', ':'])).map(as_own).collect();
         let forms = |name: &str| {
             let long = words.iter().filter(|word| is_long_form(word, name, namespace(workload)));
-            let mut forms = Vec::from_iter(long.cloned().chain([name.to_owned()]));
+            let mut forms: Vec<_> = long.cloned().chain([name.to_owned()]).collect();
             forms.retain(|form| !is_unevaluated(form) && !form.ends_with('.'));
             forms.sort();
             forms.dedup();

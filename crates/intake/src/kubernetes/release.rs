@@ -41,7 +41,7 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
         || values.root.flag("server.standalone.enabled") != Some(false);
     let has_server = has_mode && runs_servers(&values.root);
     let companions = values.companions();
-    let objects = Vec::from_iter(companions.iter().chain(beside));
+    let objects: Vec<_> = companions.iter().chain(beside).collect();
     let read = || workload::read(&values.stateful_set(), &objects, &|risk| in_values(release, &values, risk));
     let Some(mut deployed) = has_server.then(read).flatten() else {
         bail!(
@@ -171,10 +171,10 @@ fn add_doubts(release: &HelmRelease, values: &Values, deployed: &mut Deployed) {
 /// Points a finding at the value that causes it. `None` if a value that is not seen may fix it.
 fn in_values(release: &HelmRelease, values: &Values, risk: Risk) -> Option<Finding> {
     let Risk { mut finding, keys, .. } = risk;
-    let keys = Vec::from_iter(keys.iter().map(String::as_str));
+    let keys: Vec<_> = keys.iter().map(String::as_str).collect();
     let written =
         keys.iter().filter(|key| !key.ends_with(".config")).filter_map(|key| release.values.at(key));
-    let written = Vec::from_iter(written.map(|node| node.place.clone()));
+    let written: Vec<_> = written.map(|node| node.place.clone()).collect();
     let is_name_known = values.namespace.is_some() && !is_unevaluated(&values.full_name);
     if unevaluated(values, &[&keys[..], &MODE].concat()).is_some()
         || release.hidden_values.is_some() && written.is_empty() && finding.harm != Harm::LessReserve

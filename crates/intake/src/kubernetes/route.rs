@@ -33,10 +33,14 @@ pub fn add<'o>(
     objects: &[&'o Node],
     deployed: &mut Deployed,
 ) -> Vec<&'o Node> {
-    let direct = Vec::from_iter(server.services().into_iter().filter_map(|service| {
-        let written = referred(objects, workload, "Service", resources::name(service))?;
-        Some(Way { service, written, entrance: written })
-    }));
+    let direct: Vec<_> = server
+        .services()
+        .into_iter()
+        .filter_map(|service| {
+            let written = referred(objects, workload, "Service", resources::name(service))?;
+            Some(Way { service, written, entrance: written })
+        })
+        .collect();
     let mut routed = Vec::new();
     for entrance in
         objects.iter().filter(|object| OF_HTTP.iter().chain(&OF_TCP).any(|known| *known == kind(object)))
@@ -48,7 +52,7 @@ pub fn add<'o>(
     for way in direct.iter().chain(&routed) {
         deployed.take(&way.entrance.place.file, FileRole::KubernetesObjects);
     }
-    let usable = Vec::from_iter(direct.into_iter().filter(|way| way.is_for_any_client()));
+    let usable: Vec<_> = direct.into_iter().filter(|way| way.is_for_any_client()).collect();
     let is_exposed = |way: &&Way| matches!(way.written.text("spec.type"), Some("LoadBalancer" | "NodePort"));
     let from_outside = routed
         .iter()
@@ -98,7 +102,7 @@ fn dead_end(server: &Server, workload: &Node, entrance: &Node) -> Option<Finding
 
 /// Of ways that differ, one to all servers is taken, because it can do more harm.
 fn choose(server: &Server, ways: Vec<&Way>) -> Option<Fact<Route>> {
-    let mut routes = Vec::from_iter(ways.into_iter().map(|way| way.route(server)));
+    let mut routes: Vec<_> = ways.into_iter().map(|way| way.route(server)).collect();
     let safety = |route: &Fact<Route>| match route.value() {
         Some(Route::Balanced { check, .. }) => u8::from(check.is_some()),
         _ => 2,
@@ -132,7 +136,7 @@ fn with_known_parameters(request: &str) -> String {
     let is_known = |pair: &&str| {
         pair.split('=').next().is_some_and(|name| name.ends_with("ok") || name.ends_with("code"))
     };
-    let known = Vec::from_iter(query.split('&').filter(is_known)).join("&");
+    let known = query.split('&').filter(is_known).collect::<Vec<_>>().join("&");
     format!("{path}?{known}").trim_end_matches('?').to_owned()
 }
 

@@ -103,7 +103,12 @@ fn codes(texts: &[&str]) -> String {
     let deployed = chart(texts);
     let properties =
         deployed.operations.details.sightings.iter().map(|sighting| format!("{:?}", sighting.property));
-    Vec::from_iter(deployed.findings.iter().map(|finding| finding.code.name().to_owned()).chain(properties))
+    deployed
+        .findings
+        .iter()
+        .map(|finding| finding.code.name().to_owned())
+        .chain(properties)
+        .collect::<Vec<_>>()
         .join(" ")
 }
 
@@ -273,7 +278,7 @@ fn templates_are_evaluated_line_for_line() {
     };
     let off = text(".Values.autoUnseal");
     assert_eq!(
-        Vec::from_iter(off.source.text.lines().skip(4).take(5)),
+        off.source.text.lines().skip(4).take(5).collect::<Vec<_>>(),
         ["", "", "", "cluster_name = \"vault\"", ""]
     );
     let on = text("and (not .Values.autoUnseal) (eq .Values.cloud \"aws\")");

@@ -61,11 +61,11 @@ pub(super) fn read_resource(
         }
     };
     let written = |value: Value| match value.items() {
-        Some(items) => Vec::from_iter(items.iter().map(Value::written)).join(","),
+        Some(items) => items.iter().map(Value::written).collect::<Vec<_>>().join(","),
         None => value.written(),
     };
-    let pairs =
-        Vec::from_iter(values.entries()?.keys().filter_map(|key| Some((key, written(values.get(key)?)))));
+    let pairs: Vec<_> =
+        values.entries()?.keys().filter_map(|key| Some((key, written(values.get(key)?)))).collect();
     add_object(&path, pairs.iter().map(|(key, value)| (key.as_str(), value.as_str())), place, access)
 }
 
@@ -94,7 +94,7 @@ fn add_object<'t>(
     place: &Place,
     access: &mut Access,
 ) -> Option<()> {
-    let pairs = BTreeMap::from_iter(pairs);
+    let pairs: BTreeMap<_, _> = pairs.into_iter().collect();
     let ttl = pairs.get("ttl").or(pairs.get("max_ttl")).and_then(|ttl| duration(ttl));
     if pairs.contains_key("allowed_domains")
         && pairs.get("key_type") != Some(&"ca")

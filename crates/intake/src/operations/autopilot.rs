@@ -21,7 +21,7 @@ pub(super) fn read_command(command: &Command, operations: &mut Operations) -> Op
     let words = command.after(&["autopilot", "set-config"]).or(command
         .after(&["sys/storage/raft/autopilot/configuration"])
         .filter(|_| command.has_any(&["write"])))?;
-    let words = Vec::from_iter(words.iter().map(|word| word.replacen("--", "-", 1)));
+    let words: Vec<_> = words.iter().map(|word| word.replacen("--", "-", 1)).collect();
     let given = |key: &str| match format!("-{}", key.replace('_', "-")) {
         flag if key == "cleanup_dead_servers" && words.contains(&flag) => Some("true".to_owned()),
         flag => option(&words, &flag).or(option(&words, key)).map(str::to_owned),

@@ -71,7 +71,7 @@ fn deletes(command: &Command, file: &str) -> bool {
         path == file || path.starts_with('/') && (Path::new(file).starts_with(path) || fits(path, file))
     };
     let arguments = command.words[1..].iter().map(String::as_str);
-    let mut arguments = Vec::from_iter(arguments.filter(|word| !matches!(*word, "-type" | "f")));
+    let mut arguments: Vec<_> = arguments.filter(|word| !matches!(*word, "-type" | "f")).collect();
     // A new file is younger than any age.
     let is_younger = |test: &[&str]| {
         matches!(test[0], "-mtime" | "-mmin" | "-ctime" | "-cmin") && test[1].starts_with('-')

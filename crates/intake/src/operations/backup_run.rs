@@ -28,7 +28,7 @@ pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Opt
     let sends = |command: &&Command| {
         copies(command) && is_remote(command) && !command.has_any(&["rm", "stat", "alias", "login", "forget"])
     };
-    let uploads = Vec::from_iter(save.later(all).iter().filter(sends));
+    let uploads: Vec<_> = save.later(all).iter().filter(sends).collect();
     let first = uploads.iter().find(|command| command.certainty != Certainty::Doubtful)?;
     let has_fixed_name = |command: &&Command| {
         object(command).is_some_and(|(_, name)| {

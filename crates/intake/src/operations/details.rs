@@ -43,10 +43,14 @@ fn add_jobs(facts: &Facts, operations: &mut Operations, setting: &Setting) {
     backup.stopped = all.iter().find(|job| is_stopped(job)).map(|job| job.schedule.clone());
     let counts = |job: &BackupJob| matches!((job.schedule.value, facts.backup.value()), (Schedule::Every(gap), Some(Backup::Every(most))) if gap <= *most);
     backup.most_frequent = Uncertain::new(all.into_iter().filter(counts).collect(), guess.as_deref());
-    backup.jobs = Vec::from_iter(running.into_iter().map(|job| {
-        let of_job = job.doubt.filter(|_| !facts.backup.is_known()).and(Some("this job backs the store up"));
-        Uncertain::new(job, guess.as_deref().or(of_job))
-    }));
+    backup.jobs = running
+        .into_iter()
+        .map(|job| {
+            let of_job =
+                job.doubt.filter(|_| !facts.backup.is_known()).and(Some("this job backs the store up"));
+            Uncertain::new(job, guess.as_deref().or(of_job))
+        })
+        .collect::<Vec<_>>();
 }
 
 fn is_stopped(job: &BackupJob) -> bool {

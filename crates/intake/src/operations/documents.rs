@@ -144,7 +144,7 @@ fn container(node: &Node, trigger: Trigger, place: &Place, reader: &mut Reader) 
 fn started<'m, 'n>(mut machine: Shell<'m>, command: impl Iterator<Item = &'n Node>) -> Shell<'m> {
     let sources: Vec<&Source> = command.filter_map(Node::as_source).collect();
     if let Some(last) = sources.last() {
-        machine.start(&Vec::from_iter(sources.iter().map(|source| source.text.clone())), &last.place(1));
+        machine.start(&sources.iter().map(|source| source.text.clone()).collect::<Vec<_>>(), &last.place(1));
     }
     machine
 }

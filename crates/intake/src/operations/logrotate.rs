@@ -32,7 +32,7 @@ fn is_option(word: &str) -> bool {
 
 /// A comment after an argument is a part of it.
 fn is_refused(line: &str) -> bool {
-    let words = Vec::from_iter(line.split([' ', '\t', '=']).filter(|word| !word.is_empty()));
+    let words: Vec<_> = line.split([' ', '\t', '=']).filter(|word| !word.is_empty()).collect();
     let is_number = |arguments: &[&str], units: &[char]| matches!(arguments, [only] if only.trim_end_matches(units).parse::<i64>().is_ok());
     match &words[..] {
         _ if has_gap(line) => false,
@@ -89,7 +89,7 @@ fn parse(source: &Source, reader: &Reader) -> Option<Vec<RotationStanza>> {
                 }
             };
             let script = lines.by_ref().map(|(_, line)| line).take_while(|line| *line != "endscript");
-            let script = Source::implied(&stanza.place, Vec::from_iter(script).join("\n"));
+            let script = Source::implied(&stanza.place, script.collect::<Vec<_>>().join("\n"));
             orders.extend(orders::of_script(&script, &reader.machine));
         }
         stanzas.push(stanza);
@@ -172,17 +172,21 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         .stanzas("audit")
         .into_iter()
         .filter_map(|device| device.body.get("options")?.get("file_path")?.text());
-    let mut audit_files = Vec::from_iter(declared.chain(upkeep.audit_files));
+    let mut audit_files: Vec<_> = declared.chain(upkeep.audit_files).collect();
     let may_have_file = deployment
         .facts
         .audit
         .known()
         .is_none_or(|all| all.iter().any(|device| device.value.name() == "file"));
     audit_files.extend((audit_files.is_empty() && may_have_file).then(|| UNKNOWN.to_owned()));
-    let outcomes = Vec::from_iter(upkeep.stanzas.iter().map(|stanza| {
-        orders::outcome(&stanza.before, deployment, node).filter(|before| *before == Outcome::Nothing)?;
-        orders::outcome(&stanza.after, deployment, node)
-    }));
+    let outcomes: Vec<_> = upkeep
+        .stanzas
+        .iter()
+        .map(|stanza| {
+            orders::outcome(&stanza.before, deployment, node).filter(|before| *before == Outcome::Nothing)?;
+            orders::outcome(&stanza.after, deployment, node)
+        })
+        .collect();
     let mut rotations = Vec::new();
     for (stanza, &outcome) in upkeep.stanzas.iter().zip(&outcomes) {
         let covers = stanza.covers(&audit_files);

@@ -13,7 +13,8 @@ const OF_MACHINE: &str =
 /// Of several pools, each may hold only a part of the servers.
 pub(super) fn read(stack: &Stack, Operations { notes, details, .. }: &mut Operations) {
     let is_own = |pool: &&Resource| POOLS.contains(&&*pool.kind) && names_the_server(&pool.name);
-    let [Resource { values, place, .. }] = Vec::from_iter(stack.resources.iter().filter(is_own))[..] else {
+    let [Resource { values, place, .. }] = stack.resources.iter().filter(is_own).collect::<Vec<_>>()[..]
+    else {
         return;
     };
     let sightings = platform::of_arguments(&MACHINES, values, OF_MACHINE).into_iter().flatten();

@@ -32,7 +32,7 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
     if !loose.iter().any(may_tell) {
         return;
     }
-    let paths = BTreeSet::from_iter(loose.iter().map(|source| &source.file));
+    let paths: BTreeSet<_> = loose.iter().map(|source| &source.file).collect();
     let has_all_files = |stack: &Stack| stack.files.iter().all(|file| paths.contains(file));
     let mut roots = BTreeMap::<_, Vec<Stack>>::new();
     for stack in terraform::stacks(tree).into_iter().filter(|stack| !stack.is_example) {
@@ -42,7 +42,7 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
         }
     }
     for environments in roots.values() {
-        let fitting = Vec::from_iter(environments.iter().filter(|stack| has_all_files(stack)));
+        let fitting: Vec<_> = environments.iter().filter(|stack| has_all_files(stack)).collect();
         let stack = fitting.first().copied().unwrap_or(&environments[0]);
         let doubt = (fitting.len() != 1).then_some("nothing shows which variables it gets for this cluster");
         reader.doubting(doubt, |reader| read(stack, reader));
@@ -106,8 +106,8 @@ fn read(stack: &Stack, reader: &mut Reader) {
 fn of_api(Resource { kind, name, values, place, .. }: &Resource, reader: &mut Reader) -> Option<FileRole> {
     let kind = kind.strip_prefix("vault_")?;
     let keys = values.entries()?.keys();
-    let options =
-        BTreeMap::from_iter(keys.filter_map(|key| Some((key.as_str(), values.get(key)?.written()))));
+    let options: BTreeMap<_, _> =
+        keys.filter_map(|key| Some((key.as_str(), values.get(key)?.written()))).collect();
     let option = |key: &str| options.get(key).map(String::as_str);
     let operations = &mut *reader.operations;
     match kind {
@@ -190,7 +190,7 @@ mod tests {
     fn read(text: &str) -> Operations {
         let tree = Tree::of(&[("a.tf", &text.replace(';', "\n"))]);
         let mut operations = Operations::default();
-        read_all(&[], &Vec::from_iter(tree.sources().cloned()), &tree, &mut operations);
+        read_all(&[], &tree.sources().cloned().collect::<Vec<_>>(), &tree, &mut operations);
         operations
     }
 

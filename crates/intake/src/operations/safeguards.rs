@@ -85,7 +85,7 @@ fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncerta
     deployment.files.iter().find(|file| job.is_local && file.taken_for == FileRole::BootScript)?;
     let folders =
         job.file.iter().flat_map(|file| file.value.ancestors().skip(1)).filter_map(|path| path.to_str());
-    let folders = Vec::from_iter(folders.filter(|folder| folder.len() > 1));
+    let folders: Vec<_> = folders.filter(|folder| folder.len() > 1).collect();
     let names_folder = |code: &str| {
         code.split([' ', '\t', '\n', '"', '\'', '='])
             .any(|word| folders.contains(&word.trim_end_matches('/')))

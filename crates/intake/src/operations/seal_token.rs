@@ -28,7 +28,7 @@ const OTHER_RENEWERS: [&str; 6] =
 
 pub(super) fn read_command(command: &Command, all: &[Command], operations: &mut Operations) {
     let Some(words) = command.after(&["token", "create"]) else { return };
-    let words = Vec::from_iter(words.iter().map(|word| word.replacen("--", "-", 1)));
+    let words: Vec<_> = words.iter().map(|word| word.replacen("--", "-", 1)).collect();
     let policies = (1..=words.len()).filter_map(|end| option(&words[..end], "-policy"));
     let is_set = |flag| option(&words, flag).is_some_and(|time| !matches!(time, "0" | "0s"));
     let is_open = words.iter().any(|word| word.starts_with("-role") || has_gap(word));
@@ -87,7 +87,7 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
             || process.environment.keys().any(|name| name.ends_with("_TOKEN"));
         let unit = process.place.as_ref().and_then(|place| tree.get(&place.file));
         let has_conditions = unit.is_some_and(|unit| ["{%", "%{"].iter().any(|tag| unit.text.contains(tag)));
-        let places = Vec::from_iter(process.place.iter().chain([&seal.place]).cloned());
+        let places: Vec<_> = process.place.iter().chain([&seal.place]).cloned().collect();
         let sightings = places.iter().map(|place| Sighting::new(Property::SealWithoutToken, place));
         if has_token || process.variables == KnownVariables::Some {
             let by_variable = process

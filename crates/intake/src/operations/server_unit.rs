@@ -140,7 +140,7 @@ fn restart(unit: &Unit, limit: Option<StartLimit>) -> Option<RestartPolicy> {
 fn folders(unit: &Unit) -> Supervisor {
     let listed = |name: &str, parent: &str| {
         let paths = unit.all(&format!("Service.{name}")).into_iter().flat_map(|list| split(&list.value));
-        Vec::from_iter(paths.map(|path| format!("{parent}{}", path.trim_start_matches(['-', '+']))))
+        paths.map(|path| format!("{parent}{}", path.trim_start_matches(['-', '+']))).collect::<Vec<_>>()
     };
     let of_system = match unit.text("Service.ProtectSystem") {
         Some("strict") => "/",

@@ -32,7 +32,7 @@ pub(super) fn read(all: &[Command], Operations { notes, details, .. }: &mut Oper
 }
 
 fn has_spare_share(init: &Command) -> Option<bool> {
-    let words = Vec::from_iter(init.words.iter().map(|word| word.replacen("--", "-", 1)));
+    let words: Vec<_> = init.words.iter().map(|word| word.replacen("--", "-", 1)).collect();
     let number = |flags: [&str; 3], default: u8| {
         flags.iter().find_map(|flag| option(&words, flag)).map_or(Some(default), |text| text.parse().ok())
     };

@@ -16,7 +16,7 @@ fn operations(files: &[(&str, &str)]) -> Operations {
     let mut operations = Operations::default();
     let tree =
         Tree::from_iter(files.iter().map(|(path, text)| Source::whole(path.into(), &format!("{text}\n"))));
-    read_all(&[], &Vec::from_iter(tree.sources().cloned()), &tree, &mut operations);
+    read_all(&[], &tree.sources().cloned().collect::<Vec<_>>(), &tree, &mut operations);
     operations
 }
 
@@ -45,7 +45,7 @@ fn judge(stated: Facts, mut operations: Operations, setting: &Setting) -> Vec<Fi
 }
 
 fn codes(storage: &str, files: &[(&str, &str)]) -> String {
-    Vec::from_iter(found(storage, files).iter().map(|finding| finding.code.name())).join(" ")
+    found(storage, files).iter().map(|finding| finding.code.name()).collect::<Vec<_>>().join(" ")
 }
 
 /// A guess ends with a question mark.
@@ -229,7 +229,7 @@ fn stated_facts_decide_the_findings() {
         ..Facts::default()
     };
     let found = judge(stated, operations, &setting("consul"));
-    assert_eq!(Vec::from_iter(found.iter().map(|finding| finding.code.name())), ["no-backup"]);
+    assert_eq!(found.iter().map(|finding| finding.code.name()).collect::<Vec<_>>(), ["no-backup"]);
 }
 
 #[test]

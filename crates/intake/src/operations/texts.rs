@@ -229,12 +229,14 @@ fn read_script(source: &Source, reader: &mut Reader) {
         let written = run.files.placed.iter().filter(|(path, text)| {
             text.source.file == source.file && !reader.machine.files.placed.contains_key(*path)
         });
-        let items = Vec::from_iter(written.map(|(path, text)| Item {
-            source: &text.source,
-            path: path.clone(),
-            is_installed: false,
-            doubt: run.doubt_about(path, text),
-        }));
+        let items: Vec<_> = written
+            .map(|(path, text)| Item {
+                source: &text.source,
+                path: path.clone(),
+                is_installed: false,
+                doubt: run.doubt_about(path, text),
+            })
+            .collect();
         let outer = std::mem::replace(&mut reader.machine.files, run.files.clone());
         read_triggers(&items, reader);
         reader.machine.files = outer;

@@ -91,7 +91,7 @@ impl Unit {
 
     /// Those that no empty value has dropped.
     pub fn directives(&self) -> impl Iterator<Item = (&str, &Placed<String>)> {
-        let keys = BTreeSet::from_iter(self.options.iter().map(|(key, _)| key.as_str()));
+        let keys: BTreeSet<_> = self.options.iter().map(|(key, _)| key.as_str()).collect();
         keys.into_iter().flat_map(|key| self.all(key).into_iter().map(move |option| (key, option)))
     }
 
@@ -113,7 +113,7 @@ impl Unit {
                 Some(text) => {
                     // systemd drops a line with `export`.
                     let lines = text.source.text.lines().filter(|line| !line.trim().starts_with("export "));
-                    run.variables.load(&Vec::from_iter(lines).join("\n"));
+                    run.variables.load(&lines.collect::<Vec<_>>().join("\n"));
                     let is_open = |line: &str| {
                         line.starts_with('$')
                             || text.certainty != Certainty::Sure && line.contains("SEAL_TYPE")

@@ -122,7 +122,8 @@ fn is_for_servers(job: &Node) -> bool {
 fn has_known_target(job: &Node, deployment: &Deployment) -> bool {
     let nodes = ServerFiles::of(&deployment.server).node_addresses();
     let clients = deployment.clients.iter().map(|client| &client.source);
-    let texts = Vec::from_iter(clients.chain(deployment.balancer.as_ref().map(|balancer| &balancer.source)));
+    let texts: Vec<_> =
+        clients.chain(deployment.balancer.as_ref().map(|balancer| &balancer.source)).collect();
     job::targets(job).any(|target| {
         nodes.iter().any(|node| Address { port: target.port, ..node.clone() }.is_same_as(&target))
             || !target.is_local()

@@ -22,12 +22,12 @@ pub fn keep_loaded(
     };
     let Some(file) = configurations.iter().find(evaluates) else { return Vec::new() };
     let place = file.place_of("rule_files");
-    let patterns = Vec::from_iter(configurations.iter().flat_map(|file| file.list("rule_files")));
+    let patterns: Vec<_> = configurations.iter().flat_map(|file| file.list("rule_files")).collect();
     let mut doubts = Vec::new();
     sources.retain(|source| {
         let is_object = source.first_line > 1 || !source.text.lines().any(|line| line.starts_with("groups:"));
-        let named =
-            Vec::from_iter(patterns.iter().filter(|pattern| has_name(&pattern.words(), &source.file)));
+        let named: Vec<_> =
+            patterns.iter().filter(|pattern| has_name(&pattern.words(), &source.file)).collect();
         if is_object
             || named.iter().any(|pattern| may_be_in_folder(pattern, source))
             || patterns.iter().any(|pattern| is_installed_as(pattern, source, tree))

@@ -20,7 +20,7 @@ pub fn count(nodes: &[Node], balancer: Option<&Balancer>) -> Fact<u8> {
         return Fact::guessed(count, reason);
     };
     let joins = nodes.iter().filter_map(Node::joins).filter(|joins| joins.is_complete);
-    let members = BTreeSet::from_iter(joins.flat_map(|joins| joins.addresses));
+    let members: BTreeSet<_> = joins.flat_map(|joins| joins.addresses).collect();
     let is_member = |node: &Node| members.iter().any(|address| node.is_at(address));
     if members.len() == usize::from(most.value) && nodes.iter().all(is_member) {
         Fact::Read(most.value, most.place)

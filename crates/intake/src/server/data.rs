@@ -19,7 +19,7 @@ pub fn of_facts(facts: &Facts, place: &Place) -> ServerText {
 
 /// The least configuration for the first node of the drills, once the number of nodes is known.
 pub fn runnable_of_facts(facts: &Facts, place: &Place) -> Source {
-    let peers = Vec::from_iter((1..=facts.node_count()).map(|number| format!("node-{number}")));
+    let peers: Vec<_> = (1..=facts.node_count()).map(|number| format!("node-{number}")).collect();
     Source::implied(place, text(facts, "node-1", &peers) + "disable_mlock = true\n")
 }
 
@@ -35,7 +35,7 @@ fn text(facts: &Facts, node: &str, peers: &[String]) -> String {
     let [of_top, of_raft, of_listener] = Section::ALL.map(|section| section.lines(&reported));
     let joins =
         peers.iter().map(|peer| format!("\nretry_join {{ leader_api_addr = \"{scheme}://{peer}:8200\" }}"));
-    let raft = format!("{of_raft}path = \"data\"{}", String::from_iter(joins));
+    let raft = format!("{of_raft}path = \"data\"{}", joins.collect::<String>());
     let storage = facts.storage_type();
     let options = match storage {
         "raft" => &raft,

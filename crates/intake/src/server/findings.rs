@@ -53,16 +53,15 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
             move |at| sources[at.path].place(at.line).to_string()
         })),
     };
-    let texts = Vec::from_iter(texts);
+    let texts: Vec<_> = texts.collect();
     let check =
         |release: &Release| check_texts_in(&texts, release, surroundings()).unwrap_or_default().findings;
     let older = OLDER_SERIES.iter().filter(|(of, _)| release.is_none() && *of == product);
-    let older =
-        LazyCell::new(|| {
-            Vec::from_iter(older.filter_map(|(_, series)| {
-                Some((series, check(&Release::new(product, &format!("{series}.0"))?)))
-            }))
-        });
+    let older = LazyCell::new(|| {
+        older
+            .filter_map(|(_, series)| Some((series, check(&Release::new(product, &format!("{series}.0"))?))))
+            .collect::<Vec<_>>()
+    });
     let guess_of_version = |finding: &Finding| {
         let is_same = |other: &Finding| {
             (other.code, other.severity, &other.place) == (finding.code, Severity::Error, &finding.place)
@@ -99,7 +98,7 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
             Finding::of_harm(finding.code, harm(&finding, node, facts), what).at([text.source.place(*line)]);
         (is_certain && counts && !text.guessed_lines.contains(line)).then(|| Finding {
             shown_by,
-            guesses: Vec::from_iter(guess_of_version(&finding)),
+            guesses: guess_of_version(&finding).into_iter().collect::<Vec<_>>(),
             ..reworded.advising(advice)
         })
     };

@@ -143,7 +143,7 @@ impl Node {
         let address = |body: &Hcl| host_and_port(&literal(body.get("leader_api_addr")?)?);
         let all: Vec<_> = entries.iter().flat_map(|entry| entry.value.bodies()).map(address).collect();
         let is_complete = !self.is_uncertain() && !all.is_empty() && all.iter().all(Option::is_some);
-        let addresses = Vec::from_iter(BTreeSet::from_iter(all.into_iter().flatten()));
+        let addresses: Vec<_> = all.into_iter().flatten().collect::<BTreeSet<_>>().into_iter().collect();
         Some(Joins { addresses, is_complete, place })
     }
 

@@ -7,17 +7,20 @@ use vaultquake_model::{ConfigOption, ConfigValue};
 use vaultquake_rules::details::{NodeOptions, ServerOptions};
 
 pub fn describe_nodes(nodes: &[Node], options: &mut ServerOptions, assumptions: &mut Vec<String>) {
-    options.nodes = Vec::from_iter(nodes.iter().map(|node| NodeOptions {
-        id: node.storage_option("node_id"),
-        seal: Placed {
-            value: node.config.seal.clone(),
-            place: node.seal_place().unwrap_or(node.storage.place.clone()),
-        },
-        storage_place: node.storage.place.clone(),
-        single_join: single_join(node),
-    }));
-    let values = Vec::from_iter(nodes.iter().map(|node| plain_values(&node.config.options)));
-    let names = BTreeSet::from_iter(values.iter().flat_map(|values| values.keys().copied()));
+    options.nodes = nodes
+        .iter()
+        .map(|node| NodeOptions {
+            id: node.storage_option("node_id"),
+            seal: Placed {
+                value: node.config.seal.clone(),
+                place: node.seal_place().unwrap_or(node.storage.place.clone()),
+            },
+            storage_place: node.storage.place.clone(),
+            single_join: single_join(node),
+        })
+        .collect::<Vec<_>>();
+    let values: Vec<_> = nodes.iter().map(|node| plain_values(&node.config.options)).collect();
+    let names: BTreeSet<_> = values.iter().flat_map(|values| values.keys().copied()).collect();
     for name in
         names.into_iter().filter(|name| values.iter().any(|other| other.get(name) != values[0].get(name)))
     {

@@ -63,7 +63,7 @@ impl Files<'_> {
             path.parent().is_some_and(|parent| parent.ends_with(folder)) && has_extension(path, &[ending])
         };
         let found = self.nearby.iter().map(|source| &source.file).filter(fits);
-        let found = Vec::from_iter(found.map(|path| format!("{folder}/{}", stem(path))));
+        let found: Vec<_> = found.map(|path| format!("{folder}/{}", stem(path))).collect();
         if found.is_empty() { vec![word.to_owned()] } else { found }
     }
 

@@ -196,8 +196,8 @@ impl Shell<'_> {
             Kind::For { head, body } => self.in_loop(|shell| {
                 let all_arguments = ["$@".to_owned()];
                 let items = shell.fields(head.get(2..).unwrap_or(&all_arguments), place);
-                let items =
-                    Vec::from_iter(items.iter().take(ROUNDS_MAX).flat_map(|item| shell.files.expand(item)));
+                let items: Vec<_> =
+                    items.iter().take(ROUNDS_MAX).flat_map(|item| shell.files.expand(item)).collect();
                 for item in items.iter().take(ROUNDS_MAX) {
                     let item = if item.contains('*') || item.contains("..") { OUTPUT } else { item };
                     shell.variables.set(head.first().map_or("", String::as_str), item);

@@ -96,7 +96,7 @@ impl<'f> Entry<'f> {
     pub fn one_of<T: Clone>(self, what: &str, words: &[(&'static str, T)]) -> Result<T> {
         let word = self.written().to_lowercase();
         let found = words.iter().find(|(name, _)| *name == word).map(|(_, value)| value.clone());
-        let names = Vec::from_iter(words.iter().map(|(name, _)| *name));
+        let names: Vec<_> = words.iter().map(|(name, _)| *name).collect();
         found.ok_or_else(|| self.error(unknown_word(what, &word, &names)))
     }
 }

@@ -94,12 +94,12 @@ fn server(entry: Entry) -> Result<(Product, Option<String>)> {
 pub fn stanza_types(stanza: &str) -> Vec<&'static str> {
     let mut types = all_types(stanza);
     types.extend((stanza == "seal").then_some(SHAMIR));
-    Vec::from_iter(types)
+    types.into_iter().collect::<Vec<_>>()
 }
 
 fn stanza_type(entry: Entry) -> Result<String> {
     let types = stanza_types(entry.key).into_iter().map(|name| (name, name.to_owned()));
-    entry.one_of(entry.key, &Vec::from_iter(types))
+    entry.one_of(entry.key, &types.collect::<Vec<_>>())
 }
 
 fn audit(entry: Entry) -> Result<Vec<Placed<AuditDevice>>> {
@@ -182,7 +182,7 @@ fn statuses(entry: Entry) -> Result<Vec<RangeInclusive<u16>>> {
         let (first, last) = text.split_once('-').unwrap_or((text, text));
         Some(status(first)?..=status(last)?).filter(|range| !range.is_empty())
     };
-    let all = Vec::from_iter(entry.items().map(Entry::written)).join(",");
+    let all = entry.items().map(Entry::written).collect::<Vec<_>>().join(",");
     let ranges: Option<_> = all.split(',').map(range).collect();
     ranges.ok_or_else(|| entry.must_be("a list of statuses such as `[200-299, 429]`"))
 }

@@ -17,7 +17,7 @@ pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iter
     let mut all = Vec::new();
     for source in sources.filter(|source| ["slos", "openslo/"].iter().any(|word| source.text.contains(word)))
     {
-        let of_file = Vec::from_iter(documents(source).iter().flatten().flat_map(objectives));
+        let of_file: Vec<_> = documents(source).iter().flatten().flat_map(objectives).collect();
         if !of_file.is_empty() && of_file.iter().all(Option::is_some) {
             deployment.take(&source.file, FileRole::Promises);
         }
@@ -41,7 +41,7 @@ fn objectives(document: &Node) -> Vec<Option<Placed<f64>>> {
         // The names of alerts and labels can say anything, such as "fast burn".
         let parts = [Some(slo), slo.get("metadata"), slo.get("spec")].into_iter().flatten();
         let described = parts.flat_map(|part| DESCRIBING_KEYS.map(|key| part.get(key))).flatten();
-        let words = Vec::from_iter(described.map(Node::words)).join(" ").to_lowercase();
+        let words = described.map(Node::words).collect::<Vec<_>>().join(" ").to_lowercase();
         let mentions = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
         let is_availability = mentions(&OF_AVAILABILITY) && !mentions(&OF_OTHER_MEASURES);
         let value = percent.filter(|percent| is_availability && *percent > 1.0 && *percent < 100.0)?;

@@ -55,7 +55,7 @@ fn with_facts(
     files.sort_by_key(|file| {
         std::cmp::Reverse((file.location.environment().is_some(), nearness(&file.location, &cluster.site)))
     });
-    let own_sheets = Vec::from_iter(files.extract_if(.., |file| is_sheet_of(&file.location, &name)));
+    let own_sheets: Vec<_> = files.extract_if(.., |file| is_sheet_of(&file.location, &name)).collect();
     let others = other_environments(&cluster.site, &mut files);
     files.splice(..0, own_sheets);
     let stated = files.iter().filter_map(|file| file.promises().cloned()).reduce(PromisesFile::or);
@@ -100,7 +100,7 @@ fn with_facts(
     deployment.running = record.cloned();
     add_details(&mut deployment, &nodes, tree);
     let loose = files.iter().filter(|_| is_plain).filter_map(|file| file.source());
-    let beside = Vec::from_iter(installed.iter().chain(loose));
+    let beside: Vec<_> = installed.iter().chain(loose).collect();
     deployment.server.hosts = hosts::hosts(&deployment, &nodes, found, &beside);
     operations::add_upkeep(&mut deployment, &nodes, tree);
     add_findings(&mut deployment, &nodes, &variables);
@@ -243,8 +243,8 @@ fn account_for(deployment: &mut Deployment, files: &[&File], others: &[&File], s
         deployment.leave(&file.path, why);
     }
     retain_distinct(&mut deployment.unread, |file| (file.path.clone(), file.why.clone()));
-    let listed = BTreeSet::from_iter(deployment.listed_paths());
-    let mut left = Vec::from_iter(files.iter().chain(others).filter(|file| !listed.contains(&file.path)));
+    let listed: BTreeSet<_> = deployment.listed_paths().collect();
+    let mut left: Vec<_> = files.iter().chain(others).filter(|file| !listed.contains(&file.path)).collect();
     left.sort_by_key(|file| !file.is_foreign());
     let left = left
         .iter()
@@ -254,7 +254,7 @@ fn account_for(deployment: &mut Deployment, files: &[&File], others: &[&File], s
     let unread = deployment.unread.extract_if(.., |file| stated.has_reviewed(&file.path));
     let mentioning = deployment.not_understood.extract_if(.., |file| stated.has_reviewed(&file.path));
     for path in
-        Vec::from_iter(unread.map(|UnreadFile { path, .. }| path).chain(mentioning.map(|file| file.path)))
+        unread.map(|UnreadFile { path, .. }| path).chain(mentioning.map(|file| file.path)).collect::<Vec<_>>()
     {
         deployment.take(&path, FileRole::Reviewed);
     }

@@ -25,7 +25,7 @@ impl Companions<'_> {
     /// Returns what they show of the facts.
     pub fn add_to(&self, deployment: &mut Deployment) -> Facts {
         let installed = self.installed.iter().map(|source| (&source.file, of_text(source.clone(), false)));
-        let installed = Vec::from_iter(installed);
+        let installed: Vec<_> = installed.collect();
         let all = installed.iter().map(|(path, kind)| (*path, kind));
         let mut rule_files = Vec::new();
         let mut seen = BTreeSet::new();
@@ -45,9 +45,9 @@ impl Companions<'_> {
             Kind::Text { source, .. } => Some(source),
             _ => None,
         });
-        let loose = Vec::from_iter(self.loose.iter().filter_map(|file| file.source().cloned()));
+        let loose: Vec<_> = self.loose.iter().filter_map(|file| file.source().cloned()).collect();
         for file in
-            operations::read_all(&Vec::from_iter(texts), &loose, self.tree, &mut deployment.operations)
+            operations::read_all(&texts.collect::<Vec<_>>(), &loose, self.tree, &mut deployment.operations)
         {
             deployment.take(&file.path, file.taken_for);
         }
@@ -143,11 +143,13 @@ impl Companions<'_> {
 
 /// Whether an HAProxy that lists IP addresses calls its servers by the host names of all nodes.
 fn names_all(balancer: &Balancer, nodes: &[Address]) -> bool {
-    let lines = balancer.source.text.lines().map(|line| Vec::from_iter(line.split_whitespace()));
-    let names = Vec::from_iter(lines.filter_map(|words| match words[..] {
-        ["server", name, address, ..] if address.parse::<SocketAddr>().is_ok() => Some(name),
-        _ => None,
-    }));
+    let lines = balancer.source.text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
+    let names: Vec<_> = lines
+        .filter_map(|words| match words[..] {
+            ["server", name, address, ..] if address.parse::<SocketAddr>().is_ok() => Some(name),
+            _ => None,
+        })
+        .collect();
     nodes.len() > 1
         && nodes.iter().all(|node| node.host.split('.').next().is_some_and(|host| names.contains(&host)))
 }

@@ -15,9 +15,10 @@ fn codes(files: &Files) -> BTreeSet<String> {
 /// Each edit is the old text, the new one, and the code that it adds.
 fn assert_adds(files: &Files, edits: &[[&str; 3]]) {
     let sound = codes(files);
-    let added = |old, new| Vec::from_iter(&codes(&files.edited(old, new)) - &sound).join(" ");
+    let added =
+        |old, new| (&codes(&files.edited(old, new)) - &sound).into_iter().collect::<Vec<_>>().join(" ");
     let results = edits.iter().map(|[old, new, code]| (old, code, added(old, new)));
-    let wrong = Vec::from_iter(results.filter(|(_, code, added)| added != *code));
+    let wrong: Vec<_> = results.filter(|(_, code, added)| added != *code).collect();
     assert!(wrong.is_empty(), "{wrong:?}");
 }
 
@@ -169,7 +170,7 @@ fn a_name_or_an_untested_alert_confirms_no_safeguard_and_the_sheet_overrides_the
     let holding =
         Safeguard::ALL.into_iter().filter(|safeguard| safeguards.get(*safeguard).known() == Some(&true));
     assert_eq!(
-        Vec::from_iter(holding),
+        holding.collect::<Vec<_>>(),
         [Safeguard::BackupOffNodes, Safeguard::BackupOpens, Safeguard::KeyOffNodes]
     );
     for upload in ["aws s3 cp /var/log/a", "aws --endpoint-url http://minio s3 cp $file", "rclone copy $file"]
@@ -179,7 +180,7 @@ fn a_name_or_an_untested_alert_confirms_no_safeguard_and_the_sheet_overrides_the
     }
     let sheet = "safeguards: { backup_off_region: true, key_off_nodes: false }";
     let changed = &codes(&cloud) ^ &codes(&cloud.with("vaultquake.yaml", sheet));
-    assert_eq!(Vec::from_iter(changed), ["backup-in-one-region", "key-on-nodes"]);
+    assert_eq!(changed.into_iter().collect::<Vec<_>>(), ["backup-in-one-region", "key-on-nodes"]);
 }
 
 #[test]

@@ -80,7 +80,7 @@ fn with_units(deployment: &Deployment, beside: &[&Source]) -> Vec<ServerHost> {
     let has_identity = ["CLUSTER_ADDR", "RAFT_NODE_ID"]
         .iter()
         .any(|name| first.variable(name).is_some_and(|value| !value.contains(['$', '{'])));
-    let texts = |sources: &[Source]| Vec::from_iter(sources.iter().map(|source| source.text.clone()));
+    let texts = |sources: &[Source]| sources.iter().map(|source| source.text.clone()).collect::<Vec<_>>();
     if has_identity && configurations.iter().all(|files| texts(files) == texts(&configurations[0])) {
         let differ = units.iter().any(|unit| unit.environment != first.environment);
         configurations = vec![configurations[0].clone(); if differ { units.len() } else { 1 }];

@@ -253,7 +253,8 @@ fn assemble_all(
     let mut sites: Vec<&Site> = clusters.iter().map(|cluster| &cluster.site).collect();
     let mut names = share::names(&sites, &root.name(), files);
     // Examples do not change the name of the only real deployment.
-    if let [only] = Vec::from_iter((0..sites.len()).filter(|index| !clusters[*index].deployed.is_example))[..]
+    if let [only] =
+        (0..sites.len()).filter(|index| !clusters[*index].deployed.is_example).collect::<Vec<_>>()[..]
     {
         let alone = share::names(&[sites[only]], &root.name(), files).remove(0);
         if !names.contains(&alone) {

@@ -148,8 +148,8 @@ fn pieces_of(file: &File, scopes: &Scopes) -> Vec<Piece> {
         return Vec::new();
     };
     let in_file: Vec<String> = file.location.parts().map(str::to_owned).collect();
-    let mut candidates =
-        Vec::from_iter(innermost(source, 0).into_iter().map(|source| (source, in_file.clone())));
+    let mut candidates: Vec<_> =
+        innermost(source, 0).into_iter().map(|source| (source, in_file.clone())).collect();
     if candidates.is_empty() && !has_ending(&file.path, HOLDERS) && !source.text.starts_with("#!") {
         candidates.push((source.clone(), file.location.folders.clone()));
     }
@@ -182,7 +182,7 @@ fn innermost(source: &Source, depth: usize) -> Vec<Source> {
         embedded(source).into_iter().filter(|text| depth < NESTING_MAX && mentions_stanza(&text.text));
     let of_text = |text: Source| match innermost(&text, depth + 1) {
         inner if inner.is_empty() => {
-            Vec::from_iter(shape(&render(&text, &Variables::new()).source.text).map(|_| text))
+            shape(&render(&text, &Variables::new()).source.text).map(|_| text).into_iter().collect::<Vec<_>>()
         }
         inner => inner,
     };

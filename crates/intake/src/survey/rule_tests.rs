@@ -53,8 +53,8 @@ fn shown(finding: &Finding) -> String {
     let short = |Place { file, line }| {
         Place { file: if line == 0 { file } else { file.file_name().unwrap().into() }, line }.to_string()
     };
-    let places = Vec::from_iter(finding.places().into_iter().map(short)).join(", ");
-    let guesses = String::from_iter(finding.guesses.iter().map(|guess| format!("only if: {guess}\n")));
+    let places = finding.places().into_iter().map(short).collect::<Vec<_>>().join(", ");
+    let guesses: String = finding.guesses.iter().map(|guess| format!("only if: {guess}\n")).collect();
     format!("{:?} at {places}\n{}\n{guesses}advice: {}\n", finding.harm, finding.what, finding.fix)
 }
 
@@ -65,8 +65,9 @@ fn each_rule_is_silent_on_its_base_and_reports_its_fixture() {
     for code in codes_with_a_check() {
         let Fixture { base, replace, with } = fixture(code);
         let files = Files::of(&base);
-        let of_rule =
-            |all: &[Finding]| String::from_iter(all.iter().filter(|finding| finding.code == code).map(shown));
+        let of_rule = |all: &[Finding]| {
+            all.iter().filter(|finding| finding.code == code).map(shown).collect::<String>()
+        };
         let before = of_rule(of_bases.entry(base).or_insert_with(|| files.read().findings));
         let after = of_rule(&files.edited(&replace, &with).read().findings);
         if !before.is_empty() || after.is_empty() {
@@ -96,9 +97,8 @@ fn harmlessly_edited(mut files: Files, comments: &[(&str, Index)], name: &str) -
         let explicit = DEFAULTS
             .iter()
             .fold(text.clone(), |text, (old, default)| text.replace(old, &format!("{old}{default}")));
-        let mut lines = Vec::from_iter(
-            resource.replace_all(&explicit, format!("${{1}}{name}")).lines().map(str::to_owned),
-        );
+        let mut lines: Vec<_> =
+            resource.replace_all(&explicit, format!("${{1}}{name}")).lines().map(str::to_owned).collect();
         for (remark, index) in comments {
             let index = index.index(lines.len());
             lines.insert(index + usize::from(lines[index].starts_with("#!")), format!("# {remark}"));

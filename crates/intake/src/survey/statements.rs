@@ -13,7 +13,7 @@ use vaultquake_input::InputError;
 pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Result<(), InputError> {
     let deployed = &mut cluster.deployed;
     if !stated.configuration_files.is_empty() {
-        let named = Vec::from_iter(stated.configuration_files.iter().map(|path| normalised(path)));
+        let named: Vec<_> = stated.configuration_files.iter().map(|path| normalised(path)).collect();
         let replaced = deployed.configurations.iter().flatten().next().filter(|text| {
             cluster.doubt.is_none() && !text.is_uncertain && !named.contains(&normalised(&text.source.file))
         });

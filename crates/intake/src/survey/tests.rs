@@ -316,9 +316,10 @@ fn helm_values_of_an_environment_override_the_shared_ones() {
     for (name, expected) in [("prod", &[("prod", 5)][..]), ("dev", &[("default", 3), ("dev", 5)])] {
         let found = all(&[("vault/values.yaml", shared), (&format!("vault/values-{name}.yaml"), &five)]);
         assert_eq!(
-            Vec::from_iter(
-                found.iter().map(|deployment| (deployment.name.as_str(), deployment.facts.node_count()))
-            ),
+            found
+                .iter()
+                .map(|deployment| (deployment.name.as_str(), deployment.facts.node_count()))
+                .collect::<Vec<_>>(),
             expected
         );
     }
@@ -359,7 +360,7 @@ fn a_sheet_can_name_the_configuration_and_can_be_of_one_deployment() {
 
     let sheet = ("vaultquake-eu-west.yaml", "kind: deployment\nnodes: 5");
     let found = all(&[("eu/vault.hcl", &sound()), ("eu-west/vault.hcl", &sound()), sheet]);
-    assert_eq!(Vec::from_iter(found.iter().map(|deployment| deployment.facts.node_count())), [3, 5]);
+    assert_eq!(found.iter().map(|deployment| deployment.facts.node_count()).collect::<Vec<_>>(), [3, 5]);
 }
 
 const BALANCER: &str =

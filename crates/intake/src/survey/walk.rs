@@ -15,7 +15,7 @@ pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
     let mut files = Vec::new();
     let mut seen = HashSet::new();
     let mut visited = 0;
-    let mut folders = Vec::from_iter(paths.iter().filter_map(|path| path.canonicalize().ok()));
+    let mut folders: Vec<_> = paths.iter().filter_map(|path| path.canonicalize().ok()).collect();
     let mut leads_elsewhere = |link: &Path| {
         let is_new = |target: &PathBuf| {
             !folders.iter().any(|known| target.starts_with(known) || known.starts_with(target))

@@ -179,7 +179,7 @@ impl<'m> Frame<'_, 'm> {
         for call in module.blocks("module") {
             self.named(&["module", call.label(0)]);
         }
-        let features = Vec::from_iter(module.blocks("provider").filter_map(|block| self.features(block)));
+        let features: Vec<_> = module.blocks("provider").filter_map(|block| self.features(block)).collect();
         let mut stack = self.run.stack.borrow_mut();
         stack.providers.features.extend(features);
         stack.providers.add_constraints(module);

@@ -308,7 +308,7 @@ impl Reader<'_> {
     }
 
     fn redacted(&self, text: &str) -> Value {
-        let mut found = Vec::from_iter(self.secrets.found_in(text));
+        let mut found: Vec<_> = self.secrets.found_in(text).into_iter().collect();
         found.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
         found.into_iter().fold(text.to_owned(), |text, secret| text.replace(secret, UNKNOWN)).into()
     }

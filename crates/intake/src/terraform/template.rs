@@ -219,8 +219,8 @@ fn push(piece: &str, line: usize, text: &mut Text) {
 fn note_attributes(value: &Value, text: &mut Text) {
     const BEFORE_MAX: usize = 80;
     const ATTRIBUTES_MAX: usize = 256;
-    let before =
-        Vec::from_iter(text.content.chars().rev().take(BEFORE_MAX).take_while(|letter| *letter != '\n'));
+    let before: Vec<_> =
+        text.content.chars().rev().take(BEFORE_MAX).take_while(|letter| *letter != '\n').collect();
     let direct = value.references.iter().map(|address| (before.iter().rev().collect(), address.clone()));
     let nested = value.rendered().into_iter().flat_map(|inner| inner.attributes.iter().cloned());
     text.attributes.extend(direct.chain(nested).take(ATTRIBUTES_MAX - text.attributes.len()));

@@ -64,7 +64,7 @@ impl Pile<'_> {
         if self.piles.len_of(self.number) <= chunk {
             return Keys { groups: vec![ALL_KEYS], hot: Vec::new() };
         }
-        let mut counts = Vec::from_iter(self.counts());
+        let mut counts: Vec<_> = self.counts().into_iter().collect();
         counts.sort_unstable();
         let mut keys = Keys::default();
         let mut room = 0;
@@ -150,8 +150,8 @@ impl Keyed {
 
 /// The writes, and all other operations. Without a branch, because no processor can predict which operation is a write.
 fn by_kind(ops: &[KeyOp]) -> [Vec<&KeyOp>; 2] {
-    let mut writes = Vec::from_iter(ops);
-    let mut others = Vec::from_iter(ops);
+    let mut writes: Vec<_> = ops.iter().collect();
+    let mut others: Vec<_> = ops.iter().collect();
     let mut count = 0;
     for (place, op) in ops.iter().enumerate() {
         (writes[count], others[place - count]) = (op, op);

@@ -217,7 +217,7 @@ mod tests {
             timeline.finish(Vec::new(), &mut scratch);
             expected.sort();
             let rows = timeline.blocks.iter().flat_map(|block| Block::read(&block.place, &scratch).into_rows());
-            assert_eq!(Vec::from_iter(rows.map(Times::from_row).map(|it| (it.due_us, it.id, it.at))), expected);
+            assert_eq!(rows.map(Times::from_row).map(|it| (it.due_us, it.id, it.at)).collect::<Vec<_>>(), expected);
         }
     }
 }

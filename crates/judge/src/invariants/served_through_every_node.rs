@@ -23,11 +23,13 @@ pub fn has_data(facts: &Facts) -> bool {
 pub fn check(facts: &Facts) -> Checked {
     // A machine leaves by a stop and a removal, and the next one may join at once.
     let rests = facts.rests();
-    let mut steps = Vec::from_iter(facts.disturbing_faults());
+    let mut steps: Vec<_> = facts.disturbing_faults().collect();
     let last = steps.last().map(|last| &last.id);
-    let leaving = Vec::from_iter(steps.extract_if(.., |step| {
-        (step.stays_down() || step.kind == FaultKind::RemovePeer) && Some(&step.id) != last
-    }));
+    let leaving: Vec<_> = steps
+        .extract_if(.., |step| {
+            (step.stays_down() || step.kind == FaultKind::RemovePeer) && Some(&step.id) != last
+        })
+        .collect();
     let is_required = |rest: &&QuietPeriod| leaving.iter().all(|step| rest.after.as_ref() != Some(&step.id));
     let mut checked = 0;
     let mut violations = Vec::new();

@@ -108,7 +108,7 @@ fn claimed(facts: &Facts, a: &NodeId, b: &NodeId, start_ms: f64, end_ms: f64) ->
 
 /// The times in which polls saw both nodes active.
 fn overlaps(a: &RoleTrack, b: &RoleTrack) -> Vec<(f64, f64)> {
-    let of_b = Vec::from_iter(b.seen_as(Role::Active));
+    let of_b: Vec<_> = b.seen_as(Role::Active).collect();
     let shared = a.seen_as(Role::Active).flat_map(|(a_start, a_end)| {
         of_b.iter().map(move |&(b_start, b_end)| (a_start.max(b_start), a_end.min(b_end)))
     });

@@ -83,7 +83,8 @@ pub(super) fn compare(night: &Night, item: &ItemRuns) -> Option<BenchmarkRow> {
     let first = item.decided().next().filter(|_| item.is_benchmark)?;
     let metric = [Outage, ReadLatency].into_iter().find(|metric| value_ms(*metric, first).is_some())?;
     let turns = night.evidence.against.iter().flatten().filter(|run| run.listed.item == *item.item);
-    let turns_ms = |metric| Vec::from_iter(turns.clone().filter_map(|run| value_ms(metric, run.decided()?)));
+    let turns_ms =
+        |metric| turns.clone().filter_map(|run| value_ms(metric, run.decided()?)).collect::<Vec<_>>();
     // Both twins share what is not in the files, such as `--server`, so the earlier nights count too.
     let earlier = night
         .evidence
@@ -106,9 +107,9 @@ fn compare_with(
     baseline_ms: Vec<f64>,
     took_turns: bool,
 ) -> BenchmarkRow {
-    let tonight_ms = Vec::from_iter(item.decided().filter_map(|run| value_ms(metric, run)));
+    let tonight_ms: Vec<_> = item.decided().filter_map(|run| value_ms(metric, run)).collect();
     let calm = item.decided().filter(|run| took_turns || !run.is_overloaded);
-    let calm_ms = Vec::from_iter(calm.filter_map(|run| value_ms(metric, run)));
+    let calm_ms: Vec<_> = calm.filter_map(|run| value_ms(metric, run)).collect();
     let (outcome, remark) = if baseline_ms.len() < BASELINE_RUNS_MIN {
         let why = match (&night.evidence.against, metric) {
             (Some(_), _) => "too few runs with the earlier files gave a result",
@@ -185,7 +186,7 @@ pub(super) fn update_baseline(outages_ms: &mut Vec<f64>, item: &ItemRuns) {
     // An overloaded run gives an upper bound, which is a better baseline than none.
     let lacks_values = outages_ms.len() < BASELINE_RUNS_MIN;
     let usable = item.decided().filter(|run| item.is_benchmark && (lacks_values || !run.is_overloaded));
-    let tonight_ms = Vec::from_iter(usable.filter_map(|run| value_ms(Outage, run)));
+    let tonight_ms: Vec<_> = usable.filter_map(|run| value_ms(Outage, run)).collect();
     let has_improved = tonight_ms.len() >= BASELINE_RUNS_MIN
         && exceeds(Outage, &[sample(outages_ms).min], &[sample(&tonight_ms).max]);
     if has_improved {

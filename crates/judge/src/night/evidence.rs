@@ -124,7 +124,7 @@ fn calm_read_ms(result: &RunResult, charts: &ChartData) -> Option<f64> {
         let served = seconds.filter(|it| {
             it.served > it.failed + it.unknown && (steady.start_ms..steady.end_ms).contains(&it.start_ms)
         });
-        let mut medians_us = Vec::from_iter(served.map(|second| second.p50_us));
+        let mut medians_us: Vec<_> = served.map(|second| second.p50_us).collect();
         medians_us.sort_unstable();
         Some(*medians_us.get(medians_us.len() / 10)? as f64 / 1e3)
     };
@@ -140,7 +140,7 @@ fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(
         .filter(|step| !step.heal_on_failover && step.fault.heals_itself_after().is_none());
     let heal_ms = held.and_then(|step| Some(last.requested_ms + step.heal_after?.as_ms()));
     let meter = Meter { result, charts, fault_ms: first.requested_ms, heal_ms, expects_pauses: false };
-    let mut routes = Vec::from_iter(scenario.load.iter().map(|load| &load.route));
+    let mut routes: Vec<_> = scenario.load.iter().map(|load| &load.route).collect();
     routes.sort_by_key(|route| (!route.is_service(), **route != Route::Leader));
     routes.iter().map(ToString::to_string).find_map(|route| meter.route(&route).map(|cost| (route, cost)))
 }
@@ -153,13 +153,13 @@ fn cluster_settings(scenario: &Scenario, run: &SavedRun, result: &RunResult) -> 
     all.insert("audit devices".into(), scenario.blueprint.audit.len().to_string());
     for balancer in &scenario.deployment.client_path.balancers {
         let text = balancer.kind.file().map_or("", |(file, _)| &file.text);
-        let words =
-            Vec::from_iter(text.split([' ', '\t', '\r', '\n', '=', ';']).filter(|word| !word.is_empty()));
+        let words: Vec<_> =
+            text.split([' ', '\t', '\r', '\n', '=', ';']).filter(|word| !word.is_empty()).collect();
         for name in CHECK_TIMING {
             let is_timing = |pair: &&[&str]| {
                 pair[0] == name && pair[1].trim_end_matches(['m', 's']).parse::<u32>().is_ok()
             };
-            let mut values = Vec::from_iter(words.windows(2).filter(is_timing).map(|pair| pair[1]));
+            let mut values: Vec<_> = words.windows(2).filter(is_timing).map(|pair| pair[1]).collect();
             values.dedup();
             if !values.is_empty() {
                 all.insert(format!("{}.{name}", balancer.id), values.join(", "));

@@ -37,7 +37,7 @@ impl NightEvidence {
     /// `suite` lists what did not run.
     pub fn judge(&self, suite: &SuiteReport) -> SloReport {
         let night = &Night::new(self, suite);
-        let promises = Vec::from_iter(self.promises.iter().map(|promise| promises::judge(night, promise)));
+        let promises: Vec<_> = self.promises.iter().map(|promise| promises::judge(night, promise)).collect();
         let since_last_night = self.changes_from(&self.history.settings);
         let change = match self.settings(&self.runs).filter(|_| !since_last_night.is_empty()) {
             Some(now) if now.get(VERSION) != self.history.settings.get(VERSION) => ClusterChange::Version,
@@ -184,9 +184,8 @@ impl NightEvidence {
 
     fn changes_from(&self, before: &Settings) -> Vec<String> {
         let Some(now) = self.settings(&self.runs).filter(|_| !before.is_empty()) else { return Vec::new() };
-        let names = BTreeSet::from_iter(
-            before.keys().chain(now.keys()).filter(|name| before.get(*name) != now.get(*name)),
-        );
+        let names: BTreeSet<_> =
+            before.keys().chain(now.keys()).filter(|name| before.get(*name) != now.get(*name)).collect();
         names
             .into_iter()
             .map(|name| format!("{name}: {} → {}", shown(before.get(name)), shown(now.get(name))))
@@ -210,8 +209,8 @@ fn with_history(night: &Night, mut row: PromiseRow, findings: &[NightFinding]) -
         verdict,
     }));
     row.nights.drain(..row.nights.len().saturating_sub(CHARTED_NIGHTS_MAX));
-    let open =
-        Vec::from_iter(findings.iter().filter(|finding| finding.key.check == row.id && is_open(finding)));
+    let open: Vec<_> =
+        findings.iter().filter(|finding| finding.key.check == row.id && is_open(finding)).collect();
     let was_missed = earlier.is_some_and(|earlier| earlier.status == PromiseStatus::Missed);
     let stays_missed = match row.status {
         PromiseStatus::Missed => false,
@@ -257,7 +256,7 @@ pub fn merge_shards(mut all: SloReport, other: SloReport) -> SloReport {
     }
     all.findings.extend(other.findings);
     findings::sort(&mut all.findings);
-    all.changes = BTreeSet::from_iter(all.changes.into_iter().chain(other.changes)).into_iter().collect();
+    all.changes = all.changes.into_iter().chain(other.changes).collect::<BTreeSet<_>>().into_iter().collect();
     all.benchmarks.extend(other.benchmarks);
     all.costs.extend(other.costs);
     all.are_promises_own |= other.are_promises_own;

@@ -213,7 +213,7 @@ fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> Str
             let count = readings.iter().filter(|reading| reading.verdict() == verdict).count();
             (count > 0).then(|| format!("{word} in {}", counted(count as u64, "run")))
         });
-    let mut note = Vec::from_iter(counts.into_iter().flatten()).join(", ");
+    let mut note = counts.into_iter().flatten().collect::<Vec<_>>().join(", ");
     let scenario = &worst.item.item.scenario;
     if readings.iter().all(|reading| reading.item.name == worst.item.name) {
         note += &format!(" of {scenario}");

@@ -116,7 +116,7 @@ impl Nights {
     pub fn expect(&mut self, runs: Vec<NightRun>, verdict: Verdict, statuses: &[FindingStatus]) -> SloReport {
         self.evidence.runs = runs;
         let report = self.evidence.judge(&self.suite);
-        let found = Vec::from_iter(report.findings.iter().map(|finding| finding.status));
+        let found: Vec<_> = report.findings.iter().map(|finding| finding.status).collect();
         assert_eq!((report.verdict, &found[..]), (Some(verdict), statuses), "{report:#?}");
         let stored = serde_json::to_vec(&self.evidence.remember(&self.suite, &report)).unwrap();
         self.evidence.history = serde_json::from_slice(&stored).unwrap();

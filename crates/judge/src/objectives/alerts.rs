@@ -183,7 +183,11 @@ fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRo
 fn instances(firings: &[(f64, &Activation)]) -> String {
     let names: BTreeSet<_> =
         firings.iter().map(|(_, it)| it.instance).filter(|name| !name.is_empty()).collect();
-    if names.is_empty() { String::new() } else { format!(" for {}", Vec::from_iter(names).join(", ")) }
+    if names.is_empty() {
+        String::new()
+    } else {
+        format!(" for {}", names.into_iter().collect::<Vec<_>>().join(", "))
+    }
 }
 
 fn because(row: &AlertRow) -> String {

@@ -51,7 +51,7 @@ fn burned_ms(facts: &Facts, part: &Part) -> f64 {
     let causes_ms = facts
         .disturbing_faults()
         .flat_map(|it| [Some(it.requested_ms), it.heal_requested_ms, it.healed_ms()]);
-    let causes_ms = Vec::from_iter(causes_ms.flatten());
+    let causes_ms: Vec<_> = causes_ms.flatten().collect();
     let from_ms = (causes_ms.iter().copied().fold(f64::INFINITY, f64::min) / 1e3).floor() * 1e3;
     let ops = facts.of_part(part).within(from_ms, facts.watched_until_ms());
     let seconds = by_second(ops.filter(|op| !facts.was_aimed_at_dead_node(op)), |_| None);

@@ -33,7 +33,7 @@ pub(super) fn what_ran(facts: &Facts) -> Option<String> {
         _ => None,
     });
     let accepted: BTreeSet<&str> = probes.flatten().map(String::as_str).collect();
-    let tls = match Vec::from_iter(accepted).join(" and ") {
+    let tls = match accepted.into_iter().collect::<Vec<_>>().join(" and ") {
         versions if !versions.is_empty() => format!("TLS {versions}"),
         _ if blueprint.tls.enabled => "TLS whose versions were not probed".to_owned(),
         _ => "no TLS".to_owned(),

@@ -87,5 +87,5 @@ pub fn in_terms_of_manifests(fix: &Fix) -> Fix {
     };
     // What is said of the chart is not true of this one.
     let advice = fix.advice.iter().flat_map(|advice| advice.split("; ")).filter(|it| !it.contains("chart"));
-    Fix::by_hand(Vec::from_iter(fix.changes.iter().map(step).chain(advice.map(field))).join("; "))
+    Fix::by_hand(fix.changes.iter().map(step).chain(advice.map(field)).collect::<Vec<_>>().join("; "))
 }

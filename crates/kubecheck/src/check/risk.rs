@@ -190,7 +190,7 @@ fn advice(fix: &Fix) -> String {
         other => Fix::default().and(other.clone()).to_string().replace("\n  ", " "),
     };
     let remarks = fix.advice.iter().flat_map(|advice| advice.split("; ")).map(str::to_owned);
-    Vec::from_iter(fix.changes.iter().map(step).chain(remarks).map(|text| sentence(&text))).join(" ")
+    fix.changes.iter().map(step).chain(remarks).map(|text| sentence(&text)).collect::<Vec<_>>().join(" ")
 }
 
 fn sentence(clause: &str) -> String {

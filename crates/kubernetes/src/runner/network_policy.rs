@@ -163,15 +163,16 @@ mod tests {
         assert!(!text.contains("app: no\n"), "kubectl reads this as a boolean: {text}");
         assert_eq!(printed[0]["metadata"]["namespace"], "2024");
         let egress = printed[0]["spec"]["egress"].as_array().unwrap();
-        assert_eq!(Vec::from_iter(egress.iter().map(|rule| &rule["ports"][0]["port"])), [8200, 53, 6443]);
+        assert_eq!(egress.iter().map(|rule| &rule["ports"][0]["port"]).collect::<Vec<_>>(), [8200, 53, 6443]);
         assert_eq!(egress[2]["to"][0]["ipBlock"]["cidr"], "10.0.0.1/32");
         assert_eq!(printed[1]["spec"]["podSelector"], json!({ "matchLabels": { "app": "no" } }));
     }
 
     #[test]
     fn servers_that_are_open_to_all_are_never_closed() {
-        let directions =
-            |denied| Vec::from_iter(advised(denied).1.iter().map(|it| it["spec"]["policyTypes"][0].clone()));
+        let directions = |denied| {
+            advised(denied).1.iter().map(|it| it["spec"]["policyTypes"][0].clone()).collect::<Vec<_>>()
+        };
         assert_eq!(directions(Some(&["Egress"])), ["Egress"]);
         assert_eq!(directions(None), ["Egress"]);
         assert_eq!(directions(Some(&["Ingress"])), ["Ingress"]);

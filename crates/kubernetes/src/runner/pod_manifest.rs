@@ -61,7 +61,7 @@ pub fn manifest(name: &str, servers: &Installation, placement: &Placement) -> Re
     if !placement.avoid.is_empty() {
         // A node's label `kubernetes.io/hostname` need not be its name. A field is compared with only one value.
         let not_on = |node| json!({ "key": "metadata.name", "operator": "NotIn", "values": [node] });
-        let elsewhere = Vec::from_iter(placement.avoid.iter().map(not_on));
+        let elsewhere: Vec<_> = placement.avoid.iter().map(not_on).collect();
         affinity["nodeAffinity"] = json!({ "requiredDuringSchedulingIgnoredDuringExecution": {
             "nodeSelectorTerms": [{ "matchFields": elsewhere }],
         }});

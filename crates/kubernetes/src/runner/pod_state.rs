@@ -81,12 +81,12 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
 /// The sentence for a pod that asks for a processor that none of the nodes has. `nodes` is empty if they may not be read.
 pub fn lacking_processor(pod: &Pod, nodes: &[Node]) -> Option<String> {
     let wanted = pod.spec.as_ref()?.node_selector.as_ref()?.get(ARCH)?;
-    let present = BTreeSet::from_iter(nodes.iter().filter_map(|node| label(node, ARCH)));
+    let present: BTreeSet<_> = nodes.iter().filter_map(|node| label(node, ARCH)).collect();
     let other = *present.first().filter(|_| !present.contains(wanted.as_str()))?;
     Some(format!(
         "the pod runs a copy of this program and needs a node with the processor {wanted}, but the nodes \
          have {}: start the run from a machine with {other}, or add --load-from here",
-        Vec::from_iter(present).join(" and ")
+        present.into_iter().collect::<Vec<_>>().join(" and ")
     ))
 }
 

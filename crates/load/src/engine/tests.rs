@@ -164,7 +164,7 @@ async fn a_fast_load_records_every_response_between_its_request_and_its_reading(
     tokio::time::sleep(Duration::from_millis(300)).await;
     running.stop();
     drained(&engine).await;
-    let operations = Vec::from_iter(history.try_iter());
+    let operations: Vec<_> = history.try_iter().collect();
     let end_us = engine.us(Instant::now());
     assert!(operations.len() > 10, "only {}", operations.len());
     for op in operations {

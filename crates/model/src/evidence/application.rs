@@ -77,8 +77,8 @@ impl RecordedRequest {
     /// Names the paths that were rejected and never served, and says how to provide them.
     pub fn missing<'r>(requests: impl Iterator<Item = &'r Self> + Clone) -> Option<String> {
         const NAMED_MAX: usize = 5;
-        let served = BTreeSet::from_iter(requests.clone().filter(|it| it.is_served()).map(|it| &*it.path));
-        let mut paths = BTreeSet::from_iter(requests.filter(|it| it.is_rejected()).map(|it| &*it.path));
+        let served: BTreeSet<_> = requests.clone().filter(|it| it.is_served()).map(|it| &*it.path).collect();
+        let mut paths: BTreeSet<_> = requests.filter(|it| it.is_rejected()).map(|it| &*it.path).collect();
         paths.retain(|path| {
             !served.contains(path) && !path.starts_with("sys/") && !path.starts_with("auth/token/")
         });
@@ -95,7 +95,7 @@ impl RecordedRequest {
         } else {
             String::new()
         };
-        let named = Vec::from_iter(paths.iter().copied().take(NAMED_MAX)).join(", ");
+        let named = paths.iter().copied().take(NAMED_MAX).collect::<Vec<_>>().join(", ");
         Some(format!("the server rejected every request to {named}{more}: {help}"))
     }
 }

@@ -54,7 +54,7 @@ impl DrainCommands {
             .substitute
             .iter()
             .map(|other| format!("disable health {other}; set server {other} health up; "));
-        format!("{}set server {} state maint", String::from_iter(forced), self.server)
+        format!("{}set server {} state maint", forced.collect::<String>(), self.server)
     }
 
     pub fn close_connections(&self) -> String {
@@ -63,6 +63,6 @@ impl DrainCommands {
 
     pub fn put_back(&self) -> String {
         let released = self.substitute.iter().map(|other| format!("; enable health {other}"));
-        format!("set server {} state ready{}", self.server, String::from_iter(released))
+        format!("set server {} state ready{}", self.server, released.collect::<String>())
     }
 }

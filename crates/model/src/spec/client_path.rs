@@ -97,7 +97,7 @@ impl BalancerKind {
     /// The address of the `stats socket` through which the user can drain a server.
     pub fn admin_socket(&self) -> Option<&str> {
         self.file()?.0.text.lines().find_map(|line| {
-            match Vec::from_iter(line.split('#').next()?.split_whitespace())[..] {
+            match line.split('#').next()?.split_whitespace().collect::<Vec<_>>()[..] {
                 ["stats", "socket", address, ref options @ ..] => {
                     options.windows(2).any(|pair| pair == ["level", "admin"]).then_some(address)
                 }

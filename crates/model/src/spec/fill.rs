@@ -39,9 +39,11 @@ impl Fill {
     pub fn words(&self) -> String {
         let nouns = [("secret", "secrets"), ("lease", "leases"), ("entity", "entities"), ("mount", "mounts")];
         let parts = self.counts().into_iter().zip(nouns).filter(|(count, _)| *count > 0);
-        let parts = Vec::from_iter(parts.map(|(count, (one, many))| {
-            format!("{} {}", thousands(count.into()), if count == 1 { one } else { many })
-        }));
+        let parts: Vec<_> = parts
+            .map(|(count, (one, many))| {
+                format!("{} {}", thousands(count.into()), if count == 1 { one } else { many })
+            })
+            .collect();
         match &parts[..] {
             [] => "nothing".to_owned(),
             [only] => only.clone(),

@@ -144,7 +144,10 @@ mod tests {
         let keyrings = ["namespaces/7/core/keyring", "namespaces/8/logical/a/core/keyring", "core/keyring"];
         let contents = of(&[("logical/a/x", "12"), ("logical/a/y", "")]);
         assert_eq!(contents.folders["logical/a/"], StoredSize { entries: 2, bytes: 24 });
-        assert_eq!(Vec::from_iter(of(&keyrings.map(|key| (key, "k"))).sealed_namespaces), ["namespaces/7/"]);
+        assert_eq!(
+            of(&keyrings.map(|key| (key, "k"))).sealed_namespaces.into_iter().collect::<Vec<_>>(),
+            ["namespaces/7/"]
+        );
     }
 
     #[test]

@@ -158,12 +158,15 @@ mod tests {
 
     /// Of one holder's credentials, each used hourly from its first hour to its last, in a log of 48 hours.
     fn usages(spans: &[(i32, i32)], supply: Supply) -> Vec<EndingUsage> {
-        let all = Vec::from_iter(spans.iter().map(|&(first, last)| {
-            let mut used =
-                CredentialUse { issued: Some(hour(first)), is_issue_logged: true, ..Default::default() };
-            (first..=last).for_each(|number| used.uses.add(hour(number)));
-            used
-        }));
+        let all: Vec<_> = spans
+            .iter()
+            .map(|&(first, last)| {
+                let mut used =
+                    CredentialUse { issued: Some(hour(first)), is_issue_logged: true, ..Default::default() };
+                (first..=last).for_each(|number| used.uses.add(hour(number)));
+                used
+            })
+            .collect();
         let habits = Habits::new(all.iter(), hour(48));
         all.iter().map(|used| habits.usage(used.holder, Some(used), supply).unwrap()).collect()
     }

@@ -31,7 +31,7 @@ pub fn headline(scope: &CalendarScope, entries: &[CalendarEntry], gaps: &[Calend
     let mut text = match with(Verdict::Fail).next() {
         Some(first) => {
             let parts = others.iter().filter_map(|(kind, paths)| some(paths.len(), kind.noun()));
-            let who = listed(&Vec::from_iter(some(clients.len(), "client").into_iter().chain(parts)));
+            let who = listed(&some(clients.len(), "client").into_iter().chain(parts).collect::<Vec<_>>());
             let stop = if clients.len() + others.values().flatten().count() == 1 { "stops" } else { "stop" };
             format!("{who} {stop} working within {within}, if nobody acts. The first date is {}.", first.date)
         }
@@ -57,7 +57,7 @@ pub fn what(ending: &Ending) -> String {
     let who = if clients.is_empty() {
         String::new()
     } else {
-        listed(&Vec::from_iter(clients.iter().cloned())) + ": "
+        listed(&clients.iter().cloned().collect::<Vec<_>>()) + ": "
     };
     if ending.usage.is_routine() {
         return format!("{who}{} ({path})", counted(*count, kind.noun()));

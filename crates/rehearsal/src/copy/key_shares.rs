@@ -42,7 +42,7 @@ fn other_orders(keys: &[String], needed: usize) -> impl Iterator<Item = Vec<Stri
     let sets =
         (0..1_usize << keys.len().min(SEARCHED_MAX)).filter(move |set| set.count_ones() as usize == needed);
     sets.skip(1).map(|set| {
-        let mut numbered = Vec::from_iter(keys.iter().cloned().enumerate());
+        let mut numbered: Vec<_> = keys.iter().cloned().enumerate().collect();
         numbered.sort_by_key(|(index, _)| *index >= SEARCHED_MAX || set & (1 << index) == 0);
         numbered.into_iter().map(|(_, key)| key).collect()
     })
@@ -83,7 +83,7 @@ pub async fn try_each_share(
     let mut wrong = Vec::new();
     for (position, share) in (1..).zip(given) {
         let others = keys_of(&mut access).iter().filter(|other| *other != share).take(needed - 1);
-        if unless_wrong(make_root_token(client, &Vec::from_iter(others.chain([share]).cloned())).await)?
+        if unless_wrong(make_root_token(client, &others.chain([share]).cloned().collect::<Vec<_>>()).await)?
             .is_none()
         {
             wrong.push(position);
@@ -99,7 +99,7 @@ mod tests {
     #[test]
     fn every_other_set_comes_first_once() {
         let keys = ["a", "b", "c"].map(String::from);
-        assert_eq!(Vec::from_iter(other_orders(&keys, 2).map(|order| order.concat())), ["acb", "bca"]);
+        assert_eq!(other_orders(&keys, 2).map(|order| order.concat()).collect::<Vec<_>>(), ["acb", "bca"]);
         assert_eq!(other_orders(&keys, 3).count(), 0);
     }
 }

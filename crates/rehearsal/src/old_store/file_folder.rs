@@ -17,7 +17,7 @@ struct Stored {
 /// Any other folder has no entries.
 pub(super) fn read(root: &Path) -> Result<Entries> {
     let mut entries = Entries::new();
-    let mut folders = Vec::from_iter(root.join("core").try_exists()?.then(String::new));
+    let mut folders: Vec<_> = root.join("core").try_exists()?.then(String::new).into_iter().collect();
     while let Some(folder) = folders.pop() {
         for file in fs::read_dir(root.join(&folder)).context(&format!("cannot list ./{folder}"))? {
             let file = file?;

@@ -36,7 +36,7 @@ pub(super) fn read(text: impl BufRead) -> Result<Entries> {
 }
 
 fn row(line: &str) -> Option<(String, Vec<u8>)> {
-    let [_, path, key, value] = Vec::from_iter(line.split('\t'))[..] else { return None };
+    let [_, path, key, value] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
     let hex = if value == "\\N" { "" } else { value.strip_prefix("\\\\x")? };
     let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok());
     Some((unescaped(path.strip_prefix('/')?) + &unescaped(key), bytes.collect::<Option<_>>()?))
@@ -46,5 +46,5 @@ fn unescaped(field: &str) -> String {
     const ESCAPES: [(&str, &str); 6] =
         [("\\b", "\x08"), ("\\f", "\x0c"), ("\\n", "\n"), ("\\r", "\r"), ("\\t", "\t"), ("\\v", "\x0b")];
     let plain = |part: &str| ESCAPES.iter().fold(part.to_owned(), |text, (from, to)| text.replace(from, to));
-    Vec::from_iter(field.split("\\\\").map(plain)).join("\\")
+    field.split("\\\\").map(plain).collect::<Vec<_>>().join("\\")
 }

@@ -82,7 +82,8 @@ impl WayBack<'_> {
             commands.extend((!self.machines.are_pods()).then(|| Machines::service(node, "start", self.from)));
             let join =
                 leader.filter(|_| !node.has_retry_join).map(|leader| join_command(cli, &leader.address));
-            let own = Vec::from_iter(join.into_iter().chain(self.keys().map(|_| cli.run("operator unseal"))));
+            let own: Vec<_> =
+                join.into_iter().chain(self.keys().map(|_| cli.run("operator unseal"))).collect();
             commands
                 .extend((!own.is_empty() || nodes.last() == Some(node)).then(|| cli.point_at(&node.address)));
             commands.extend(own);

@@ -17,7 +17,7 @@ const ROLL_BACK: &str = "If another node leads, repair this one, and never start
 
 /// For the leader that the plan names.
 pub fn write_instructions(plan: &mut UpgradePlan, UpgradeReport { from, to, .. }: &UpgradeReport) {
-    let prepared = Vec::from_iter(crate::verdict::emergency_step(from, to));
+    let prepared: Vec<_> = crate::verdict::emergency_step(from, to).into_iter().collect();
     plan.instructions = instructions((&plan.cluster, &plan.procedure), [from, to], prepared);
 }
 
@@ -30,7 +30,7 @@ pub(super) fn instructions(
     let Some(leader) = cluster.nodes.get(cluster.leader).filter(|_| !procedure.turns.is_empty()) else {
         return Instructions::default();
     };
-    let mut old = Vec::from_iter(cluster.nodes.iter().cloned());
+    let mut old: Vec<_> = cluster.nodes.to_vec();
     old.remove(cluster.leader);
     if cluster.method == UpgradeMethod::Pods {
         old.reverse();
@@ -43,7 +43,7 @@ pub(super) fn instructions(
         ..PlannedNode::placeholder(format!("NEW_{number}"))
     };
     let new = match cluster.method {
-        UpgradeMethod::Replacement => Vec::from_iter((1..=old.len()).map(new_node)),
+        UpgradeMethod::Replacement => (1..=old.len()).map(new_node).collect::<Vec<_>>(),
         UpgradeMethod::InPlace | UpgradeMethod::Pods => old.clone(),
     };
     let writer =

@@ -40,7 +40,7 @@ fn whichever_node_leads_comes_last() {
     for (leader, order) in [(0, "bca"), (1, "acb"), (2, "abc")] {
         let plan = written(|cluster, _| cluster.leader = leader);
         let turns = plan.steps[plan.snapshot_step..].iter().filter_map(|step| step.title.chars().last());
-        assert_eq!(String::from_iter(turns), order);
+        assert_eq!(turns.collect::<String>(), order);
     }
 }
 

@@ -45,7 +45,7 @@ pub(crate) fn add_what_ran(plan: &mut UpgradePlan, result: &RunResult, run: &Sav
     let (undone, lasting) = split_at_undo(&result.faults);
     procedure.undo = undone.iter().rev().find_map(|fault| turn(fault, result, run));
     procedure.turns = lasting.iter().filter_map(|fault| turn(fault, result, run)).collect();
-    let mut loads = Vec::from_iter(&run.info.scenario.load);
+    let mut loads: Vec<_> = run.info.scenario.load.iter().collect();
     loads.sort_by_key(|load| !load.route.is_service());
     plan.outages = loads.into_iter().filter_map(|load| outage(load, lasting, result)).collect();
 }
@@ -104,7 +104,7 @@ fn outage(load: &Load, faults: &[FaultRow], result: &RunResult) -> Option<RouteO
             && outage.route == load.route.to_string()
             && outage.end_ms > began_ms
     });
-    let lengths_ms = Vec::from_iter(own.map(|outage| outage.end_ms - outage.start_ms));
+    let lengths_ms: Vec<_> = own.map(|outage| outage.end_ms - outage.start_ms).collect();
     Some(RouteOutage {
         clients: format!("{requests} {route}"),
         longest_ms: lengths_ms.iter().copied().fold(0.0, f64::max),

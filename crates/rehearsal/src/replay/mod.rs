@@ -165,8 +165,11 @@ impl Clients {
             }
             let is_lacking = client.token.is_none() || is_changed && client.new_token.is_none();
             let name = client.role.clone().or(client.entity_in(&survey).map(|entity| entity.name.clone()));
-            is_lacking
-                .then(|| name.unwrap_or_else(|| Vec::from_iter(client.token_policies.clone()).join(", ")))
+            is_lacking.then(|| {
+                name.unwrap_or_else(|| {
+                    client.token_policies.clone().into_iter().collect::<Vec<_>>().join(", ")
+                })
+            })
         });
         lacking.await.iter().flatten().for_each(|name| survey.note(Gap::NoToken, name));
 

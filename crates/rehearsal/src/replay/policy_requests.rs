@@ -183,7 +183,7 @@ impl<'s> Rules<'s> {
                 ..request.clone()
             };
             let sent = requests.iter().filter(|request| request.operation != Operation::Capabilities);
-            requests.extend(Vec::from_iter(sent.map(wrapped)));
+            requests.extend(sent.map(wrapped).collect::<Vec<_>>());
         }
         let prefix = literal_prefix(pattern).trim_end_matches('/');
         let near = [

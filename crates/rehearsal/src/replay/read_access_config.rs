@@ -176,7 +176,7 @@ impl Survey {
                 survey.read_all(server, &format!("{namespace}identity/group/id"), |data| data).await;
             for (id, data) in &of_namespace {
                 let [policies, members, parents] = ["policies", "member_entity_ids", "parent_group_ids"]
-                    .map(|name| BTreeSet::from_iter(strings(&data[name])));
+                    .map(|name| strings(&data[name]).into_iter().collect::<BTreeSet<_>>());
                 let alias = data["alias"]["name"]
                     .as_str()
                     .map(|name| (text(&data["alias"]["mount_accessor"]), name.to_owned()));

@@ -52,8 +52,8 @@ impl Usage {
 
         let writes =
             traffic.requests.iter().filter(|logged| matches!(logged.operation, Create | Update | Patch));
-        let secrets =
-            BTreeSet::from_iter(writes.map(full_path).filter(|path| secret_of(path, survey).is_some()));
+        let secrets: BTreeSet<_> =
+            writes.map(full_path).filter(|path| secret_of(path, survey).is_some()).collect();
         let is_large = async |path: String| {
             server.read(&path).await.is_none_or(|secret| secret.to_string().len() > LARGE_SECRET_BYTES)
         };
@@ -139,7 +139,7 @@ mod tests {
     fn the_requests_of_an_emergency_are_probes_even_without_a_log() {
         let unused = without_token().filter(|request| Usage::default().lacks(request, &Survey::default()));
         assert_eq!(
-            Vec::from_iter(unused.map(|request| request.path)),
+            unused.map(|request| request.path).collect::<Vec<_>>(),
             ["sys/rekey/init", "sys/generate-root/attempt"]
         );
     }

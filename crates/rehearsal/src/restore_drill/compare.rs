@@ -27,12 +27,15 @@ pub(super) fn mounts(backups: &Backups, facts: &DrillFacts) -> Vec<MountContent>
     let now = backups.contents();
     let before = comparable(backups).map(|(_, contents)| contents);
     let folders: BTreeSet<_> = now.iter().chain(&before).flat_map(|it| it.folders.keys()).collect();
-    let mut mounts = Vec::from_iter(folders.into_iter().map(|folder| {
-        let size = |contents: &Contents| contents.folders.get(folder).copied().unwrap_or_default();
-        let now = now.map(size).unwrap_or_default();
-        let before = before.map(size);
-        MountContent { name: name_of(folder, names), folder: folder.clone(), now, before }
-    }));
+    let mut mounts: Vec<_> = folders
+        .into_iter()
+        .map(|folder| {
+            let size = |contents: &Contents| contents.folders.get(folder).copied().unwrap_or_default();
+            let now = now.map(size).unwrap_or_default();
+            let before = before.map(size);
+            MountContent { name: name_of(folder, names), folder: folder.clone(), now, before }
+        })
+        .collect();
     mounts
         .sort_by_key(|mount| std::cmp::Reverse(mount.now.bytes.max(mount.before.unwrap_or_default().bytes)));
     mounts
@@ -98,8 +101,8 @@ fn index_advanced(now: u64, then: u64, before: &str) -> RestoreCheck {
 }
 
 fn mounts_kept(mounts: &[MountContent], names: &BTreeMap<String, String>, before: &str) -> RestoreCheck {
-    let losses =
-        Vec::from_iter(mounts.iter().filter_map(|mount| loss(mount, names.contains_key(&mount.folder))));
+    let losses: Vec<_> =
+        mounts.iter().filter_map(|mount| loss(mount, names.contains_key(&mount.folder))).collect();
     if losses.is_empty() {
         return check(
             "mounts-kept",

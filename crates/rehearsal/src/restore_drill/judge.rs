@@ -178,7 +178,7 @@ fn key_shares(KeyShares { needed, issued, given, wrong, .. }: &KeyShares) -> Res
             format!("A root token was made with each of {working} of the {issued} key shares.{rest}"),
         )
     } else {
-        let positions = Vec::from_iter(wrong.iter().map(usize::to_string)).join(" and ");
+        let positions = wrong.iter().map(usize::to_string).collect::<Vec<_>>().join(" and ");
         let which = if wrong.len() == 1 {
             format!("Key share {positions} in --keys does")
         } else {
@@ -198,11 +198,11 @@ fn key_shares(KeyShares { needed, issued, given, wrong, .. }: &KeyShares) -> Res
 fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck {
     let all = entries(report.entries);
     let places = |verdict| {
-        let problems = Vec::from_iter(report.problems.iter().filter(|problem| problem.verdict == verdict));
+        let problems: Vec<_> = report.problems.iter().filter(|problem| problem.verdict == verdict).collect();
         let named =
             problems.iter().take(NAMED_MAX).map(|it| format!("{} in {}", thousands(it.count), it.mount));
         let more = if problems.len() > NAMED_MAX { ", and more" } else { "" };
-        Vec::from_iter(named).join(", ") + more
+        named.collect::<Vec<_>>().join(", ") + more
     };
     let keys = format!("The run folder lists them in private/{UNREAD_KEYS}.");
     let undecided = format!("{} of {all} could not be checked", thousands(report.undecided));

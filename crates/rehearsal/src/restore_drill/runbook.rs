@@ -128,7 +128,7 @@ mod tests {
     fn each_program_is_directed_by_its_own_variables() {
         for (product, prefix) in [(Product::Vault, "VAULT"), (Product::OpenBao, "BAO")] {
             let steps = steps(product, &KeyShares::default());
-            let commands = String::from_iter(steps[0].commands.iter().map(|command| &*command.line));
+            let commands: String = steps[0].commands.iter().map(|command| &*command.line).collect();
             assert!(commands.starts_with(&format!("unset {prefix}_AGENT_ADDR {prefix}_TOKEN")), "{commands}");
             assert!(commands.contains(&format!("export {prefix}_ADDR=")), "{commands}");
             assert_eq!(format!("{steps:?}").contains("VAULT_ADDR"), product == Product::Vault);

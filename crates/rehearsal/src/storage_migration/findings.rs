@@ -63,7 +63,7 @@ impl Setback {
         let line = output.lines().rfind(|line| line.starts_with("Error ") || line.starts_with("panic: "));
         let line = line.unwrap_or("it gave no reason");
         // A key can name a secret.
-        let words = Vec::from_iter(line.split(' ').take_while(|word| !word.contains('/'))).join(" ");
+        let words = line.split(' ').take_while(|word| !word.contains('/')).collect::<Vec<_>>().join(" ");
         let why = if words == line { words } else { format!("{words} … (see private/migration.log)") };
         // The old storage and the clock are those of this machine.
         let may_be_ours =
@@ -73,7 +73,7 @@ impl Setback {
 }
 
 pub(super) fn some_of(names: impl IntoIterator<Item = String>) -> String {
-    let names = Vec::from_iter(BTreeSet::from_iter(names));
+    let names: Vec<_> = names.into_iter().collect::<BTreeSet<_>>().into_iter().collect();
     match names.split_at_checked(NAMED_MAX) {
         Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
         _ => names.join(", "),

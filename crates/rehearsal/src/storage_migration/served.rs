@@ -8,8 +8,8 @@ use vaultquake_model::{Inventory, MountSecrets, ResourceKind, ThingState, Verdic
 pub(super) fn compare(before: &Inventory, after: &Inventory) -> (Verdict, String) {
     let mut lost = Vec::new();
     let mut unread = Vec::new();
-    let states =
-        BTreeMap::from_iter(after.things.iter().map(|new| ((new.kind, new.full_path()), &new.state)));
+    let states: BTreeMap<_, _> =
+        after.things.iter().map(|new| ((new.kind, new.full_path()), &new.state)).collect();
     for old in &before.things {
         let path = old.full_path();
         let is_mount = matches!(old.kind, ResourceKind::Mount | ResourceKind::Auth);
@@ -28,7 +28,8 @@ pub(super) fn compare(before: &Inventory, after: &Inventory) -> (Verdict, String
     for old in &before.secrets {
         // A mount that is gone was counted above.
         let Some(new) = after.secrets.iter().find(|new| new.mount == old.mount) else { continue };
-        let digests = BTreeMap::from_iter(new.digests.iter().map(|secret| (&secret.path, secret.digest)));
+        let digests: BTreeMap<_, _> =
+            new.digests.iter().map(|secret| (&secret.path, secret.digest)).collect();
         let changed = old.digests.iter().filter(|secret| {
             digests.get(&secret.path).map_or(!is_partial(new), |digest| *digest != secret.digest)
         });

@@ -51,8 +51,8 @@ pub(super) fn judge(
         let is_unused = unused.contains(&at);
         let is_loss_accepted = loses && open.iter().all(|found| found.effect != Effect::Lost);
         open.retain(|found| !is_unused || found.effect != Effect::Lost);
-        let mut impacts =
-            Vec::from_iter(edit.impacts.iter().chain(edit.impacts.is_empty().then_some(&unknown)));
+        let mut impacts: Vec<_> =
+            edit.impacts.iter().chain(edit.impacts.is_empty().then_some(&unknown)).collect();
         impacts.retain(|impact| {
             let is_settled = match impact.kind {
                 Tried | Inferred => true,
@@ -180,14 +180,14 @@ impl<'g> Grounds<'g> {
 }
 
 fn row(edit: &Edit, grounds: &[Grounds], is_unused: bool, names: &Names) -> EditRow {
-    let all = Vec::from_iter(edit.impacts.iter().filter(|impact| !is_unused || impact.kind != Tried));
+    let all: Vec<_> = edit.impacts.iter().filter(|impact| !is_unused || impact.kind != Tried).collect();
     let has = |kinds: &[ImpactKind]| all.iter().any(|impact| kinds.contains(&impact.kind));
     let passed = |outcome: &str| (Pass, outcome.to_owned(), sentences(&all, names));
     let (verdict, outcome, reason) = match grounds.first() {
         Some(first) => (
             if matches!(first.kind, Lost | Gained) { Fail } else { Inconclusive },
-            Vec::from_iter(grounds.iter().map(Grounds::list)).join(", "),
-            Vec::from_iter(grounds.iter().map(|grounds| grounds.reason(names))).join(" "),
+            grounds.iter().map(Grounds::list).collect::<Vec<_>>().join(", "),
+            grounds.iter().map(|grounds| grounds.reason(names)).collect::<Vec<_>>().join(" "),
         ),
         None if has(&[Lost, Gained, Undecided, MayGain]) => passed("accepted"),
         None if edit.is_part && is_unused => passed("part of a grant"),

@@ -29,7 +29,7 @@ pub(super) fn by_key(inventory: &Inventory) -> BTreeMap<Key<'_>, &Resource> {
 pub(super) fn rows(facts: &CopyFacts, old: &Inventory, new: &Inventory, names: &Names) -> Vec<ThingRow> {
     let before = by_key(old);
     let after = by_key(new);
-    let keys = BTreeSet::from_iter(before.keys().chain(after.keys()));
+    let keys: BTreeSet<_> = before.keys().chain(after.keys()).collect();
     let rows = keys.into_iter().filter(|(kind, ..)| SHOWN.contains(kind)).filter_map(|key| {
         let was = before.get(key).copied();
         let is = after.get(key).copied();

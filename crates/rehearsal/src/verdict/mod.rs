@@ -86,9 +86,8 @@ pub fn judge_rehearsal(
         report.copy.not_tested.insert(0, untested::of_data());
         report.copy.isolation = "The cluster had none of your data.".into();
     }
-    let mut open = Vec::from_iter(
-        found.obstacles.drain(..).chain(obstacles).filter(|(name, _)| !accepted.has_obstacle(name)),
-    );
+    let mut open: Vec<_> =
+        found.obstacles.drain(..).chain(obstacles).filter(|(name, _)| !accepted.has_obstacle(name)).collect();
     for (name, finding) in
         found.undecided.drain(..).chain(undecided).filter(|(name, _)| !accepted.has_difference(name))
     {

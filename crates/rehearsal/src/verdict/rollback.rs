@@ -62,7 +62,7 @@ pub(crate) fn lost(facts: &CopyFacts, old: &Inventory, found: &Inventory) -> (u6
 /// The sentence about isolation, and whether it was proven.
 pub(super) fn isolation(facts: &CopyFacts) -> (bool, String) {
     let interfaces = facts.isolation.iter().flat_map(|proof| proof.interfaces.clone());
-    let others = Vec::from_iter(interfaces.filter(|name| name != "lo"));
+    let others: Vec<_> = interfaces.filter(|name| name != "lo").collect();
     let looks = facts.isolation.len();
     if looks == 0 {
         return (false, "Nothing proves that the copy was isolated.".to_owned());

@@ -29,12 +29,13 @@ pub fn draw(svg: &mut Svg, top: f64, x: &Linear, lane: &CredentialLane) {
     let title = format!("{}: {}s from {}", lane.application, lane.kind.name(), lane.source);
     let label = Label::new(Anchor::Start, ColourRole::Text).bold().halo();
     svg.text(x.start_px, top + 10.0, label, &fitting_bold(&title, x.end_px - x.start_px));
-    let spans =
-        |ms: &[(f64, f64)]| Vec::from_iter(ms.iter().map(|(from, to)| (x.clamped(*from), x.clamped(*to))));
-    let marks = |ms: &[f64], half: f64| {
-        Vec::from_iter(ms.iter().map(|ms| (x.clamped(*ms) - half, x.clamped(*ms) + half)))
+    let spans = |ms: &[(f64, f64)]| {
+        ms.iter().map(|(from, to)| (x.clamped(*from), x.clamped(*to))).collect::<Vec<_>>()
     };
-    let issued_ms = Vec::from_iter(lane.held_ms.iter().map(|(from, _)| *from));
+    let marks = |ms: &[f64], half: f64| {
+        ms.iter().map(|ms| (x.clamped(*ms) - half, x.clamped(*ms) + half)).collect::<Vec<_>>()
+    };
+    let issued_ms: Vec<_> = lane.held_ms.iter().map(|(from, _)| *from).collect();
     // In the order of the legend. The marks differ in their height too, for pages without colour.
     let layers = [
         (spans(&lane.held_ms), 0.0, BAR),

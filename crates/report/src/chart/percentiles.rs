@@ -51,7 +51,8 @@ fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, si
     percentile_axis(&mut svg, area, &x);
     let mut ends = vec![];
     for curve in &curves {
-        let line = Vec::from_iter(points(curve).into_iter().map(|(nines, us)| (x.clamped(nines), y.at(us))));
+        let line: Vec<_> =
+            points(curve).into_iter().map(|(nines, us)| (x.clamped(nines), y.at(us))).collect();
         let end = line.last().copied().unwrap_or((area.right, area.bottom));
         svg.path(&Path::through(line), &look(&curve.phase).0);
         svg.circle(end.0, end.1, 2.4, &Style::fill(look(&curve.phase).1));

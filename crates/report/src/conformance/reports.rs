@@ -86,7 +86,7 @@ fn matrix(result: &ConformanceResult, first: &str, rows: Vec<Row>) -> Table {
 }
 
 fn by_server(result: &ConformanceResult, first: Text, cell: &dyn Fn(&ServerConformance) -> Text) -> Row {
-    Vec::from_iter([first].into_iter().chain(result.servers.iter().map(cell))).into()
+    [first].into_iter().chain(result.servers.iter().map(cell)).collect::<Vec<_>>().into()
 }
 
 /// One line for each server that has details about the case.

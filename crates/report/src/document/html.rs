@@ -60,7 +60,10 @@ fn block(part: &Block, label: &str) -> String {
         Block::Script(lines) => tag(
             "pre",
             "command",
-            &Vec::from_iter(lines.iter().map(|line| tag("code", "", &escape(&sanitize::visible(line)))))
+            &lines
+                .iter()
+                .map(|line| tag("code", "", &escape(&sanitize::visible(line))))
+                .collect::<Vec<_>>()
                 .join("\n"),
         ),
         Block::Evidence(lines) => tag("pre", "", &escape(&lines.join("\n"))),

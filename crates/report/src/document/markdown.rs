@@ -54,7 +54,7 @@ impl Writer {
             Block::Evidence(lines) => lines.iter().for_each(|line| self.item(depth, self.code(line))),
             Block::Table(table) => self.table(table),
             Block::Facts(facts) => {
-                let facts = Vec::from_iter(facts.iter().map(|(name, value)| format!("{name}: {value}")));
+                let facts: Vec<_> = facts.iter().map(|(name, value)| format!("{name}: {value}")).collect();
                 self.paragraph(self.escape(&facts.join(" · ")));
             }
             Block::Command(command) => self.script(std::slice::from_ref(command)),
@@ -70,7 +70,7 @@ impl Writer {
 
     fn script(&mut self, lines: &[String]) {
         let lines = lines.iter().map(|line| shortened(line, COMMAND_CHARACTERS_MAX).replace("```", "'''"));
-        self.paragraph(format!("```sh\n{}\n```", Vec::from_iter(lines).join("\n")));
+        self.paragraph(format!("```sh\n{}\n```", lines.collect::<Vec<_>>().join("\n")));
     }
 
     fn item(&mut self, depth: usize, markdown: String) {
@@ -78,12 +78,12 @@ impl Writer {
     }
 
     fn table(&mut self, table: &Table) {
-        let names = Vec::from_iter(table.columns.iter().map(|(name, _)| self.escape(name)));
+        let names: Vec<_> = table.columns.iter().map(|(name, _)| self.escape(name)).collect();
         let rule =
             table.columns.iter().map(|(_, shape)| if *shape == Shape::Number { "---:|" } else { "---|" });
-        self.paragraph(format!("| {} |\n|{}", names.join(" | "), String::from_iter(rule)));
+        self.paragraph(format!("| {} |\n|{}", names.join(" | "), rule.collect::<String>()));
         for row in &table.rows {
-            let cells = Vec::from_iter(row.cells.iter().map(|cell| self.text(cell)));
+            let cells: Vec<_> = row.cells.iter().map(|cell| self.text(cell)).collect();
             self.out += &format!("| {} |\n", cells.join(" | "));
         }
     }

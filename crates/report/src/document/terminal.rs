@@ -108,9 +108,10 @@ impl Writer {
     }
 
     fn table(&mut self, table: &Table, indent: usize) {
-        let head = Row::from(Vec::from_iter(table.columns.iter().map(|(name, _)| Style::Muted.text(name))));
+        let head =
+            Row::from(table.columns.iter().map(|(name, _)| Style::Muted.text(name)).collect::<Vec<_>>());
         let rows = || table.has_head().then_some(&head).into_iter().chain(&table.rows);
-        let lines = Vec::from_iter(rows().map(|row| self.cells(row, &table.widths_max)));
+        let lines: Vec<_> = rows().map(|row| self.cells(row, &table.widths_max)).collect();
         let mut widths = vec![0; table.columns.len()];
         let before_last =
             |cell: &Cell, widths: &[usize]| if cell.first < cell.last { widths[cell.first] + GAP } else { 0 };
@@ -125,7 +126,7 @@ impl Writer {
                 let is_number = table.columns[cell.first].1 == Shape::Number;
                 if is_number { blanks + &cell.text } else { cell.text.clone() + &blanks }
             });
-            self.line(indent, Vec::from_iter(padded).join(&" ".repeat(GAP)));
+            self.line(indent, padded.collect::<Vec<_>>().join(&" ".repeat(GAP)));
             self.wrap(&Style::Muted.text(&row.note), indent + 7, "", "");
         }
     }

@@ -30,9 +30,10 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
         .findings
         .iter()
         .filter(|it| it.verdict != Verdict::Pass && !report.headline.contains(&it.what));
-    let mut lines = Vec::from_iter(
-        against.take(FIRST_MAX).map(|finding| format!("First: {}", fit(&finding.what, FIRST_COLUMNS_MAX))),
-    );
+    let mut lines: Vec<_> = against
+        .take(FIRST_MAX)
+        .map(|finding| format!("First: {}", fit(&finding.what, FIRST_COLUMNS_MAX)))
+        .collect();
     if instructions.steps.is_empty() {
         lines.push("There are no steps yet, because the rehearsal did not get through them.".into());
     } else {
@@ -64,8 +65,8 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
             fit(&changed, FIRST_COLUMNS_MAX)
         ));
     }
-    let untested =
-        Vec::from_iter(report.not_tested.iter().filter(|it| !it.used_by.is_empty()).map(|it| &*it.what));
+    let untested: Vec<_> =
+        report.not_tested.iter().filter(|it| !it.used_by.is_empty()).map(|it| &*it.what).collect();
     lines.extend((!untested.is_empty()).then(|| format!("Not tested: {}.", untested.join("; "))));
     list(lines.iter().map(|line| with_code(line, format)))
 }
@@ -74,7 +75,7 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
 fn changed(whole: &RehearsalReport, is_shown: fn(&DifferenceRow) -> bool) -> String {
     let rows = whole.clients.iter().flat_map(|clients| &clients.differences);
     let changed = rows.filter(|row| row.access == Effect::Same && row.before.status < 400 && is_shown(row));
-    Vec::from_iter(changed.map(|row| &*row.request)).join("; ")
+    changed.map(|row| &*row.request).collect::<Vec<_>>().join("; ")
 }
 
 fn cost(plan: &UpgradePlan) -> String {
@@ -131,14 +132,19 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
         .outages
         .iter()
         .map(|it| vec![it.clients.clone(), coarse_duration(it.longest_ms), coarse_duration(it.total_ms)]);
-    let trials = Vec::from_iter(plan.procedure.trials.iter().map(|trial| {
-        let how = match trial.handling {
-            BalancerHandling::Wait => "when it waited for the balancer",
-            BalancerHandling::Drain => "when it was drained first",
-            BalancerHandling::Ignore | BalancerHandling::Cheapest => "when it came back at once",
-        };
-        format!("{} {how}", coarse_duration(trial.outage_ms))
-    }));
+    let trials: Vec<_> = plan
+        .procedure
+        .trials
+        .iter()
+        .map(|trial| {
+            let how = match trial.handling {
+                BalancerHandling::Wait => "when it waited for the balancer",
+                BalancerHandling::Drain => "when it was drained first",
+                BalancerHandling::Ignore | BalancerHandling::Cheapest => "when it came back at once",
+            };
+            format!("{} {how}", coarse_duration(trial.outage_ms))
+        })
+        .collect();
     let mut remarks =
         vec!["Each figure is from one run, and single requests can fail at every stop.".to_owned()];
     if plan.cluster.balancer_switch.is_some() {

@@ -71,7 +71,7 @@ fn about(report: &RestoreReport) -> Block {
 pub(super) fn checks_by_verdict(checks: &[RestoreCheck]) -> Block {
     let with = |title, verdict| {
         let checks = checks.iter().filter(|check| check.verdict == verdict);
-        let texts = Vec::from_iter(checks.map(|check| &check.text));
+        let texts: Vec<_> = checks.map(|check| &check.text).collect();
         (!texts.is_empty()).then(|| Main.titled(title, list(texts)))
     };
     group![

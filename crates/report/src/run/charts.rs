@@ -43,13 +43,13 @@ fn timeline_note(result: &RunResult, picture: &ChartData, drawn: &ChartData) -> 
     let shown = drawn.series.len();
     let loads = picture.series.len();
     let left_out = (shown < loads).then(|| format!("Only the first {shown} of {loads} loads are drawn."));
-    Vec::from_iter(joined.into_iter().chain(crowded).chain(left_out)).join(" ")
+    joined.into_iter().chain(crowded).chain(left_out).collect::<Vec<_>>().join(" ")
 }
 
 pub fn percentiles(result: &RunResult, picture: &ChartData) -> Option<Block> {
     let [wide, narrow] = [Size::Wide, Size::Narrow].map(|size| chart::percentiles(result, picture, size));
     let figure = |((title, wide), (_, narrow))| (title, Block::Chart { wide, narrow });
-    let figures = Vec::from_iter(wide.into_iter().zip(narrow).map(figure));
+    let figures: Vec<_> = wide.into_iter().zip(narrow).map(figure).collect();
     let method = "Latency is measured from the planned send time of a request until its answer or timeout. \
                   All outcomes are included.";
     (!figures.is_empty())
@@ -169,21 +169,21 @@ pub fn budget(result: &RunResult) -> Option<Block> {
 pub fn growth(result: &RunResult) -> Option<Block> {
     let growth = result.growth()?;
     let figure = |(index, gauge): (usize, Gauge)| {
-        let series = Vec::from_iter(growth.series.iter().filter(|series| series.gauge == gauge));
+        let series: Vec<_> = growth.series.iter().filter(|series| series.gauge == gauge).collect();
         series.iter().any(|series| series.points.iter().flatten().count() >= POINTS_MIN).then(|| {
             let chart = Block::Svg(chart::growth(&format!("growth-{index}"), &series, growth.step_ms));
             let trends = each(grouped(series, |series| &series.note), |(note, alike)| trend(note, &alike));
             (labels::capitalised(gauge.words()), group![chart, trends])
         })
     };
-    let figures = Vec::from_iter(Gauge::ALL.into_iter().enumerate().filter_map(figure));
+    let figures: Vec<_> = Gauge::ALL.into_iter().enumerate().filter_map(figure).collect();
     let missing = each(&growth.not_measured, |what| Small.text(format!("Not measured: {what}.")));
     (!figures.is_empty()).then(|| Main.titled("What the servers used", group![Block::Grid(figures), missing]))
 }
 
 /// One line for the nodes that have the same note.
 fn trend(note: &str, alike: &[&GrowthSeries]) -> Block {
-    let nodes = Vec::from_iter(alike.iter().flat_map(|series| &series.node).map(|node| node.as_str()));
+    let nodes: Vec<_> = alike.iter().flat_map(|series| &series.node).map(|node| node.as_str()).collect();
     let trend = match alike[0].trend {
         leak @ GrowthTrend::Leak => Badge(vaultquake_model::Verdict::Fail).text(leak.words()),
         trend => Strong.text(trend.words()) + ";",

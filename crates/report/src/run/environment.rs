@@ -11,7 +11,7 @@ use vaultquake_model::{ChartData, RunResult};
 pub fn sections(result: &RunResult, picture: &ChartData) -> Block {
     let mut facts = environment(result, picture);
     let sources = result.objectives.iter().map(|row| row.source.as_str()).filter(|it| !it.is_empty());
-    let sources = Vec::from_iter(BTreeSet::from_iter(sources));
+    let sources: Vec<_> = sources.collect::<BTreeSet<_>>().into_iter().collect();
     facts.extend((!sources.is_empty()).then(|| ("Promised by", sources.join(", "))));
     let command = match result.command.as_str() {
         "" => Small.text("The result names no command."),

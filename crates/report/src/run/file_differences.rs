@@ -13,7 +13,7 @@ pub fn file_with_lines(file: &Path, lines: &[usize]) -> String {
         [first, .., last] => format!("{first}-{last}"),
         _ => range[0].to_string(),
     });
-    format!("{}:{}", file.display(), Vec::from_iter(ranges).join(", ")).trim_end_matches(':').to_owned()
+    format!("{}:{}", file.display(), ranges.collect::<Vec<_>>().join(", ")).trim_end_matches(':').to_owned()
 }
 
 pub(super) fn section(differences: &[FileDifference]) -> Option<Block> {

@@ -84,7 +84,7 @@ fn failovers(result: &RunResult) -> Option<Block> {
         let ready_ms = failover.log_ready_ms;
         let times =
             [ms.first_error, ms.elected, ms.active, ms.first_read, ms.first_write, ms.redundant, ready_ms];
-        Vec::from_iter([failover.fault.clone()].into_iter().chain(times.map(sections::elapsed)))
+        [failover.fault.clone()].into_iter().chain(times.map(sections::elapsed)).collect::<Vec<_>>()
     });
     let columns = [
         "Fault",

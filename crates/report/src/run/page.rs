@@ -222,7 +222,7 @@ fn load(result: &RunResult) -> Option<Block> {
         cells.extend([row.planned, row.sent, row.ok, row.failed, row.unknown].map(count));
         cells.extend([us.p50, us.p90, us.p99, us.p999, us.max, row.send_lag_p99_us].map(latency));
         let style = if row.phase == "all" { Strong } else { Plain };
-        Vec::from_iter(cells.iter().map(|cell| style.text(cell)))
+        cells.iter().map(|cell| style.text(cell)).collect::<Vec<_>>()
     });
     let mut columns = vec![("Load", Short), ("Phase", Short)];
     columns.extend(["Planned", "Sent", "Ok", "Failed", "Unknown"].map(|name| (name, Number)));

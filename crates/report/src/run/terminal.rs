@@ -240,7 +240,7 @@ fn rows(result: &RunResult) -> Vec<Promise> {
             note: if has_note { row.note.clone() } else { String::new() },
         }
     });
-    let mut rows = Vec::from_iter(objectives.chain(invariants));
+    let mut rows: Vec<_> = objectives.chain(invariants).collect();
     rows.sort_by_key(|row| !row.gating);
     rows
 }

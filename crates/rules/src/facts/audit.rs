@@ -43,7 +43,7 @@ fn folders(devices: &[Placed<AuditDevice>]) -> Option<Vec<&PathBuf>> {
 }
 
 pub(super) fn sorted_names(devices: &[Placed<AuditDevice>]) -> Vec<&'static str> {
-    let mut names = Vec::from_iter(devices.iter().map(|device| device.value.name()));
+    let mut names: Vec<_> = devices.iter().map(|device| device.value.name()).collect();
     names.sort_unstable();
     names
 }

@@ -78,7 +78,7 @@ pub fn guess_about(name: FactName, sheet: &[SheetRow]) -> Option<String> {
 
 /// The rows with a question. The product and the version share one.
 pub fn open_questions(sheet: &[SheetRow]) -> Vec<&SheetRow> {
-    let mut open = Vec::from_iter(sheet.iter().filter(|row| row.question.is_some()));
+    let mut open: Vec<_> = sheet.iter().filter(|row| row.question.is_some()).collect();
     open.dedup_by_key(|row| row.question);
     open
 }
@@ -197,7 +197,7 @@ fn balanced(name: &str, check: &HealthCheck) -> Written {
         (first, last) if first == last => first.to_string(),
         (first, last) => format!("{first}-{last}"),
     });
-    let statuses = Vec::from_iter(statuses).join(", ");
+    let statuses = statuses.collect::<Vec<_>>().join(", ");
     let request = |protocol| {
         written(
             format!("expects {statuses} from {path}"),

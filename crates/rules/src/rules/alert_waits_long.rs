@@ -23,9 +23,9 @@ fn check(context: &Context) -> Option<Finding> {
     let quickest = OUTAGES.into_iter().filter_map(|(metric, outage)| {
         Some((context.alerts_on(metric).min_by_key(|alert| alert.wait)?, outage))
     });
-    let late = Vec::from_iter(quickest.filter(|(alert, _)| alert.wait >= LATE));
+    let late: Vec<_> = quickest.filter(|(alert, _)| alert.wait >= LATE).collect();
     let (Alert { name, wait, .. }, outage) = late.iter().max_by_key(|(alert, _)| alert.wait)?;
-    let mut places = Vec::from_iter(late.iter().map(|(alert, _)| alert.place.clone()));
+    let mut places: Vec<_> = late.iter().map(|(alert, _)| alert.place.clone()).collect();
     places.dedup();
     Some(
         context.report_at(

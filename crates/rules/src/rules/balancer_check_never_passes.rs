@@ -23,7 +23,7 @@ fn check(context: &Context) -> Option<Finding> {
             ("sends its health check with TLS to a listener without TLS".to_owned(), wording.without_tls)
         }
         CheckFailure::RefusedStatuses(statuses) => {
-            let statuses = Vec::from_iter(statuses.iter().map(u16::to_string)).join(" or ");
+            let statuses = statuses.iter().map(u16::to_string).collect::<Vec<_>>().join(" or ");
             (
                 format!("does not accept the status {statuses} that its health check gets from the leader"),
                 wording.check,

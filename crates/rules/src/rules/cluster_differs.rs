@@ -12,13 +12,16 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Vec<Finding> {
-    Vec::from_iter(context.details.disagreements.iter().map(
-        |Disagreement { name, running, written, places }| {
+    context
+        .details
+        .disagreements
+        .iter()
+        .map(|Disagreement { name, running, written, places }| {
             let what = format!(
                 "The files and the cluster disagree on `{name}`: the files have {written}, and the cluster \
                  has {running}."
             );
             context.report_at(what, places.clone())
-        },
-    ))
+        })
+        .collect::<Vec<_>>()
 }

@@ -14,7 +14,7 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let record = context.record?;
-    let dead = Vec::from_iter(record.dead_voters().map(|voter| voter.id.as_str()));
+    let dead: Vec<_> = record.dead_voters().map(|voter| voter.id.as_str()).collect();
     let (harm, consequence) = match record.failure_tolerance() {
         _ if dead.is_empty() => return None,
         0 => (Harm::NeedsPerson, "The next lost node stops the cluster".to_owned()),

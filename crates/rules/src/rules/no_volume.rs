@@ -17,13 +17,15 @@ const IN_MEMORY: [&str; 3] = ["/dev/shm", "/run", "/var/run"];
 fn check(context: &Context) -> Vec<Finding> {
     let stores =
         context.record.iter().flat_map(|record| &record.nodes).filter_map(|node| node.store.as_ref());
-    Vec::from_iter(stores.filter_map(|store| {
-        let (harm, fate) = if IN_MEMORY.iter().any(|folder| store.starts_with(folder)) {
-            (Harm::LosesData, "is memory, so a reboot empties it")
-        } else {
-            store.starts_with("/tmp").then_some((Harm::Outage, "most systems empty when they boot"))?
-        };
-        let what = format!("The store is in {}, which {fate}.", store.display());
-        Some(context.report(what, &api_place(CONFIGURATION)).with_harm(harm))
-    }))
+    stores
+        .filter_map(|store| {
+            let (harm, fate) = if IN_MEMORY.iter().any(|folder| store.starts_with(folder)) {
+                (Harm::LosesData, "is memory, so a reboot empties it")
+            } else {
+                store.starts_with("/tmp").then_some((Harm::Outage, "most systems empty when they boot"))?
+            };
+            let what = format!("The store is in {}, which {fate}.", store.display());
+            Some(context.report(what, &api_place(CONFIGURATION)).with_harm(harm))
+        })
+        .collect::<Vec<_>>()
 }

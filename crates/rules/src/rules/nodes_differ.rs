@@ -29,7 +29,7 @@ fn versions(context: &Context) -> Option<Finding> {
     for member in context.record?.members.iter().filter(|member| member.is_alive == Some(true)) {
         member.version.iter().for_each(|version| nodes.entry(version).or_default().push(&member.id));
     }
-    let all = Vec::from_iter(nodes.iter().map(|(version, ids)| format!("{version} ({})", ids.join(", "))));
+    let all: Vec<_> = nodes.iter().map(|(version, ids)| format!("{version} ({})", ids.join(", "))).collect();
     let what =
         format!("The nodes run the versions {}, so a failover can change the version.", all.join(" and "));
     let advice = "Finish the upgrade. `rehearse --to` tries it, and lists the steps.";
@@ -37,7 +37,7 @@ fn versions(context: &Context) -> Option<Finding> {
 }
 
 fn reported_options(context: &Context) -> Option<Finding> {
-    let all = Vec::from_iter(context.record?.nodes.iter().filter_map(|node| node.options.as_ref()));
+    let all: Vec<_> = context.record?.nodes.iter().filter_map(|node| node.options.as_ref()).collect();
     let value = |options: &Options, name: &str| options.get(name).and_then(quantity);
     let mut names = all.iter().flat_map(|options| options.keys());
     let name = names.find(|name| all.iter().any(|options| value(options, name) != value(all[0], name)))?;

@@ -38,7 +38,12 @@ fn check(context: &Context) -> Vec<Finding> {
 }
 
 pub fn for_rotations(context: &Context, check: impl Fn(&AuditRotation) -> Option<Finding>) -> Vec<Finding> {
-    Vec::from_iter(context.details.rotations.iter().filter_map(|rotation| {
-        Some(Finding { shown_by: rotation.is_drilled.then_some(Event::LogRotated), ..check(rotation)? })
-    }))
+    context
+        .details
+        .rotations
+        .iter()
+        .filter_map(|rotation| {
+            Some(Finding { shown_by: rotation.is_drilled.then_some(Event::LogRotated), ..check(rotation)? })
+        })
+        .collect::<Vec<_>>()
 }

@@ -13,8 +13,8 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let mut places =
-        Vec::from_iter(context.options().nodes.iter().filter_map(|node| node.single_join.clone()));
+    let mut places: Vec<_> =
+        context.options().nodes.iter().filter_map(|node| node.single_join.clone()).collect();
     places.dedup();
     (!places.is_empty() && context.nodes() > 2).then(|| context.report_at(RULE.summary, places))
 }

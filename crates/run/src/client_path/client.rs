@@ -35,7 +35,8 @@ pub(super) async fn start(
     let approle_mount = &setting.approle_mount();
     let ports = ports::reserve(1)?;
     let listen = &ports[0].addr().to_string();
-    let connection = &Vec::from_iter(upstream.starts_with("https").then(|| ("ca_cert", json!(CA_FILE))));
+    let connection =
+        &upstream.starts_with("https").then(|| ("ca_cert", json!(CA_FILE))).into_iter().collect::<Vec<_>>();
     let at = AgentAddresses {
         upstream,
         listen,

@@ -49,7 +49,8 @@ impl LimitRate {
     async fn apply(&self, context: &FaultContext, nodes: &[NodeId]) -> Result<Applied, FaultError> {
         let leader = leader(context)?;
         let _ = self.exempt_before.set(leader.get(QUOTA_CONFIG).await?.body["data"][EXEMPT].take());
-        let exempt = Vec::from_iter(OWN_PATHS.into_iter().chain(self.load_paths.iter().map(String::as_str)));
+        let exempt: Vec<_> =
+            OWN_PATHS.into_iter().chain(self.load_paths.iter().map(String::as_str)).collect();
         leader.post(QUOTA_CONFIG, json!({ EXEMPT: exempt })).await?;
         let at_ms = context.journal.now_ms();
         leader.post(QUOTA, json!({ "rate": 1, "interval": "1h" })).await?;

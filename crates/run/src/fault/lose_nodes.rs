@@ -260,7 +260,7 @@ mod tests {
                 match what {
                     "GET sys/storage/raft/configuration" => {
                         let server = |id: &&str| json!({ "node_id": id, "voter": true });
-                        let servers = Vec::from_iter(story.peers.iter().map(server));
+                        let servers: Vec<_> = story.peers.iter().map(server).collect();
                         json!({ "data": { "config": { "servers": servers } } })
                     }
                     "POST sys/storage/raft/remove-peer" => {

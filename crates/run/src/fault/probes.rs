@@ -28,7 +28,7 @@ struct Probed {
 impl FaultContext {
     /// Probes the nodes during `work`. Then it records those that their probes keep from serving.
     pub(crate) async fn with_probes<T>(&self, work: impl Future<Output = T>) -> T {
-        let mut all = Vec::from_iter(self.cluster.nodes().iter().map(|node| (node, Probed::default())));
+        let mut all: Vec<_> = self.cluster.nodes().iter().map(|node| (node, Probed::default())).collect();
         let probing = async {
             join_all(all.iter_mut().map(|(node, probed)| self.keep_probing(node, probed))).await;
             std::future::pending().await

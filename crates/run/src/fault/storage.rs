@@ -56,7 +56,7 @@ impl DisturbStorage {
 impl JointFault for DisturbStorage {
     /// A scenario with such a step names its storage, and a backend that cannot start that refuses the scenario.
     fn needs(&self) -> Vec<Ability> {
-        Vec::from_iter((self.0.fault == FaultKind::PowerLoss).then_some(Ability::FillDisk))
+        (self.0.fault == FaultKind::PowerLoss).then_some(Ability::FillDisk).into_iter().collect::<Vec<_>>()
     }
 
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {

@@ -47,20 +47,23 @@ impl Review {
     /// `targets` are those of the healthy cluster. `nodes` is how many of them should be nodes, if any is.
     pub fn of_targets(&self, targets: &[Target], nodes: usize) -> Vec<FileFailure> {
         let failed = targets.iter().filter(|target| !target.is_up && !target.error.is_empty());
-        let by_job = BTreeMap::from_iter(failed.map(|target| (&target.job, target)));
-        let mut failures = Vec::from_iter(by_job.into_iter().map(|(job, Target { url, error, .. })| {
-            let is_partial = targets.iter().any(|target| target.job == *job && target.is_up);
-            let from = if is_partial { "some of its targets" } else { "a healthy cluster" };
-            let is_url_needed = self.job_file.is_some() && !error.contains("://");
-            let cause = if is_url_needed { format!("{url}: {error}") } else { error.clone() };
-            self.of_jobs(format!("the job `{job}` of Prometheus gets no metrics from {from}"), cause)
-        }));
-        let scraped = BTreeSet::from_iter(targets.iter().filter_map(|target| target.node.as_ref())).len();
+        let by_job: BTreeMap<_, _> = failed.map(|target| (&target.job, target)).collect();
+        let mut failures: Vec<_> = by_job
+            .into_iter()
+            .map(|(job, Target { url, error, .. })| {
+                let is_partial = targets.iter().any(|target| target.job == *job && target.is_up);
+                let from = if is_partial { "some of its targets" } else { "a healthy cluster" };
+                let is_url_needed = self.job_file.is_some() && !error.contains("://");
+                let cause = if is_url_needed { format!("{url}: {error}") } else { error.clone() };
+                self.of_jobs(format!("the job `{job}` of Prometheus gets no metrics from {from}"), cause)
+            })
+            .collect();
+        let scraped = targets.iter().filter_map(|target| target.node.as_ref()).collect::<BTreeSet<_>>().len();
         if targets.is_empty() {
             let cause = "its jobs have no target after relabelling".to_owned();
             failures.push(self.of_jobs("Prometheus scrapes no node".to_owned(), cause));
         } else if failures.is_empty() && (1..nodes).contains(&scraped) {
-            let names = Vec::from_iter(targets.iter().map(|target| &*target.instance)).join(", ");
+            let names = targets.iter().map(|target| &*target.instance).collect::<Vec<_>>().join(", ");
             let what = format!("Prometheus scrapes only {scraped} of {nodes} nodes");
             failures.push(self.of_jobs(what, format!("its targets are {names}")));
         }
@@ -144,9 +147,9 @@ fn with_label(expr: &str, label: &str) -> String {
 /// Those of a selector whose label is wanted, with commas between them.
 fn matchers(selector: &str, is_wanted: impl Fn(&str) -> bool) -> String {
     let inner = selector.split_once('{').map_or("", |(_, inner)| inner);
-    let parts = Vec::from_iter(inner.split_inclusive(['"', '\'', '`']));
+    let parts: Vec<_> = inner.split_inclusive(['"', '\'', '`']).collect();
     let all = parts.chunks_exact(2).map(|pair| pair.concat().trim_start_matches([',', ' ', '\n']).to_owned());
-    Vec::from_iter(all.filter(|own| own.split(['=', '!', ' ']).next().is_some_and(&is_wanted))).join(",")
+    all.filter(|own| own.split(['=', '!', ' ']).next().is_some_and(&is_wanted)).collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]

@@ -188,8 +188,8 @@ impl Placing<'_> {
     fn names(&self) -> Vec<Names> {
         let hosts = &self.scenario.deployment.hosts.listed;
         let files = hosts.iter().flat_map(|host| &host.config).chain(self.balancer());
-        let texts =
-            Vec::from_iter(files.map(|file| &file.text).chain(hosts.iter().flat_map(|host| &host.names)));
+        let texts: Vec<_> =
+            files.map(|file| &file.text).chain(hosts.iter().flat_map(|host| &host.names)).collect();
         let names = |all: Vec<String>| {
             let given =
                 all.iter().filter(|name| texts.iter().any(|text| text.contains(*name))).cloned().collect();
@@ -206,10 +206,10 @@ impl Placing<'_> {
     /// Makes a group of each target, which says what node it is and where it is found.
     fn resolve_targets(&mut self, job: &mut Value) -> Result<()> {
         let Ok(groups) = Vec::<Group>::deserialize(&job["static_configs"]) else { return Ok(()) };
-        let listed =
-            Vec::from_iter(groups.iter().flat_map(|group| group.targets.iter().map(move |own| (own, group))));
+        let listed: Vec<_> =
+            groups.iter().flat_map(|group| group.targets.iter().map(move |own| (own, group))).collect();
         let host_of = |target: &str| Address::parse(target).map(|at| at.host).unwrap_or_default();
-        let hosts = Vec::from_iter(listed.iter().map(|(target, _)| host_of(target)));
+        let hosts: Vec<_> = listed.iter().map(|(target, _)| host_of(target)).collect();
         let found = meanings(&hosts, &self.names(), &self.hosted.front.names());
         let mut resolved = Vec::new();
         for (((target, group), name), meaning) in listed.into_iter().zip(&hosts).zip(found) {
@@ -267,7 +267,7 @@ impl Placing<'_> {
             }
             return Ok(());
         }
-        let nodes = Vec::from_iter(self.hosted.nodes.iter().map(|node| node.process.clone()));
+        let nodes: Vec<_> = self.hosted.nodes.iter().map(|node| node.process.clone()).collect();
         let view = self.view.clone();
         labels[ADDRESS_LABEL] = self.relay(move || {
             let launch = nodes[view.followed()].launch.lock().unwrap();

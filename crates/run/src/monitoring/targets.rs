@@ -41,9 +41,9 @@ pub fn meanings(hosts: &[String], nodes: &[Names], front: &[String]) -> Vec<Mean
             _ => Meaning::Nothing,
         }
     };
-    let mut found = Vec::from_iter(hosts.iter().map(by_name));
-    let mut free =
-        Vec::from_iter((0..nodes.len()).filter(|index| found.iter().all(|own| own.node() != Some(*index))));
+    let mut found: Vec<_> = hosts.iter().map(by_name).collect();
+    let mut free: Vec<_> =
+        (0..nodes.len()).filter(|index| found.iter().all(|own| own.node() != Some(*index))).collect();
     let knows_none = free.len() == nodes.len();
     for (meaning, host) in found.iter_mut().zip(hosts).filter(|(meaning, _)| **meaning == Meaning::Nothing) {
         let has_rival =
@@ -81,7 +81,7 @@ mod tests {
     fn a_misspelt_target_never_works_in_silence() {
         let nodes =
             ["a.corp", "b.corp"].map(|name| Names { all: vec![name.into()], given: vec![name.into()] });
-        let of = |hosts: &str| meanings(&Vec::from_iter(hosts.split(' ').map(String::from)), &nodes, &[]);
+        let of = |hosts: &str| meanings(&hosts.split(' ').map(String::from).collect::<Vec<_>>(), &nodes, &[]);
         let both = |is_doubtful| [0, 1].map(|node| Assumed { node, is_doubtful });
         assert_eq!(of("b.corp a.crop"), [Node(1), Nothing]);
         assert_eq!(of("a.crop b.crop"), both(true));

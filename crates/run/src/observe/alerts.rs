@@ -202,7 +202,7 @@ async fn name_nodes(
             && let Ok(targets) = prometheus.targets().await
         {
             let own = targets.into_iter().filter(|target| target.instance == alert.instance);
-            let mut nodes = BTreeSet::from_iter(own.filter_map(|target| target.node));
+            let mut nodes: BTreeSet<_> = own.filter_map(|target| target.node).collect();
             let only = nodes.pop_first().filter(|_| nodes.is_empty());
             known.insert(alert.instance.clone(), only.unwrap_or_else(|| alert.instance.clone()));
         }

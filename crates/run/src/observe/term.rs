@@ -168,7 +168,7 @@ mod tests {
             (state("abd", "abd", ""), (4, 3, 1), Some(("c".to_owned(), false))),
             (state("abd", "abcd", ""), (3, 3, 1), Some(("c".to_owned(), true))),
         ] {
-            assert_eq!(members.update(&state), Vec::from_iter(change));
+            assert_eq!(members.update(&state), change.into_iter().collect::<Vec<_>>());
             assert_eq!(members.redundancy(&state), redundancy);
         }
         assert_eq!(members.update(&state("", "", "")), []);

@@ -56,7 +56,7 @@ pub async fn files(request: &mut RunRequest) -> Result<RunnerFiles> {
     let postgres = request.postgres.take().filter(|_| scenario.uses_a_database());
     request.postgres = postgres.map(|installation| files.add_postgres(&installation)).transpose()?;
     request.prometheus.take_if(|_| scenario.alerts.is_none());
-    let mut programs = Vec::from_iter(request.prometheus.clone());
+    let mut programs: Vec<_> = request.prometheus.clone().into_iter().collect();
     if let BackendChoice::Docker { here, .. } = &mut request.backend {
         here.take_if(|_| scenario.blueprint.seal.kind != SealKind::Transit);
         programs.extend(here.clone());

@@ -98,7 +98,7 @@ pub(super) async fn wait_until_whole(
     wait_until("every running node is a healthy voter", within, EVERY, || async {
         let state =
             operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
-        let running = Vec::from_iter(faults.view.those(Presence::Running, faults.view.raft_ids()).cloned());
+        let running: Vec<_> = faults.view.those(Presence::Running, faults.view.raft_ids()).cloned().collect();
         lacking(&state.body["data"], &running, dead).map_or(Ok(()), Err)
     })
     .await

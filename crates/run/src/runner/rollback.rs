@@ -171,7 +171,7 @@ impl Walk<'_> {
 async fn cannot_lead(logs: &[(PathBuf, u64)]) -> String {
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let text = String::from_iter(logs.iter().filter_map(|(log, from)| read_part(log, *from, None).ok()));
+        let text: String = logs.iter().filter_map(|(log, from)| read_part(log, *from, None).ok()).collect();
         let mut errors = text.lines().filter_map(|line| Some(&line[line.find(TAKEOVER_FAILED)?..]));
         if let Some(error) = errors.nth(TAKEOVERS_MAX - 1) {
             return error.to_owned();

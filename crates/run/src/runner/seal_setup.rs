@@ -28,7 +28,7 @@ impl SealSetup {
         private: &Path,
     ) -> Result<Vec<NewSeal>, RunError> {
         let mut seals = Vec::new();
-        for name in BTreeSet::from_iter(scenario.timeline.iter().filter_map(|step| step.to_seal)) {
+        for name in scenario.timeline.iter().filter_map(|step| step.to_seal).collect::<BTreeSet<_>>() {
             let Some(kind) = SealKind::of_target(name) else { continue };
             let folder = private.join(format!("new-{}", name.name()));
             std::fs::create_dir_all(&folder).map_err(setup_failed)?;

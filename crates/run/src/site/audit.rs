@@ -51,7 +51,7 @@ impl Audit<'_> {
         let stored = devices.as_object().into_iter().flatten().filter_map(|(_, device)| {
             Declared::new(device["type"].as_str()?, |key| Some(device["options"][key].as_str()?.to_owned()))
         });
-        self.receive(host, &Vec::from_iter(stored))
+        self.receive(host, &stored.collect::<Vec<_>>())
     }
 
     fn receive(&self, host: &Arc<Host>, devices: &[Declared]) -> Result<()> {

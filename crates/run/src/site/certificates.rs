@@ -44,7 +44,7 @@ pub fn provide(host: &Host, identity: &Identity, paths: &CertificatePaths) -> io
         Pem::Ca => &identity.ca,
     };
     paths.iter().try_for_each(|(path, expected)| {
-        host.files.write(path, String::from_iter(content(path, expected).into_iter().map(text)))
+        host.files.write(path, content(path, expected).into_iter().map(text).collect::<String>())
     })
 }
 
@@ -69,7 +69,7 @@ pub fn replace_inline(file: &mut EditedFile, hcl: &Hcl, identity: &Identity) {
 /// A file holds what its name says, or else what is expected of it. So options with each other's files do not work.
 fn content(path: &str, expected: &BTreeSet<Pem>) -> Vec<Pem> {
     let name = path.rsplit('/').next().unwrap_or(path).to_lowercase();
-    let words = Vec::from_iter(name.trim_end_matches(".pem").split(['.', '-', '_']));
+    let words: Vec<_> = name.trim_end_matches(".pem").split(['.', '-', '_']).collect();
     let is_only = |part| expected.iter().eq([&part]);
     match words[..] {
         [.., "key" | "privkey"] if is_only(Pem::Certificate) || is_only(Pem::Ca) => vec![Pem::Key],

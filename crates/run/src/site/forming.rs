@@ -218,7 +218,7 @@ impl Forming<'_> {
             )
         });
         let what = format!("the node {} does not become a healthy voter", node.process.host.name);
-        let cause = format!("Raft has the members {}", Vec::from_iter(members).join(", "));
+        let cause = format!("Raft has the members {}", members.collect::<Vec<_>>().join(", "));
         Err(self.hosted.site.account.fail(node.config.path(), &what, &cause))
     }
 
@@ -260,7 +260,7 @@ fn lasting_error(log: &str, leader: &[String]) -> Option<String> {
     let errors = entries.lines().filter(|entry| !is_normal(entry)).map(last_errors);
     let mut counts = BTreeMap::<String, (usize, String)>::new();
     for error in errors.filter(|error| !error.is_empty()) {
-        let words = Vec::from_iter(error.split_whitespace()).join(" ");
+        let words = error.split_whitespace().collect::<Vec<_>>().join(" ");
         counts.entry(words.replace(|c: char| c.is_ascii_digit(), "")).or_insert((0, words)).0 += 1;
     }
     counts.into_values().filter(|(count, _)| *count > 1).max().map(|(_, error)| error)

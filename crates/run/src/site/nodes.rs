@@ -275,7 +275,7 @@ pub fn scheme(listener: &Hcl) -> &'static str {
 
 /// The certificates, their names and the folders that a server needs and does not create.
 fn expected_by(config: &NodeConfig) -> BTreeSet<String> {
-    let mut expected = BTreeSet::from_iter(certificate_paths(&config.options()).into_keys());
+    let mut expected: BTreeSet<_> = certificate_paths(&config.options()).into_keys().collect();
     expected.extend(config.texts("leader_tls_servername"));
     expected.extend(FOLDERS.iter().flat_map(|key| config.texts(key)));
     expected
@@ -321,5 +321,5 @@ fn add_front(site: &Site, layout: &Layout, scenario: &Scenario) -> Result<Arc<Ho
     });
     let clients = clients.flatten().flatten();
     let names = ["front".to_owned()].into_iter().chain(trusted).chain(layout.shared.clone()).chain(clients);
-    Ok(site.network.add_host(&Vec::from_iter(names.filter(is_free)))?)
+    Ok(site.network.add_host(&names.filter(is_free).collect::<Vec<_>>())?)
 }

@@ -125,7 +125,7 @@ fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
     }
     let layout =
         Layout::new(&scenario.deployment.hosts.listed, scenario.blueprint.nodes.into(), |host| &host.config)?;
-    let configs = Vec::from_iter(layout.nodes.iter().map(|node| &node.config));
+    let configs: Vec<_> = layout.nodes.iter().map(|node| &node.config).collect();
     for option in configs.iter().flat_map(|config| config.options()) {
         if let Some(name) = NEED_OUTSIDE.iter().find(|name| **name == option.name() && !is_kms_plugin(option))
         {
@@ -142,12 +142,15 @@ fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
         config.api_listener().and_then(|listener| listener.address()).is_none_or(|at| at.is_loopback())
             || config.cluster_addr().iter().chain(&config.api_addr()).any(is_loopback)
     };
-    let sockets = Vec::from_iter(configs.iter().filter_map(|config| {
-        Some((
-            host_name(&config.cluster_addr().or(config.api_addr())?),
-            config.api_listener()?.address()?.port,
-        ))
-    }));
+    let sockets: Vec<_> = configs
+        .iter()
+        .filter_map(|config| {
+            Some((
+                host_name(&config.cluster_addr().or(config.api_addr())?),
+                config.api_listener()?.address()?.port,
+            ))
+        })
+        .collect();
     let share_a_host =
         sockets.iter().any(|(host, port)| sockets.iter().any(|other| other.0 == *host && other.1 != *port));
     let joins_locally = configs[0].peers().is_empty() && configs[0].texts("leader_api_addr").len() > 1;

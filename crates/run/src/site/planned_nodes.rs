@@ -16,7 +16,7 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<Planned
     let is_stated = |name: &String| has_word(&stated, &name.to_lowercase());
     let has_files = hosts.first().is_some_and(|host| !host.config.is_empty());
     let layout = has_files.then(|| Layout::new(hosts, count, |host| &host.config).ok()).flatten();
-    let mut nodes = Vec::from_iter((1..=count).map(PlannedNode::unnamed));
+    let mut nodes: Vec<_> = (1..=count).map(PlannedNode::unnamed).collect();
     for (node, NodeLayout { names, config, .. }) in
         nodes.iter_mut().zip(layout.into_iter().flat_map(|it| it.nodes))
     {

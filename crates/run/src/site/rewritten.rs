@@ -68,7 +68,7 @@ fn compare(given: &[ConfigFile], ran: &str, split: fn(&str) -> Vec<Statement>) -
         });
         index.map(|index| added.remove(index)).is_some()
     };
-    let mut missing = Vec::from_iter(given.iter().map(|file| split(&file.text)));
+    let mut missing: Vec<_> = given.iter().map(|file| split(&file.text)).collect();
     missing.iter_mut().for_each(|statements| statements.retain(|own| !claim(own, true)));
     let missing: Vec<(Vec<_>, Vec<_>)> = missing
         .into_iter()
@@ -76,15 +76,23 @@ fn compare(given: &[ConfigFile], ran: &str, split: fn(&str) -> Vec<Statement>) -
         .collect();
     let mut found = Vec::new();
     for (file, (changed, left_out)) in given.iter().zip(missing) {
-        let lines = BTreeSet::from_iter(changed.iter().chain(&left_out).flat_map(|own| own.lines.clone()));
+        let lines: BTreeSet<_> = changed.iter().chain(&left_out).flat_map(|own| own.lines.clone()).collect();
         let kinds = [("Changed", changed), ("Left out", left_out), ("Added", std::mem::take(&mut added))];
-        let done = Vec::from_iter(kinds.iter().filter_map(|(kind, statements)| {
-            let keywords = BTreeSet::from_iter(statements.iter().map(|own| format!("`{}`", own.keyword)));
-            (!keywords.is_empty()).then(|| format!("{kind}: {}.", Vec::from_iter(keywords).join(", ")))
-        }));
+        let done: Vec<_> = kinds
+            .iter()
+            .filter_map(|(kind, statements)| {
+                let keywords: BTreeSet<_> =
+                    statements.iter().map(|own| format!("`{}`", own.keyword)).collect();
+                (!keywords.is_empty())
+                    .then(|| format!("{kind}: {}.", keywords.into_iter().collect::<Vec<_>>().join(", ")))
+            })
+            .collect();
         if !done.is_empty() {
             let difference = FileDifference::decisive(done.join(" "), "these settings as you wrote them");
-            found.push(FileDifference { lines: Vec::from_iter(lines), ..difference.in_file(&file.path) });
+            found.push(FileDifference {
+                lines: lines.into_iter().collect::<Vec<_>>(),
+                ..difference.in_file(&file.path)
+            });
         }
     }
     found

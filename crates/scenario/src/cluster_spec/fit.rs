@@ -150,7 +150,7 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
     let mut limits = cluster.promises.clone();
     if cluster.promised_failover.is_some() {
         let expected = scenario.expect.iter().filter(|id| is_a_promised_outage(scenario, id, is_built_in));
-        let mut outages = Vec::from_iter(expected.cloned());
+        let mut outages: Vec<_> = expected.cloned().collect();
         // The first acknowledged write does not show that the other clients of a balancer are served again.
         let of_clients = format!("{}.{}", ObjectiveId::FailoverRto.name(), Route::balancer());
         if !outages.is_empty()
@@ -250,7 +250,7 @@ fn end_dead_voters(Voters { all, dead }: Voters, scenario: &mut Scenario) -> Res
             "its faults are planned for a cluster whose voters are all alive, and this one has {dead} dead"
         );
     }
-    let ids = Vec::from_iter((all - dead + 1..=all).map(|number| NodeId(format!("n{number}"))));
+    let ids: Vec<_> = (all - dead + 1..=all).map(|number| NodeId(format!("n{number}"))).collect();
     if let Some(id) =
         scenario.timeline.iter().flat_map(|step| step.target.node_ids()).find(|id| ids.contains(id))
     {

@@ -158,7 +158,7 @@ impl From<Value> for Node {
 
 impl FromIterator<Node> for Node {
     fn from_iter<I: IntoIterator<Item = Node>>(items: I) -> Self {
-        Node::List(Vec::from_iter(items))
+        Node::List(items.into_iter().collect::<Vec<_>>())
     }
 }
 
@@ -167,11 +167,11 @@ impl fmt::Display for Node {
         match self {
             Node::Verbatim(text) => f.write_str(text),
             Node::List(items) => {
-                write!(f, "[{}]", Vec::from_iter(items.iter().map(Node::to_string)).join(", "))
+                write!(f, "[{}]", items.iter().map(Node::to_string).collect::<Vec<_>>().join(", "))
             }
             Node::Map(entries) => {
                 let entries = entries.iter().map(|(key, value)| format!("{key}: {value}"));
-                write!(f, "{{ {} }}", Vec::from_iter(entries).join(", "))
+                write!(f, "{{ {} }}", entries.collect::<Vec<_>>().join(", "))
             }
         }
     }

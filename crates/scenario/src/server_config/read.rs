@@ -172,7 +172,7 @@ fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<()>
 fn seal(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<()> {
     for (kind, body) in stanzas.iter().filter(|(kind, _)| kind != "shamir") {
         let named = format!("seal \"{}\"", shown(kind));
-        let types = Vec::from_iter(all_types("seal"));
+        let types: Vec<_> = all_types("seal").into_iter().collect();
         if !types.contains(&kind.as_str()) && !config.has_seal_plugin {
             bail!("no server has a {named}; the types are {}", types.join(", "));
         }

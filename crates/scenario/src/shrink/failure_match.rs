@@ -21,7 +21,7 @@ pub fn failed_rows(result: &RunResult) -> BTreeSet<String> {
 /// Failures in other rows do not count, because they have other causes.
 pub fn outcome(result: &RunResult, rows: &BTreeSet<String>) -> Outcome {
     let of_them = deciding_rows(result).filter(|(id, _)| rows.contains(*id));
-    let of_them = Vec::from_iter(of_them.map(|(_, verdict)| verdict));
+    let of_them: Vec<_> = of_them.map(|(_, verdict)| verdict).collect();
     if of_them.contains(&Verdict::Fail) {
         Outcome::Fails
     } else if result.verdict != Verdict::Inconclusive

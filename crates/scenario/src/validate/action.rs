@@ -39,7 +39,7 @@ pub(crate) fn check(
 
 /// The `timeout` of each request that has one, by its index among the sorted actions.
 pub(crate) fn timeouts(checker: &mut ErrorCollector, raw: &[Spanned<RawAction>]) -> Vec<(usize, Span)> {
-    let mut sorted = Vec::from_iter(raw.iter().map(|line| &line.value));
+    let mut sorted: Vec<_> = raw.iter().map(|line| &line.value).collect();
     sorted.sort_by_key(|action| action.at.value.parse::<Span>().ok());
     let timeouts = sorted.into_iter().enumerate().filter_map(|(index, action)| {
         let text = action.timeout.as_ref().filter(|_| action.run.is_none())?;

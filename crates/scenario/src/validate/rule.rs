@@ -92,7 +92,7 @@ impl RuleSet {
                 help,
             )
         })?;
-        let groups = Vec::from_iter(documents.into_iter().flat_map(RawRuleFile::into_groups));
+        let groups: Vec<_> = documents.into_iter().flat_map(RawRuleFile::into_groups).collect();
         if groups.iter().all(|group| group.rules.as_ref().is_none_or(Vec::is_empty)) {
             let help =
                 "name a file of Prometheus with `groups` and their `rules`, or a PrometheusRule object";

@@ -29,7 +29,7 @@ pub fn scenarios(args: &ScenariosArgs) -> Exit {
     let rows: Vec<&Row> = all.iter().filter(|row| row.is_wanted(args)).collect();
     if rows.is_empty() {
         let tags: BTreeSet<_> = all.iter().flat_map(|row| &row.tags).map(String::as_str).collect();
-        let tags = Vec::from_iter(tags).join(", ");
+        let tags = tags.into_iter().collect::<Vec<_>>().join(", ");
         errln!("vaultquake: no scenario matches; `vaultquake scenarios` lists all; possible tags: {tags}");
         return Exit::Usage;
     }

@@ -167,7 +167,7 @@ impl ProcessCluster {
     #[doc(hidden)]
     pub async fn start_link_agents(&mut self) -> Result<&Controller, ClusterError> {
         let hosts = self.nodes.iter().filter_map(|node| Some((node.id.clone(), self.host(&node.id)?)));
-        let hosts = Vec::from_iter(hosts);
+        let hosts: Vec<_> = hosts.collect();
         let controller =
             Controller::new(hosts.iter().map(|(id, host)| Member { id: id.clone(), address: host.address }));
         for (id, host) in hosts {

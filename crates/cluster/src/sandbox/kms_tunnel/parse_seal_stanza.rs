@@ -143,7 +143,7 @@ impl Stanza<'_> {
             _ => return Vec::new(),
         };
         let options = options.split(' ').filter(|option| self.options.get(option).is_some());
-        let variables = self.variables(&Vec::from_iter(variables.split_whitespace())).into_iter();
+        let variables = self.variables(&variables.split_whitespace().collect::<Vec<_>>()).into_iter();
         options.map(|option| format!("`{option}`")).chain(variables.map(|(_, name)| name)).collect()
     }
 

@@ -174,7 +174,7 @@ fn command(task: &Task) -> Option<Evaluated> {
                 return Some(line);
             }
             let Evaluated { value, is_guess } = task.argument(&["argv"])?;
-            (Vec::from_iter(value.try_iter().ok()?.map(|word| word.to_string())).join(" "), is_guess)
+            (value.try_iter().ok()?.map(|word| word.to_string()).collect::<Vec<_>>().join(" "), is_guess)
         }
         Module::Script => {
             (task.find("files", task.text(&["cmd"]).split(' ').next()?).first()?.text.clone(), true)

@@ -85,11 +85,11 @@ impl<'t> Files<'t> {
 
     pub fn variables(&self, folder: &Path, name: &str) -> Scope {
         let read = || {
-            let mut layers = BTreeMap::from_iter(
-                self.named(folder, name)
-                    .into_iter()
-                    .map(|source| (normalised(&source.file), self.file_layer(source))),
-            );
+            let mut layers: BTreeMap<_, _> = self
+                .named(folder, name)
+                .into_iter()
+                .map(|source| (normalised(&source.file), self.file_layer(source)))
+                .collect();
             // Environments share variables through links, and the tree has a linked folder only once.
             for path in on_disk(&self.first_named(folder, name)) {
                 layers.entry(normalised(&path)).or_insert_with(|| {

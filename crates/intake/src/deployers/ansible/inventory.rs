@@ -137,7 +137,7 @@ impl Inventory {
 
     /// These groups, and all that are reached from them through children or through parents.
     fn reached<'i>(&'i self, mut found: Vec<&'i str>, links: fn(&Group) -> &Vec<String>) -> Vec<&'i str> {
-        let mut seen = BTreeSet::from_iter(found.clone());
+        let mut seen: BTreeSet<_> = found.clone().into_iter().collect();
         let mut next = 0;
         while let Some(name) = found.get(next) {
             for linked in self.groups.get(*name).into_iter().flat_map(links) {
@@ -164,7 +164,7 @@ impl Inventory {
         let added = if added.is_empty() { vec!["all"] } else { added };
         let mut hosts = distinct(added.into_iter().flat_map(|term| self.select_term(term)));
         for limit in limits {
-            let others = BTreeSet::from_iter(self.select_term(&limit[1..]));
+            let others: BTreeSet<_> = self.select_term(&limit[1..]).into_iter().collect();
             hosts.retain(|host| others.contains(host) == limit.starts_with('&'));
         }
         hosts
@@ -188,7 +188,8 @@ impl Inventory {
     /// A host's groups without `all`, the weakest first: parents before their children, and then by name.
     pub fn groups_of(&self, host: &str) -> Vec<&str> {
         let listing = self.hosts.get(host).into_iter().flat_map(|host| &host.groups).map(String::as_str);
-        let mut left = BTreeSet::from_iter(self.reached(listing.collect(), |group| &group.parents));
+        let mut left: BTreeSet<_> =
+            self.reached(listing.collect(), |group| &group.parents).into_iter().collect();
         left.remove("all");
         if left.len() > 1 {
             left.remove("ungrouped");
@@ -205,14 +206,14 @@ impl Inventory {
                 self.groups[*name].variables.get("ansible_group_priority").as_i64().unwrap_or(1)
             });
             sorted.extend(level);
-            left = BTreeSet::from_iter(deeper);
+            left = deeper.into_iter().collect::<BTreeSet<_>>();
         }
     }
 
     /// What the inventory, `group_vars` and `host_vars` give a host.
     pub fn variables(&self, host: &str, playbook_folder: &Path, files: &Files) -> Scope {
         let beside = self.files.first().map(|file| folder_of(file));
-        let folders = Vec::from_iter(beside.into_iter().chain([playbook_folder.into()]));
+        let folders: Vec<_> = beside.into_iter().chain([playbook_folder.into()]).collect();
         let of_files = |kind: &str, names: &[&str]| {
             let all = folders
                 .iter()
@@ -237,7 +238,7 @@ impl Inventory {
 
     /// The variables by which a host knows itself.
     pub fn identity(&self, host: &str) -> Layer {
-        let names: Value = BTreeSet::from_iter(self.groups_of(host)).into_iter().collect();
+        let names: Value = self.groups_of(host).into_iter().collect::<BTreeSet<_>>().into_iter().collect();
         Layer::of([
             ("inventory_hostname", host.into()),
             ("inventory_hostname_short", host.split('.').next().into()),

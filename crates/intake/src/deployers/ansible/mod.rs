@@ -47,14 +47,14 @@ pub fn find(tree: &Tree) -> Vec<Deployed> {
             .iter()
             .filter(|playbook| fits(playbook, inventory) && (is_of_tests || !is_example(&playbook.file)));
         found.extend(follow(
-            &Vec::from_iter(meant.map(|book| Vec::from_iter(&book.plays))),
+            &meant.map(|book| book.plays.iter().collect::<Vec<_>>()).collect::<Vec<_>>(),
             inventory,
             overrides,
             files,
         ));
     }
     for playbook in &playbooks {
-        let meant = Vec::from_iter(inventories.iter().filter(|inventory| fits(playbook, inventory)));
+        let meant: Vec<_> = inventories.iter().filter(|inventory| fits(playbook, inventory)).collect();
         for deployed in with_unlisted_hosts(playbook, &meant, overrides, files) {
             let is_same = |known: &Deployed| {
                 known.is_example == deployed.is_example
@@ -73,7 +73,7 @@ pub fn find(tree: &Tree) -> Vec<Deployed> {
         found.extend(mains.flat_map(|main| of_role_alone(&main.place(1), overrides, files)));
     }
     if found.iter().any(|deployed| !deployed.is_example) {
-        let examples = Vec::from_iter(found.extract_if(.., |deployed| deployed.is_example));
+        let examples: Vec<_> = found.extract_if(.., |deployed| deployed.is_example).collect();
         found[0].understood.extend(examples.iter().flat_map(Deployed::paths).cloned());
     }
     let named = found.iter().filter(|deployed| deployed.environment.is_some());
@@ -126,7 +126,7 @@ fn with_unlisted_hosts(
         }
         for mut inventory in open {
             inventory.keep_only_some_host(&pattern, &play.node.place);
-            found.extend(follow(&[Vec::from_iter(&playbook.plays)], &inventory, overrides, files));
+            found.extend(follow(&[playbook.plays.iter().collect::<Vec<_>>()], &inventory, overrides, files));
         }
         patterns.push(pattern);
     }

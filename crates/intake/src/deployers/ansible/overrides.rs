@@ -53,7 +53,7 @@ impl Overrides {
                     .tree
                     .sources()
                     .filter(|source| source.file.ends_with(path.trim_start_matches(['.', '/'])));
-                let layers = Vec::from_iter(named.map(|source| files.file_layer(source)));
+                let layers: Vec<_> = named.map(|source| files.file_layer(source)).collect();
                 self.extra.is_open |= layers.is_empty() || layers.iter().any(|layer| layer.is_open);
                 self.extra.may_set.extend(layers.into_iter().flat_map(|layer| layer.variables.into_keys()));
             }

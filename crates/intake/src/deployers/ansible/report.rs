@@ -35,9 +35,11 @@ pub type Run<'f> = BTreeMap<String, Visit<'f>>;
 pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files) -> Option<Vec<Deployed>> {
     let mut all = Vec::new();
     for run in runs {
-        let servers = Vec::from_iter(
-            run.iter().filter_map(|(host, visit)| AnsibleServer::on(host, visit)).take(SERVERS_MAX + 1),
-        );
+        let servers: Vec<_> = run
+            .iter()
+            .filter_map(|(host, visit)| AnsibleServer::on(host, visit))
+            .take(SERVERS_MAX + 1)
+            .collect();
         if servers.len() > SERVERS_MAX {
             Budget::record(inventory.files.first()?, Limit::Count(SERVERS_MAX, "servers"));
             return None;
@@ -53,12 +55,11 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
     while !all.is_empty() {
         let cluster = all.remove(0);
         // Several playbooks may configure the same hosts, and nothing says which ran last.
-        let rivals = Vec::from_iter(
-            all.extract_if(.., |other| other.servers.iter().any(|server| cluster.has(server.host))),
-        );
+        let rivals: Vec<_> =
+            all.extract_if(.., |other| other.servers.iter().any(|server| cluster.has(server.host))).collect();
         let mut deployed = of_servers(&cluster, &rivals, inventory);
         let visits = || runs.iter().flatten().filter(|(host, _)| cluster.has(host)).map(|(_, visit)| visit);
-        let installed = product::installed(&Vec::from_iter(visits().flat_map(|visit| &visit.tasks)));
+        let installed = product::installed(&visits().flat_map(|visit| &visit.tasks).collect::<Vec<_>>());
         deployed.facts = deployed.facts.or(installed).or(product::by_variables(cluster.servers[0].task));
         if runs.len() > 1 && deployed.facts.seal.known().is_some_and(|seal| seal == "shamir") {
             let is_own = |visit: &Visit| visit.files.contains(cluster.playbook());
@@ -106,7 +107,7 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
     let all = || cluster.servers.iter().chain(rivals.iter().flat_map(|rival| &rival.servers));
     let of_all = |fact: fn(&Facts) -> &Fact<String>| {
         agreed(
-            &Vec::from_iter(all().map(|server| fact(&server.facts).clone())),
+            &all().map(|server| fact(&server.facts).clone()).collect::<Vec<_>>(),
             "another host or playbook has another",
         )
     };
@@ -212,7 +213,7 @@ fn environment(cluster: &Cluster, inventory: &Inventory, is_alone: bool) -> Opti
     let common = "hosts inventory inventories vault openbao ini yml yaml json ansible";
     let telling = |path: &Path| {
         let words = file_name(path).split(['.', '-', '_']).filter(|word| !is_in(common, word));
-        Some(Vec::from_iter(words).join("-")).filter(|name| !name.is_empty())
+        Some(words.collect::<Vec<_>>().join("-")).filter(|name| !name.is_empty())
     };
     let first = &cluster.servers[0];
     let file = inventory.files.first()?;
@@ -228,5 +229,5 @@ fn environment(cluster: &Cluster, inventory: &Inventory, is_alone: bool) -> Opti
         telling(file).filter(|_| inventory.files.len() == 1),
         group,
     ];
-    Some(Vec::from_iter(parts.into_iter().flatten()).join("-")).filter(|name| !name.is_empty())
+    Some(parts.into_iter().flatten().collect::<Vec<_>>().join("-")).filter(|name| !name.is_empty())
 }

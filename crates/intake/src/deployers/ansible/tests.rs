@@ -125,8 +125,8 @@ fn inventories_and_groups_that_do_not_join_are_clusters_of_their_own() {
     let other = "safes:\n  children:\n    a: {hosts: {'a[1:5]': }, vars: {peers: a}}\n    \
                  b: {hosts: {'b[a:b]': }, vars: {peers: b}}";
     let found = all(&[("inventories/prod/hosts.yml", other)]);
-    let found =
-        Vec::from_iter(found.iter().map(|play| (play.environment.as_deref(), play.facts.nodes.known())));
+    let found: Vec<_> =
+        found.iter().map(|play| (play.environment.as_deref(), play.facts.nodes.known())).collect();
     assert_eq!(found, [(Some("default"), Some(&3)), (Some("prod-a"), Some(&5)), (Some("prod-b"), Some(&2))]);
 }
 
@@ -318,7 +318,7 @@ fn a_seal_is_the_one_that_ansible_writes_or_a_guess() {
         let found = find(&files.map(|(path, text)| crate::Source::whole(path.into(), text)).collect());
         found.first().map(|first| first.facts.seal.known()) != Some((!probe.guessed).then_some(&probe.seal))
     };
-    let misread = Vec::from_iter(probes.iter().filter(is_misread).map(|(name, _)| name));
+    let misread: Vec<_> = probes.iter().filter(is_misread).map(|(name, _)| name).collect();
     assert!(misread.is_empty(), "{misread:?}");
 }
 
@@ -335,7 +335,7 @@ fn a_variable_that_a_command_passes_is_a_guess() {
 fn evaluation_ends_at_a_limit_that_is_recorded() {
     let branches = format!("{{% if a %}}{}{{% endif %}}", "{% elif a %}".repeat(5000));
     let loops = "{% for a in range(1000) %}".repeat(3) + &"{% endfor %}".repeat(3);
-    let chain = String::from_iter((0..200).map(|at| format!("v{at}: 'x{{{{ v{} }}}}'\n", at + 1)));
+    let chain: String = (0..200).map(|at| format!("v{at}: 'x{{{{ v{} }}}}'\n", at + 1)).collect();
     for (path, text, limit) in [
         (TEMPLATE, branches + CONFIGURATION, Limit::Depth),
         (TEMPLATE, loops + CONFIGURATION, Limit::Steps),

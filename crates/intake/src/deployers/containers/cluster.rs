@@ -11,8 +11,8 @@ use crate::{Fact, FileRole};
 
 pub fn deployed(stack: &Stack) -> Vec<Deployed> {
     let running = stack.containers.iter().filter(|container| container.replicas.value() != Some(&0));
-    let servers = Vec::from_iter(running.clone().filter_map(ContainerServer::of));
-    let linked = connected(Vec::from_iter(&servers), |one, other| one.is_linked_to(other));
+    let servers: Vec<_> = running.clone().filter_map(ContainerServer::of).collect();
+    let linked = connected(servers.iter().collect::<Vec<_>>(), |one, other| one.is_linked_to(other));
     let is_seal = |group: &Vec<&ContainerServer>| {
         group.iter().any(|seal| servers.iter().any(|server| server.is_unsealed_by(seal)))
     };
@@ -36,7 +36,7 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
         }
         if clusters.len() > 1 {
             let names = stack.environment.iter().chain(members[0].container.names.first());
-            deployed.environment = Some(Vec::from_iter(names.cloned()).join("-"));
+            deployed.environment = Some(names.cloned().collect::<Vec<_>>().join("-"));
         }
         for seal in seals.iter().flatten() {
             deployed.understood.extend(seal.started.texts.iter().map(|text| text.source.file.clone()));
@@ -46,7 +46,7 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
             ));
         }
         let is_server = |container| servers.iter().any(|server| std::ptr::eq(server.container, container));
-        let others = Vec::from_iter(running.clone().filter(|other| !is_server(*other)));
+        let others: Vec<_> = running.clone().filter(|other| !is_server(*other)).collect();
         others.iter().for_each(|other| companions::add(other, members, &mut deployed));
         route::add(members, &others, &mut deployed);
         deployed

@@ -38,7 +38,7 @@ pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut D
     let words =
         run.commands.iter().flat_map(|command| command.words.iter().chain(command.environment.values()));
     let hosts = words.chain(run.variables.values.values()).flat_map(|word| word.split("://").skip(1));
-    let hosts = Vec::from_iter(hosts.filter_map(|rest| rest.split('/').next()));
+    let hosts: Vec<_> = hosts.filter_map(|rest| rest.split('/').next()).collect();
     let named = members.iter().filter(|server| hosts.iter().any(|host| server.container.is_named_in(host)));
     let unseals = run.commands.iter().any(|command| command.mentions("unseal"));
     let doubt = match named.count() {
@@ -105,8 +105,8 @@ fn monitoring_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
     let alerting =
         documents.iter().flatten().filter(|document| document.at("alerting.alertmanagers").is_some());
     let patterns = alerting.flat_map(|document| document.list("rule_files"));
-    let patterns =
-        Vec::from_iter(patterns.map(|pattern| path.with_file_name(pattern.words()).display().to_string()));
+    let patterns: Vec<_> =
+        patterns.map(|pattern| path.with_file_name(pattern.words()).display().to_string()).collect();
     let is_named = |file: &str| {
         patterns.iter().any(|pattern| {
             pattern
@@ -115,8 +115,8 @@ fn monitoring_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
         })
     };
     let named = machine.files.placed.iter().filter(|(file, _)| is_named(&file.to_string_lossy()));
-    let mut files =
-        Vec::from_iter(named.map(|(_, text)| &text.source).filter(|source| rules::is_rule_file(source)));
+    let mut files: Vec<_> =
+        named.map(|(_, text)| &text.source).filter(|source| rules::is_rule_file(source)).collect();
     files.extend(machine.files.placed.get(&path).filter(|_| !files.is_empty()).map(|text| &text.source));
     files
 }

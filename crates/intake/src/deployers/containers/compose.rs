@@ -25,7 +25,7 @@ pub fn stacks(tree: &Tree) -> Vec<Stack> {
 /// The files of projects that only give a person a shell.
 pub fn toolboxes(tree: &Tree) -> Vec<PathBuf> {
     let is_shell = |service: &Node| {
-        let command = Vec::from_iter(["entrypoint", "command"].iter().filter_map(|key| service.get(key)));
+        let command: Vec<_> = ["entrypoint", "command"].iter().filter_map(|key| service.get(key)).collect();
         service.get("ports").is_none()
             && (service.is_on("stdin_open") || !command.is_empty())
             && command
@@ -54,9 +54,11 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
             && project.services().all(|service| service.at("deploy.replicas").is_none()),
         containers: Budget::take(&project.files[0], SERVICES_MAX, "services", services.iter().map(container)),
         files: project.files.iter().map(|path| TakenFile::new(path, FileRole::ComposeFile)).collect(),
-        unread: Vec::from_iter(
-            project.is_incomplete.then(|| UnreadFile { path: project.files[0].clone(), why: why.into() }),
-        ),
+        unread: project
+            .is_incomplete
+            .then(|| UnreadFile { path: project.files[0].clone(), why: why.into() })
+            .into_iter()
+            .collect::<Vec<_>>(),
     }
 }
 
@@ -165,7 +167,7 @@ fn mounts(service: &Node, project: &Project, tree: &Tree, container: &mut Contai
     fn target(item: &Node) -> &str {
         item.as_text().map_or(item.text("target"), |text| text.split(':').take(2).last()).unwrap_or_default()
     }
-    let mut volumes = Vec::from_iter(service.list("volumes"));
+    let mut volumes: Vec<_> = service.list("volumes").iter().collect();
     volumes.sort_by_key(|item| target(item).trim_end_matches('/').len());
     let in_memory = |target: &str| Mount { target: target.into(), is_seen: true, is_lasting: false };
     for item in volumes {

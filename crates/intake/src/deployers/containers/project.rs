@@ -33,7 +33,7 @@ pub fn projects(tree: &Tree) -> Vec<Project> {
         };
         has_extension(&source.file, &["yml", "yaml"]) && source.text.lines().any(has_key)
     };
-    let sources = Vec::from_iter(tree.sources().filter(is_compose));
+    let sources: Vec<_> = tree.sources().filter(is_compose).collect();
     let mut projects = Vec::new();
     for source in &sources {
         let beside = |names: [&str; 2]| {
@@ -64,10 +64,10 @@ pub fn projects(tree: &Tree) -> Vec<Project> {
         projects.push(project);
     }
     // A file that another includes or extends is no project of its own.
-    let parts =
-        Vec::from_iter(projects.iter().flat_map(|project| {
-            project.files[1..].iter().filter(|file| **file != project.files[0]).cloned()
-        }));
+    let parts: Vec<_> = projects
+        .iter()
+        .flat_map(|project| project.files[1..].iter().filter(|file| **file != project.files[0]).cloned())
+        .collect();
     projects.retain(|project| !parts.contains(&project.files[0]));
     projects
 }

@@ -52,9 +52,13 @@ pub fn add(members: &[&ContainerServer], others: &[&Container], deployed: &mut D
 
 /// Whether HAProxy or nginx reads a file at this path.
 fn is_read_by(container: &Container, path: &Path) -> bool {
-    let words = Vec::from_iter(
-        container.image.entrypoint.iter().chain(&container.image.command).flat_map(|word| word.split(' ')),
-    );
+    let words: Vec<_> = container
+        .image
+        .entrypoint
+        .iter()
+        .chain(&container.image.command)
+        .flat_map(|word| word.split(' '))
+        .collect();
     let runs = |program: &str| container.is_of(program) || words.iter().any(|word| word.ends_with(program));
     let is_given = words.iter().any(|word| word.len() > 1 && path.starts_with(word));
     let is_included = has_extension(path, &["conf", "template"]);

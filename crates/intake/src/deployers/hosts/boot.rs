@@ -18,7 +18,7 @@ pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
     let earlier = take(&mut deployed.operations.notes.destinations);
     for source in take(&mut deployed.installed) {
         let hash = fingerprint(&source);
-        let paths = Vec::from_iter(earlier.iter().filter(|destination| destination.fingerprint == hash));
+        let paths: Vec<_> = earlier.iter().filter(|destination| destination.fingerprint == hash).collect();
         for Destination { path, doubt, .. } in &paths {
             let is_doubtful = doubt.is_some() && !stem(path).ends_with(".timer");
             let certainty = if is_doubtful { Certainty::Doubtful } else { Certainty::Sure };

@@ -29,7 +29,7 @@ pub(super) fn run(source: &Source, machine: &mut Shell) {
         machine.start(&["apt".into(), "install".into(), package.words().replace(' ', "=")], &package.place);
     }
     let scripts = machine.files.placed.iter().filter(|(path, _)| path.starts_with("/var/lib/cloud/scripts"));
-    for script in Vec::from_iter(scripts.map(|(_, text)| text.source.clone())) {
+    for script in scripts.map(|(_, text)| text.source.clone()).collect::<Vec<_>>() {
         machine.run(&script);
     }
     document.list("runcmd").iter().for_each(|item| command(item, machine));
@@ -50,6 +50,6 @@ fn content(file: &Node) -> Option<Source> {
 fn command(item: &Node, machine: &mut Shell) {
     match item.as_source() {
         Some(script) => machine.run(script),
-        None => machine.start(&Vec::from_iter(item.items().iter().map(Node::words)), &item.place),
+        None => machine.start(&item.items().iter().map(Node::words).collect::<Vec<_>>(), &item.place),
     }
 }

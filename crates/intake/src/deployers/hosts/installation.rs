@@ -18,7 +18,7 @@ const PACKAGES: [(&str, Product); 5] = [
 
 /// What the commands install. If they name several releases, the last is a guess.
 pub(crate) fn release(commands: &[Command]) -> Facts {
-    let found = Vec::from_iter(commands.iter().filter_map(|command| Some((installed(command)?, command))));
+    let found: Vec<_> = commands.iter().filter_map(|command| Some((installed(command)?, command))).collect();
     let Some((last, command)) = found.iter().max_by_key(|(release, _)| release.version.is_some()) else {
         return Facts::default();
     };

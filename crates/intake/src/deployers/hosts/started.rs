@@ -33,7 +33,7 @@ impl Started {
             let named = files
                 .keys()
                 .filter(|file| *file == path || file.parent() == Some(path) && is_configuration(file));
-            let new = Vec::from_iter(named.filter(|file| !read.contains(file)));
+            let new: Vec<_> = named.filter(|file| !read.contains(file)).collect();
             is_uncertain |=
                 !files.contains_key(path) && (is_configuration(path) || has_gap(&path.to_string_lossy()));
             read.extend(new);
@@ -45,7 +45,7 @@ impl Started {
                 |text: &Text| mentions_stanza(&text.source.text) && !text.source.text.starts_with("#!");
             let candidates =
                 files.iter().filter(|(path, text)| is_candidate(text) && !stem(path).ends_with(".sh"));
-            let candidates = Vec::from_iter(candidates.map(|(path, text)| (path, server_text(text))));
+            let candidates: Vec<_> = candidates.map(|(path, text)| (path, server_text(text))).collect();
             let main = candidates.iter().find(|(_, text)| has_storage(text)).map(|(path, _)| *path);
             let belongs = |path: &PathBuf, text: &ServerText| {
                 let is_part = shape(&text.source.text).is_some_and(|shape| !shape.has_storage);

@@ -145,9 +145,11 @@ pub fn fleet(file: &File, files: &Files) -> Bundle {
         let origin = Origin {
             command: helm_get(&name, namespace),
             names: vec![target.and_then(|target| target.text("name")).unwrap_or("default").to_owned()],
-            gaps: Vec::from_iter(
-                options.get("kustomize").map(|node| clause(&node.place, "patches the chart")),
-            ),
+            gaps: options
+                .get("kustomize")
+                .map(|node| clause(&node.place, "patches the chart"))
+                .into_iter()
+                .collect::<Vec<_>>(),
             ..Origin::at(&helm.place)
         };
         let chart = chart(helm, helm.text("repo"), file, files);

@@ -63,7 +63,8 @@ pub fn installs_of_chart<'f>(
                 "is a copy of a chart, and nothing shows with which values it is installed",
             );
         }
-        let layers = Vec::from_iter(overlay.map(|file| Layer::file(file.path.clone(), &file.place())));
+        let layers: Vec<_> =
+            overlay.map(|file| Layer::file(file.path.clone(), &file.place())).into_iter().collect();
         Install::new(name, None, Chart::Local(chart.folder().into()), layers, origin)
     };
     let is_alone = !is_installed && !overlays.iter().any(|file| replaces_base(file, files));
@@ -160,7 +161,7 @@ fn without_other_charts<'f>(mut all: Vec<Bare<'f>>, servers: &[HelmServer]) -> V
     let certain = all
         .iter()
         .filter(|bare| bare.file.mentions_server || keys.iter().any(|key| bare.values.at(key).is_some()));
-    let folders = Vec::from_iter(certain.map(|bare| bare.file.folder()));
+    let folders: Vec<_> = certain.map(|bare| bare.file.folder()).collect();
     if !servers.is_empty() || !folders.is_empty() {
         all.retain(|bare| folders.iter().any(|folder| bare.file.path.starts_with(folder)));
     }

@@ -32,7 +32,7 @@ fn remotes(root: &Path) -> Option<Vec<String>> {
     let lines = config.split('[').filter(|section| section.starts_with("remote ")).flat_map(str::lines);
     // A clone of a local folder does not tell.
     let urls = lines.filter_map(|line| line.trim().strip_prefix("url = ")).filter(|url| url.contains(':'));
-    Some(Vec::from_iter(urls.filter_map(name))).filter(|names| !names.is_empty())
+    Some(urls.filter_map(name).collect::<Vec<_>>()).filter(|names| !names.is_empty())
 }
 
 /// `flux bootstrap` commits the source `flux-system` to the repository that it names.
@@ -40,7 +40,7 @@ fn of_flux(root: &Path, files: &Files) -> Option<Vec<String>> {
     let written = files.below(root).iter().filter(|file| file.name == "gotk-sync.yaml");
     let sources =
         written.flat_map(|file| file.documents()).filter(|source| files::name(source) == "flux-system");
-    Some(Vec::from_iter(sources.filter_map(|source| name(source.text("spec.url")?))))
+    Some(sources.filter_map(|source| name(source.text("spec.url")?)).collect::<Vec<_>>())
         .filter(|names| !names.is_empty())
 }
 

@@ -164,7 +164,8 @@ fn doubt_replaced(target: &Node, bundle: &mut Bundle) {
 
 /// Bindings follow the service accounts that move to a namespace.
 fn move_subjects(objects: &mut [Object], namespace: &str) {
-    let accounts = Vec::from_iter(objects.iter().filter(|object| object.kind() == "ServiceAccount").cloned());
+    let accounts: Vec<_> =
+        objects.iter().filter(|object| object.kind() == "ServiceAccount").cloned().collect();
     for binding in objects.iter_mut().filter(|object| object.kind().ends_with("RoleBinding")) {
         for subject in binding.node.entry("subjects", &binding.origin.place).make_list() {
             let name = subject.text("name").unwrap_or_default();

@@ -47,7 +47,7 @@ impl Effect {
 
     fn of_boot_script(machines: &Machines, stack: &Stack) -> Self {
         let resource @ Resource { kind, values, .. } = machines.resource;
-        let arguments = Vec::from_iter(boot::user_data_arguments(values));
+        let arguments: Vec<_> = boot::user_data_arguments(values).collect();
         let heeded = arguments.iter().copied().find(|argument| !is_ignored(resource, argument));
         let replaces = match Protection::of(resource, stack) {
             Protection::Holds => Self::Refused,
@@ -123,14 +123,14 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
             sighting.effect_of_edit = effect.warning("this edit", cluster, settings);
         }
     }
-    let scripts = Vec::from_iter(cluster.iter().map(|machines| boot_scripts(machines, stack)));
+    let scripts: Vec<_> = cluster.iter().map(|machines| boot_scripts(machines, stack)).collect();
     for (machines, of_machines) in cluster.iter().zip(&scripts) {
         let Some(first) = of_machines.first() else { continue };
         let sharing = cluster.iter().zip(&scripts).filter_map(|(other, theirs)| {
             theirs.iter().any(|script| script.place(1) == first.place(1)).then_some(*other)
         });
         let effect = Effect::of_boot_script(machines, stack);
-        let text = effect.warning("an edit of the boot script", &Vec::from_iter(sharing), settings);
+        let text = effect.warning("an edit of the boot script", &sharing.collect::<Vec<_>>(), settings);
         if effect != Effect::Nothing && !deployed.assumptions.contains(&text) {
             deployed.assumptions.push(text.clone());
         }

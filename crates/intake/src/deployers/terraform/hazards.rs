@@ -25,7 +25,7 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
         .resources
         .iter()
         .filter(|other| VOLUMES.contains(&&*other.kind) && other.module == resource.module);
-    let volumes = Vec::from_iter(volumes);
+    let volumes: Vec<_> = volumes.collect();
     let disk = match volumes.first() {
         Some(volume) if volumes.iter().any(|other| other.name != volume.name) => None,
         Some(volume) => of_arguments(&DISKS, &volume.values, "type storage_account_type").pop(),
@@ -174,7 +174,7 @@ fn single_gateway(stack: &Stack) -> Option<Sighting> {
     let is_gateway = |resource: &&Resource| {
         resource.kind == "aws_nat_gateway" || is(&resource.values, "single_nat_gateway", "true")
     };
-    let gateways = Vec::from_iter(stack.resources.iter().filter(is_gateway));
+    let gateways: Vec<_> = stack.resources.iter().filter(is_gateway).collect();
     let [gateway] = gateways[..] else { return None };
     let may_reach_kms = |resource: &Resource| {
         resource.kind == "aws_vpc_endpoint" && is(&resource.values, "vpc_endpoint_type", "Interface")

@@ -58,7 +58,7 @@ fn of_stack(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
         }
         operations::read_resources(stack, shared, &mut deployed.operations);
         let loaded = stack.loaded.iter().filter_map(|path| tree.get(path));
-        let arrived = Vec::from_iter(loaded.filter(|source| has_arrived(source, deployed)));
+        let arrived: Vec<_> = loaded.filter(|source| has_arrived(source, deployed)).collect();
         deployed.understood.extend(arrived.iter().map(|source| source.file.clone()));
         deployed.files.retain(|file| !stack.files.contains(&file.path));
         for file in &stack.files {

@@ -59,8 +59,8 @@ impl<'s> Hosts<'s> {
     }
 
     fn with(&self, mut play: Deployed, tree: &Tree) -> Deployed {
-        let all = Vec::from_iter(&self.machines);
-        let resources = Vec::from_iter(all.iter().map(|machines| machines.resource));
+        let all: Vec<_> = self.machines.iter().collect();
+        let resources: Vec<_> = all.iter().map(|machines| machines.resource).collect();
         let settings = Settings::of(&play, tree);
         let nodes = machines::nodes(&all, self.stack).doubted(ONLY_ALIKE);
         let facts = &mut play.facts;
@@ -92,7 +92,7 @@ pub fn joined(play: Deployed, all: &[Hosts], tree: &Tree) -> Vec<Deployed> {
         environment: hosts.stack.environment.clone().or(play.environment.clone()),
         ..hosts.with(play.clone(), tree)
     };
-    match &Vec::from_iter(all.iter().filter(|hosts| hosts.fit(&play)))[..] {
+    match &all.iter().filter(|hosts| hosts.fit(&play)).collect::<Vec<_>>()[..] {
         [] => vec![play],
         [only] => vec![only.with(play, tree)],
         several => several.iter().map(in_own_environment).collect(),

@@ -343,7 +343,10 @@ fn findings(deployed: &Deployed) -> String {
     let mut all = Vec::new();
     vaultquake_rules::check(&mut deployed.facts.clone(), &deployed.operations.details, None, &mut all);
     let of_groups = all.iter().filter(|finding| finding.code.name().starts_with("group-"));
-    Vec::from_iter(of_groups.map(|finding| format!("{} {:?}", finding.code.name(), finding.harm))).join(", ")
+    of_groups
+        .map(|finding| format!("{} {:?}", finding.code.name(), finding.harm))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 #[test]

@@ -80,8 +80,8 @@ impl Chart {
             OpenBao => TAGS_OF_OPENBAO,
         };
         let rows = table.split(' ').filter_map(|row| row.split_once('='));
-        let rows =
-            Vec::from_iter(rows.filter_map(|(chart, tag)| Some((Version::parse(chart)?.numbers, tag))));
+        let rows: Vec<_> =
+            rows.filter_map(|(chart, tag)| Some((Version::parse(chart)?.numbers, tag))).collect();
         let pinned = self.version.filter(|pinned| rows.last().is_some_and(|(newest, _)| pinned <= newest))?;
         rows.iter().rfind(|(since, _)| *since <= pinned).map(|(_, tag)| *tag)
     }

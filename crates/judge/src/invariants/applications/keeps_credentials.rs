@@ -81,7 +81,7 @@ fn law(life: &Life, found: &mut Findings) {
     let mut longest_ms = 0.0_f64;
     let mut unnoticed_ms = 0.0_f64;
     for process in &life.processes {
-        let mut sources = Vec::from_iter(life.sources(&process.ms));
+        let mut sources: Vec<_> = life.sources(&process.ms).into_iter().collect();
         sources.sort_by_key(|(_, all)| all[0].issued.kind == HeldKind::Token);
         for (source, all) in sources {
             for lapse in lapses(life, &all, process).iter().filter(|it| !it.is_handover(life)) {
@@ -93,10 +93,10 @@ fn law(life: &Life, found: &mut Findings) {
                     unnoticed_ms = unnoticed_ms.max(lapse.ms.end - lapse.ms.start);
                 }
             }
-            let upkeep = Vec::from_iter(
-                life.requests_in(&(all[0].entry.t_ms..process.ms.end))
-                    .filter(|it| life.maintains(it.request, source)),
-            );
+            let upkeep: Vec<_> = life
+                .requests_in(&(all[0].entry.t_ms..process.ms.end))
+                .filter(|it| life.maintains(it.request, source))
+                .collect();
             let failed_last =
                 upkeep.last().filter(|it| !it.request.is_served() && it.entry.t_ms < process.ms.end);
             let in_doubt = failed_last.and_then(|it| life.credential(it.request.renews));
@@ -216,10 +216,9 @@ fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
         return;
     }
     let since_renewal = life.requests_in(&(culprit.last_entry().t_ms..lapse.ms.start));
-    let failed = Vec::from_iter(
-        since_renewal
-            .filter(|it| life.maintains(it.request, &culprit.issued.source) && it.request.has_failed()),
-    );
+    let failed: Vec<_> = since_renewal
+        .filter(|it| life.maintains(it.request, &culprit.issued.source) && it.request.has_failed())
+        .collect();
     let name = culprit.name();
     let cause = match (lost.end, failed.first()) {
         (End::RevokedByFault, _) if is_token => "did not replace its revoked token".into(),

@@ -298,7 +298,7 @@ impl<'f> Life<'f> {
 
     /// The times in which its health check failed, after it had first passed.
     pub fn unhealthy(&self) -> Vec<(Range<f64>, &'f Entry)> {
-        let mut changes = Vec::from_iter(self.health.iter().skip_while(|(_, passes)| !passes));
+        let mut changes: Vec<_> = self.health.iter().skip_while(|(_, passes)| !passes).collect();
         changes.dedup_by_key(|(_, passes)| *passes);
         let pairs = changes.get(1..).unwrap_or_default().chunks(2);
         pairs

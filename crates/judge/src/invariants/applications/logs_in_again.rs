@@ -26,7 +26,7 @@ fn law(life: &Life, found: &mut Findings) {
     }
     for process in &life.processes {
         let logins = life.credentials.iter().filter(|held| held.is_of_login()).map(|held| held.entry.t_ms);
-        let logins_ms = Vec::from_iter(logins.filter(|t_ms| process.ms.contains(t_ms)));
+        let logins_ms: Vec<_> = logins.filter(|t_ms| process.ms.contains(t_ms)).collect();
         found.tested += logins_ms.len().saturating_sub(1) as u64;
         let mut by_token = BTreeMap::<_, Vec<&Requests>>::new();
         for sent in life.requests_in(&process.ms).filter(|it| it.request.is_rejected()) {

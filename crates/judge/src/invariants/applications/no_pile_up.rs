@@ -22,11 +22,14 @@ fn law(life: &Life, found: &mut Findings) {
             let first = all[0];
             let ttl_s = all[0].issued.ttl_s;
             found.tested += u64::from(first.entry.t_ms + f64::from(ttl_s) * 1e3 < process.ms.end);
-            let mut ends_ms = Vec::from_iter(all.iter().map(|held| held.end_ms));
+            let mut ends_ms: Vec<_> = all.iter().map(|held| held.end_ms).collect();
             ends_ms.sort_by(f64::total_cmp);
-            let valid = Vec::from_iter((1_usize..).zip(&all).map(|(issued, held)| {
-                issued.saturating_sub(ends_ms.partition_point(|end_ms| *end_ms <= held.entry.t_ms))
-            }));
+            let valid: Vec<_> = (1_usize..)
+                .zip(&all)
+                .map(|(issued, held)| {
+                    issued.saturating_sub(ends_ms.partition_point(|end_ms| *end_ms <= held.entry.t_ms))
+                })
+                .collect();
             let needed = all.partition_point(|held| held.entry.t_ms < first.entry.t_ms + BEGINNING_MS);
             if let Some(at) = valid
                 .windows(EXCESSES_MIN)

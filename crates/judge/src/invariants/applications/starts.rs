@@ -28,7 +28,7 @@ fn works_from_ms(life: &Life, ms: &Range<f64>) -> Result<f64, String> {
     let mut t_ms = served(ms).next().ok_or("been served")?.sent_ms;
     let first_ms = served(&life.processes[0].ms).next().map_or(0.0, |it| it.sent_ms);
     let reads = served(&(first_ms..first_ms + START_MS)).filter(|it| it.request.method == "GET");
-    for mount in BTreeSet::from_iter(reads.filter_map(|it| it.mount())) {
+    for mount in reads.filter_map(|it| it.mount()).collect::<BTreeSet<_>>() {
         t_ms = t_ms.max(
             served(ms).find(|it| it.mount() == Some(mount)).ok_or(format!("read from {mount}/"))?.sent_ms,
         );

@@ -41,8 +41,8 @@ impl<'f> Grace<'f> {
     /// `ends_ms` has the end of each lease.
     pub fn new(facts: &'f Facts, watch: &Watch, operations: &[&Operation], ends_ms: &[f64]) -> Self {
         let leaderless = leaderless(facts);
-        let mut removals_ms =
-            Vec::from_iter(watch.tracks.values().filter_map(|track| Some(track.gone.as_ref()?.t_ms)));
+        let mut removals_ms: Vec<_> =
+            watch.tracks.values().filter_map(|track| Some(track.gone.as_ref()?.t_ms)).collect();
         removals_ms.sort_by(f64::total_cmp);
         let with_backlog = |&(from_ms, to_ms): &(f64, f64)| {
             let backlog = ends_ms.iter().filter(|end_ms| (from_ms..to_ms).contains(*end_ms)).count();
@@ -170,7 +170,7 @@ fn next_attempt_within_ms(away_ms: f64) -> f64 {
 fn leaderless(facts: &Facts) -> Vec<(f64, f64)> {
     let mut led: Vec<(f64, f64)> = Vec::new();
     for track in &facts.roles {
-        let mut spans = Vec::from_iter(track.seen_as(Role::Active));
+        let mut spans: Vec<_> = track.seen_as(Role::Active).collect();
         for fault in facts.faults.iter().filter(|fault| fault.down().contains(&track.node)) {
             let from_ms = fault.requested_ms;
             let to_ms = fault.healed_ms().unwrap_or(f64::INFINITY);

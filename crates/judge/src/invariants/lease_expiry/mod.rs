@@ -140,7 +140,7 @@ fn check_and_tally(facts: &Facts) -> (Checked, Tally) {
     let operations: Vec<&Operation> = operations.iter().map(Cow::as_ref).collect();
     let leases = leases(&operations);
     let by_subject: BySubject = leases.iter().rev().map(|lease| (lease.subject, lease)).collect();
-    let ends_ms = Vec::from_iter(leases.iter().map(|lease| lease.must_end_ms(0.0)));
+    let ends_ms: Vec<_> = leases.iter().map(|lease| lease.must_end_ms(0.0)).collect();
     let grace = Grace::new(facts, &watch, &operations, &ends_ms);
     let mut tally = Tally::default();
     let mut conflicts = Conflicts::logged_in(facts);
@@ -208,7 +208,7 @@ pub(crate) fn overstays_ms(facts: &Facts) -> Vec<[f64; 2]> {
         ];
         Some(seen_ms.map(|t_ms| (t_ms - lease.must_end_ms(0.0)).max(0.0)))
     };
-    leases(&Vec::from_iter(operations.iter().map(Cow::as_ref))).iter().filter_map(overstay).collect()
+    leases(&operations.iter().map(Cow::as_ref).collect::<Vec<_>>()).iter().filter_map(overstay).collect()
 }
 
 /// All other checks go by the time that the server has granted, so they would accept any.
@@ -539,7 +539,10 @@ fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tall
         .filter(|op| matches!(op.op, Workload::DatabaseRevoke | Workload::DatabaseRevokePrefix))
         .filter_map(|op| op.node.as_ref().map(|node| node.as_str()))
         .collect();
-    let through = when(!revokers.is_empty(), format!(" through {}", Vec::from_iter(revokers).join(", ")));
+    let through = when(
+        !revokers.is_empty(),
+        format!(" through {}", revokers.into_iter().collect::<Vec<_>>().join(", ")),
+    );
     let mut note = format!(
         "{} leases: {} expired, {} were revoked{through}, {renewed} renewals; {} logins with them succeeded",
         leases.len(),

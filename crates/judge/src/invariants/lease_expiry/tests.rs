@@ -174,7 +174,7 @@ fn a_slow_request_excuses_only_a_rare_and_short_delay() {
         [(1, 9e3, 4e3, Pass), (2, 9e3, 4e3, Inconclusive), (1, 11e3, 4e3, Inconclusive), (1, 9e3, 10.0, Fail)]
     {
         let asked = (0..24).map(|n| 2_000.0 + f64::from(n) * 300.0);
-        let mut fates = Vec::from_iter(asked.map(|asked| Fate { asked, gone: Some(asked + 5_060.0) }));
+        let mut fates: Vec<_> = asked.map(|asked| Fate { asked, gone: Some(asked + 5_060.0) }).collect();
         fates[..late].iter_mut().for_each(|fate| fate.gone = Some(gone_ms));
         fates[15].gone = Some(12_100.0);
         let mut renewal = op(Workload::DatabaseRenew, &subject(15), 7_000.0, Some(5));

@@ -56,7 +56,7 @@ pub fn search(key: &Key, bound: usize, work: &mut usize) -> Search {
     let order = Order::new(key);
     let start =
         Configuration { low: 0, ahead: vec![], newest: 0, status: Status::Live, taken: Taken::default() };
-    let mut seen = HashSet::from_iter([start.clone()]);
+    let mut seen: HashSet<_> = [start.clone()].into_iter().collect();
     let mut left = vec![start];
     let mut next = Vec::new();
     while let Some(configuration) = left.pop() {

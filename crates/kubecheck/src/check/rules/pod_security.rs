@@ -140,7 +140,7 @@ pub fn level(server: &Server, checked: &mut Checked) {
         checked
             .error(Code::PodSecurity, server.set, REFUSED)
             .why(format!("the namespace enforces Pod Security `{level}`, which only new pods have to meet"))
-            .seen(Vec::from_iter(violations).join(", "))
+            .seen(violations.into_iter().collect::<Vec<_>>().join(", "))
             .fix(harden(server, standard));
     }
 }
@@ -173,6 +173,6 @@ fn harden(server: &Server, standard: Standard) -> Fix {
             }
         }
     }
-    let left = Vec::from_iter(standard.violations(&pod));
+    let left: Vec<_> = standard.violations(&pod).into_iter().collect();
     if left.is_empty() { fix } else { fix.advise(format!("change by hand: {}", left.join(", "))) }
 }

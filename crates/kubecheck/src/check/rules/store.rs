@@ -91,7 +91,8 @@ fn retention(server: &Server, checked: &mut Checked) {
         ("whenDeleted", &policy.when_deleted, "An uninstall", "the StatefulSet"),
         ("whenScaled", &policy.when_scaled, "Scaling to zero", "each pod that is scaled away"),
     ];
-    let deleting = Vec::from_iter(cases.iter().filter(|(_, action, ..)| action.as_deref() == Some("Delete")));
+    let deleting: Vec<_> =
+        cases.iter().filter(|(_, action, ..)| action.as_deref() == Some("Delete")).collect();
     let Some((field, _, event, owner)) = deleting.first() else { return };
     let key = |field: &str| format!("server.persistentVolumeClaimRetentionPolicy.{field}");
     let fix = Fix::set(&key(field), "Retain");

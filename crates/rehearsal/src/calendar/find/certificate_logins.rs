@@ -54,14 +54,19 @@ async fn find_clients(
 ) {
     let stored = for_each(logins, async |(login, _)| look_up(search, login).await).await;
     let requests = search.history.requests;
-    let uses = Vec::from_iter(logins.iter().zip(&stored).map(|((login, times), stored)| CredentialUse {
-        holder: Fingerprint::new(&login.common_name),
-        issued: Some(times.first),
-        is_issue_logged:
-            stored.as_ref().is_some_and(|it| requests.first.duration_since(it.not_before) < HOUR),
-        uses: **times,
-        ..CredentialUse::default()
-    }));
+    let uses: Vec<_> = logins
+        .iter()
+        .zip(&stored)
+        .map(|((login, times), stored)| CredentialUse {
+            holder: Fingerprint::new(&login.common_name),
+            issued: Some(times.first),
+            is_issue_logged: stored
+                .as_ref()
+                .is_some_and(|it| requests.first.duration_since(it.not_before) < HOUR),
+            uses: **times,
+            ..CredentialUse::default()
+        })
+        .collect();
     let habits = Habits::new(uses.iter(), requests.last);
     let mut foreign = BTreeSet::new();
     for (((login, _), stored), used) in logins.iter().zip(stored).zip(&uses) {
@@ -79,7 +84,7 @@ async fn find_clients(
     if logins.is_empty() {
         search.uncovered(&role.path, "No login is logged, so the certificates of its clients are unknown.");
     } else if !foreign.is_empty() {
-        let names = listed(&Vec::from_iter(foreign));
+        let names = listed(&foreign.into_iter().collect::<Vec<_>>());
         search.uncovered(
             &role.path,
             &format!("These clients have certificates that no PKI mount has stored: {names}."),
@@ -101,7 +106,7 @@ fn add(
 
 async fn look_up(search: &Search<'_>, login: &LoginCertificate) -> Option<Certificate> {
     let bytes = login.serial_number.parse::<BigUint>().ok()?.to_bytes_be();
-    let serial = Vec::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))).join("-");
+    let serial = bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().join("-");
     for mount in search.mounts(&["pki"]) {
         let read = search.read(&format!("{}cert/{serial}", mount.path)).await;
         if let Some(pem) = read["certificate"].as_str() {

@@ -43,7 +43,7 @@ pub async fn find(search: &Search<'_>) {
         let roles = search.read_all(&format!("{}oidc/role", mount.path)).await;
         for name in search.read_all(&format!("{}oidc/key", mount.path)).await.keys() {
             search.count(Key);
-            let signing = Vec::from_iter(roles.iter().filter(|(_, role)| role["key"] == *name));
+            let signing: Vec<_> = roles.iter().filter(|(_, role)| role["key"] == *name).collect();
             find_rotation(search, mount, name, &signing, &verifiers).await;
         }
     }
@@ -64,7 +64,7 @@ async fn find_rotation(
     else {
         return search.unread(&path);
     };
-    let pinning = Vec::from_iter(verifiers.iter().filter(|verifier| verifier.has(&key["signing_key"])));
+    let pinning: Vec<_> = verifiers.iter().filter(|verifier| verifier.has(&key["signing_key"])).collect();
     if pinning.is_empty() && period > DAY && at <= search.plan.until {
         let why = format!(
             "It rotates on {}. Verifiers outside the cluster have to fetch the new key.",

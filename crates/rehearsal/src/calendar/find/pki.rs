@@ -59,7 +59,7 @@ pub async fn find(search: &Search<'_>) -> Vec<Certificate> {
     for mount in search.mounts(&["pki"]) {
         engines.push(Engine::read(search, mount).await);
     }
-    let all = Vec::from_iter(engines.iter().flat_map(Engine::certificates));
+    let all: Vec<_> = engines.iter().flat_map(Engine::certificates).collect();
     for engine in &engines {
         let uses = engine.uses();
         uses.iter().for_each(|used| engine.find_refusal(used));
@@ -118,9 +118,8 @@ impl<'e> Engine<'e> {
     /// Those of the log, and one for each role that it does not have.
     fn uses(&self) -> Vec<Use<'_>> {
         let logged = self.search.logged_below(&self.mount.path).into_iter();
-        let mut uses = Vec::from_iter(
-            logged.filter_map(|(path, client, used)| self.parse_use(path, client, Some(used))),
-        );
+        let mut uses: Vec<_> =
+            logged.filter_map(|(path, client, used)| self.parse_use(path, client, Some(used))).collect();
         let seen: BTreeSet<_> = uses.iter().map(|used| used.role_name).collect();
         for (name, role) in self.roles.iter().filter(|(name, _)| !seen.contains(name.as_str())) {
             let action = if role["key_type"] == "any" { "sign" } else { "issue" };
@@ -226,9 +225,9 @@ impl<'e> Engine<'e> {
             return;
         }
         let path = format!("{}issuer/{}", self.mount.path, issuer.name);
-        let uses = Vec::from_iter(uses.iter().filter(|used| used.issuer.id == issuer.id));
+        let uses: Vec<_> = uses.iter().filter(|used| used.issuer.id == issuer.id).collect();
         // Clients get the chain of this mount, even if another has a newer one.
-        let own = Vec::from_iter(self.certificates());
+        let own: Vec<_> = self.certificates().collect();
         let pool = if certificate.missing_root(&own).is_none() { &own } else { all };
         let usage = |at| match uses.iter().any(|used| used.logged.is_some()) {
             true => InUse,

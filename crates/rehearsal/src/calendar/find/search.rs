@@ -130,7 +130,7 @@ impl<'s> Search<'s> {
         let requests = self.history.requests;
         scope.logged = (requests.count > 0).then_some([requests.first, requests.last]);
         scope.examined = self.examined.into_inner();
-        let mut found = Vec::from_iter(self.found.into_inner().into_values());
+        let mut found: Vec<_> = self.found.into_inner().into_values().collect();
         found.sort_by_key(|found| found.ending.at);
         let gap = |(verdict, path, why)| CalendarGap { verdict, path, why, accepted: None };
         (found, self.gaps.into_inner().into_iter().map(gap).collect())

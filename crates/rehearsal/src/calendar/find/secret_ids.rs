@@ -43,7 +43,7 @@ pub async fn find(search: &Search<'_>, roles_in_use: &HashSet<String>, progress:
         }
     }
     let needs_one = |role: &&Role| role.mount.plugin == "approle" && role.settings["bind_secret_id"] != false;
-    let roles = Vec::from_iter(search.survey.roles.values().filter(needs_one));
+    let roles: Vec<_> = search.survey.roles.values().filter(needs_one).collect();
     let counter = Counter::new("read the secret ids of roles", roles.len(), progress);
     for role in roles {
         let holder = Fingerprint::role(&role.mount.path, &role.name);
@@ -116,7 +116,7 @@ async fn read<'s>(search: &'s Search<'_>, role: &Role) -> Option<(Rc<Value>, Vec
         }))
     });
     let ids: Vec<_> = ids.await.into_iter().collect::<Option<_>>()?;
-    let mut ids = Vec::from_iter(ids.into_iter().flatten().filter(|id| id.expires > search.snapshot));
+    let mut ids: Vec<_> = ids.into_iter().flatten().filter(|id| id.expires > search.snapshot).collect();
     ids.sort_by_key(|id| Reverse(id.expires));
     Some((Rc::new(stored), ids))
 }

@@ -16,9 +16,8 @@ pub async fn find(search: &Search<'_>) {
             "Only the secrets that the audit log shows being read were searched for a deletion time.",
         );
         let logged = search.logged_below(&format!("{}data/", mount.path));
-        let names = Vec::from_iter(
-            logged.iter().filter(|(.., used)| used.succeeded.count > 0).map(|(name, ..)| *name),
-        );
+        let names: Vec<_> =
+            logged.iter().filter(|(.., used)| used.succeeded.count > 0).map(|(name, ..)| *name).collect();
         let all =
             for_each(&names, async |name| search.read(&format!("{}metadata/{name}", mount.path)).await).await;
         for (name, metadata) in names.iter().zip(all) {

@@ -80,7 +80,8 @@ async fn prepare_all(
     snapshot: Timestamp,
     progress: &dyn Progress,
 ) -> BTreeMap<usize, Trial> {
-    let mut open = Vec::from_iter(found.iter_mut().enumerate().filter(|(_, found)| found.subject.is_some()));
+    let mut open: Vec<_> =
+        found.iter_mut().enumerate().filter(|(_, found)| found.subject.is_some()).collect();
     let mut of_day = BTreeMap::new();
     open.sort_by_cached_key(|(_, Found { ending, .. })| {
         (

@@ -118,7 +118,7 @@ impl<'p> Preparer<'p> {
         let bound =
             [&entry["cidr_list"], &role["secret_id_bound_cidrs"]].into_iter().filter_map(Networks::parse);
         let body = json!({ "role_id": role["role_id"], "secret_id": secret_id });
-        let forwarded_for = Networks::common_address(&Vec::from_iter(bound));
+        let forwarded_for = Networks::common_address(&bound.collect::<Vec<_>>());
         let login =
             Request { forwarded_for, ..Request::new(Operation::Login, format!("{mount}login"), body) };
         // Refused logins of one proof would lock the role for the next.

@@ -57,8 +57,8 @@ mod tests {
         let mut random = rand::rngs::ChaCha12Rng::seed_from_u64(1);
         let snapshot = Timestamp::UNIX_EPOCH;
         for count in [1, 5, 50, 5_000] {
-            let dates =
-                Vec::from_iter((0..count).map(|_| snapshot + MARGIN * random.random_range(1..30 * 144)));
+            let dates: Vec<_> =
+                (0..count).map(|_| snapshot + MARGIN * random.random_range(1..30 * 144)).collect();
             let stops = stops(dates.iter().copied().enumerate(), snapshot);
             assert!(
                 stops.len() <= 34 && stops.is_sorted_by_key(|stop| stop.time) && stops[0].time >= snapshot

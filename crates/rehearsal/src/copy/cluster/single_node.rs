@@ -59,7 +59,7 @@ impl SingleNode {
         let file = self.store.data.with_file_name(node_config::FILE);
         let config = fs::read_to_string(&file).context("cannot read the configuration of the copy")?;
         let kept = config.lines().filter(|line| !line.contains("raw_storage_endpoint"));
-        let config = Vec::from_iter(kept.chain(["raw_storage_endpoint = true\n"])).join("\n");
+        let config = kept.chain(["raw_storage_endpoint = true\n"]).collect::<Vec<_>>().join("\n");
         fs::write(&file, config).context("cannot write the configuration of the copy")
     }
 }

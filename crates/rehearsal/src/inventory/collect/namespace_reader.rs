@@ -59,7 +59,7 @@ impl NamespaceReader<'_> {
         if !response.is_success() {
             return (response.status == 404).then(Vec::new);
         }
-        let mut names = Vec::from_iter(texts(&response.body["data"]["keys"]).map(str::to_owned));
+        let mut names: Vec<_> = texts(&response.body["data"]["keys"]).map(str::to_owned).collect();
         names.sort();
         Some(names)
     }

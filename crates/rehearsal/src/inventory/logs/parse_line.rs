@@ -42,7 +42,7 @@ pub fn from_json(line: &str) -> Option<String> {
     let time = text("@timestamp")?;
     let level = text("@level")?.to_uppercase();
     let message = text("@message")?;
-    Some(format!("{time} [{level}] {logger}{message}:{}", String::from_iter(own)))
+    Some(format!("{time} [{level}] {logger}{message}:{}", own.collect::<String>()))
 }
 
 /// Replaces what varies between two messages that say the same: numbers, names in quotation marks, paths, addresses
@@ -92,7 +92,7 @@ const SECRET: [&str; 6] = ["password", "passwd", "secret_id", "token", "pwd", "s
 
 /// Removes credentials, which some servers log as a part of an address or an error.
 pub fn without_credentials(text: &str) -> String {
-    Vec::from_iter(text.split(' ').map(|word| without_user(&without_value(word)))).join(" ")
+    text.split(' ').map(|word| without_user(&without_value(word))).collect::<Vec<_>>().join(" ")
 }
 
 /// `password=…` for `password=hunter2`, also inside a longer word.

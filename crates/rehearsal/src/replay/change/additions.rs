@@ -80,7 +80,7 @@ impl Evidence<'_> {
         let domains = strings(&role["allowed_domains"]);
         let below =
             domains.iter().filter(|_| role["allow_subdomains"] == true).map(|domain| format!("*.{domain}"));
-        let issued = Vec::from_iter(below.chain(domains.clone()).chain(strings(&role["allowed_uri_sans"])));
+        let issued: Vec<_> = below.chain(domains.clone()).chain(strings(&role["allowed_uri_sans"])).collect();
         let is_issued = |name: &String| issued.iter().any(|pattern| fits_glob(pattern, name));
         let is_for_clients = role["client_flag"] != false;
         let mut logins =
@@ -111,11 +111,14 @@ impl Evidence<'_> {
             }
             _ => return edit.impacts.push(Impact::new(Inferred, NEW)),
         }
-        let mut limits = Vec::from_iter(settings.iter().filter(|Setting { name, .. }| {
-            is_restriction(name)
-                || name.starts_with("allow_")
-                || GRANTING.iter().any(|end| name.ends_with(end))
-        }));
+        let mut limits: Vec<_> = settings
+            .iter()
+            .filter(|Setting { name, .. }| {
+                is_restriction(name)
+                    || name.starts_with("allow_")
+                    || GRANTING.iter().any(|end| name.ends_with(end))
+            })
+            .collect();
         limits.sort_by_key(|setting| !admits_all(setting));
         edit.settings = limits.iter().map(|setting| setting.shown(&object.returned)).collect();
         for Setting { name, .. } in limits.into_iter().filter(|setting| admits_all(setting)) {

@@ -73,7 +73,7 @@ impl Evidence<'_> {
         let deciding = differences.iter().filter(|found| found.effect != Effect::Same);
         let policies: BTreeSet<_> =
             deciding.filter_map(|found| Some((found.effect, found.rule.as_ref()?.policy.clone()))).collect();
-        let gained = Vec::from_iter(differences.iter().filter(|found| found.effect == Effect::Gained));
+        let gained: Vec<_> = differences.iter().filter(|found| found.effect == Effect::Gained).collect();
         // A role that admits more logins hands out all its policies, even those for what is new.
         let is_wider = edits[at].impacts.iter().any(|impact| impact.kind == Gained);
         let wide_role = self.rules.new.roles.get(&edits[at].path).filter(|_| is_wider);

@@ -292,14 +292,15 @@ impl Evidence<'_> {
                         .fallback(),
                 );
             }
-            let [before, after] = [0, 1].map(|side| match Vec::from_iter(granted[side].clone()).join(", ") {
-                none if none.is_empty() => SettingValue::Unset,
-                granted if limits[side].is_empty() => SettingValue::Plain(granted),
-                granted => SettingValue::Plain(format!(
-                    "{granted} within limits of {}",
-                    checksum(&json!(limits[side]).to_string())
-                )),
-            });
+            let [before, after] =
+                [0, 1].map(|side| match granted[side].clone().into_iter().collect::<Vec<_>>().join(", ") {
+                    none if none.is_empty() => SettingValue::Unset,
+                    granted if limits[side].is_empty() => SettingValue::Plain(granted),
+                    granted => SettingValue::Plain(format!(
+                        "{granted} within limits of {}",
+                        checksum(&json!(limits[side]).to_string())
+                    )),
+                });
             edit.settings.extend(object.exists[1].then(|| SettingChange {
                 name: format!("path \"{path}\""),
                 before,
@@ -360,7 +361,7 @@ impl Evidence<'_> {
         let mut titles = Vec::new();
         let settings = differing(&sides);
         for setting @ Setting { values: [before, after], .. } in &settings {
-            let [old, new] = [before, after].map(|ids| BTreeSet::from_iter(strings(ids)));
+            let [old, new] = [before, after].map(|ids| strings(ids).into_iter().collect::<BTreeSet<_>>());
             let moves = old
                 .difference(&new)
                 .map(|id| (id, "left"))

@@ -376,7 +376,8 @@ mod tests {
 
     #[test]
     fn two_days_that_are_a_month_apart_are_no_month() {
-        let days = |days: &[i64]| log(&Vec::from_iter(days.iter().map(|day| (day * 86_400, READ, 0)))).days();
+        let days =
+            |days: &[i64]| log(&days.iter().map(|day| (day * 86_400, READ, 0)).collect::<Vec<_>>()).days();
         assert_eq!((days(&[0, 1, 34, 35]), days(&[0, 7, 14, 21, 28, 35])), (2, 35));
     }
 

@@ -52,7 +52,7 @@ impl Evidence<'_> {
         let rules = lost.clone().filter_map(|found| {
             Some((&found.client, found.rule.as_ref()?, writes.contains(&found.operation)))
         });
-        let is_unused = BTreeSet::from_iter(rules).into_iter().all(|(name, rule, is_write)| {
+        let is_unused = rules.collect::<BTreeSet<_>>().into_iter().all(|(name, rule, is_write)| {
             let pattern = self.pattern(rule);
             self.clients.iter().filter(|client| client.name == *name).all(|loser| {
                 let mut limiting = self.rules.held_by(loser);
@@ -81,14 +81,14 @@ impl Evidence<'_> {
         {
             let losers: BTreeSet<_> = lost.map(|found| (found.client.clone(), 0)).collect();
             let impact = Impact::new(Unused, "The log shows no use of what these lose");
-            edit.impacts.push(impact.concerning(Vec::from_iter(losers)));
+            edit.impacts.push(impact.concerning(losers.into_iter().collect::<Vec<_>>()));
         }
     }
 
     /// Whether the log has a login of everybody who uses the role, and the copy knows as whom.
     pub(super) fn knows_all_logins(&self, role: &String) -> bool {
         let successes = self.log.into_iter().flat_map(LoggedUse::successes);
-        let uses = Vec::from_iter(successes.filter(|used| used.role.as_ref() == Some(role)));
+        let uses: Vec<_> = successes.filter(|used| used.role.as_ref() == Some(role)).collect();
         let known: BTreeSet<_> =
             uses.iter().filter(|used| used.alias.is_some()).map(|used| &used.entity).collect();
         uses.iter().all(|used| known.contains(&used.entity))

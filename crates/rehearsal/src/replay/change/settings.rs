@@ -67,7 +67,10 @@ pub fn differing(sides: &[Value; 2]) -> Vec<Setting> {
 /// Without what is empty, because a newer server writes more fields.
 fn flattened(object: &Value) -> BTreeMap<String, Value> {
     let Some(fields) = object.as_object() else {
-        return BTreeMap::from_iter((!object.is_null()).then(|| ("content".to_owned(), object.clone())));
+        return (!object.is_null())
+            .then(|| ("content".to_owned(), object.clone()))
+            .into_iter()
+            .collect::<BTreeMap<_, _>>();
     };
     let mut flat = BTreeMap::new();
     for (name, value) in fields {
@@ -309,7 +312,7 @@ mod tests {
         ] {
             let impacts =
                 differing(&[json!({ name: before }), json!({ name: after })])[0].impacts(is_of_auth);
-            assert_eq!(Vec::from_iter(impacts.iter().map(|impact| impact.kind)), expected, "{name}");
+            assert_eq!(impacts.iter().map(|impact| impact.kind).collect::<Vec<_>>(), expected, "{name}");
         }
     }
 

@@ -38,9 +38,10 @@ fn respond(query: &[u8], records: &[Record]) -> Option<Vec<u8>> {
     let question = query.get(HEADER..at + 5)?;
     let name = labels.join(".");
     let kind = query[at + 2];
-    let named = Vec::from_iter(records.iter().filter(|record| record.name == name));
-    let answers =
-        Vec::from_iter(named.iter().filter_map(|Record { address, target: (host, port), .. }| {
+    let named: Vec<_> = records.iter().filter(|record| record.name == name).collect();
+    let answers: Vec<_> = named
+        .iter()
+        .filter_map(|Record { address, target: (host, port), .. }| {
             let data = match (kind, address) {
                 (A, IpAddr::V4(address)) => address.octets().to_vec(),
                 (AAAA, IpAddr::V6(address)) => address.octets().to_vec(),
@@ -49,7 +50,8 @@ fn respond(query: &[u8], records: &[Record]) -> Option<Vec<u8>> {
             };
             let head = [0xc0, HEADER as u8, 0, kind, 0, 1, 0, 0, 0, TTL_S, 0, data.len() as u8];
             Some([&head[..], &data].concat())
-        }));
+        })
+        .collect();
     let code = if named.is_empty() { NO_SUCH_NAME } else { 0 };
     let header = [query[0], query[1], 0x85, 0x80 | code, 0, 1, 0, answers.len() as u8, 0, 0, 0, 0];
     Some([&header[..], question, &answers.concat()].concat())

@@ -52,7 +52,7 @@ pub fn entrances(
     setting: &Setting,
 ) -> Result<Vec<Entrance>> {
     let is_reachable = |bind: &Bind| !bind.host.as_deref().is_some_and(is_local);
-    let mut binds = Vec::from_iter(&backend.binds);
+    let mut binds: Vec<_> = backend.binds.iter().collect();
     if !backend.binds.iter().any(is_reachable) {
         binds.extend(&needs.binds);
     }

@@ -42,7 +42,7 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
         let leads_here = |front: &&Section| {
             std::ptr::eq(*front, own) || front.backends().any(|line| line.word(1) == own.name())
         };
-        let mut fronts = Vec::from_iter(sections.0.iter().filter(leads_here));
+        let mut fronts: Vec<_> = sections.0.iter().filter(leads_here).collect();
         fronts.retain(|front| section.is_none_or(|name| name == own.name() || name == front.name()));
         if !fronts.is_empty() && own.servers().next().is_some() {
             needs.backends.push(backend(&sections, index, &fronts));
@@ -70,7 +70,7 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
 /// With the values that the file itself gives to its variables.
 fn with_variables(text: &str) -> Result<String> {
     let sections = Sections::parse(text).map_err(|error| error.why)?;
-    let set = Vec::from_iter(sections.0.iter().flat_map(|section| section.with("setenv presetenv")));
+    let set: Vec<_> = sections.0.iter().flat_map(|section| section.with("setenv presetenv")).collect();
     let mut parts = text.split('$');
     let mut expanded = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -199,9 +199,10 @@ fn public_name(front: &Section, backend: &str) -> Option<String> {
 
 /// No file can show that a path exists, so one that only one of several servers has is in doubt.
 fn odd_path(backend: &Section) -> Option<FileDifference> {
-    let paths = Vec::from_iter(backend.servers().flat_map(|line| line.values("ca-file crt")));
+    let paths: Vec<_> = backend.servers().flat_map(|line| line.values("ca-file crt")).collect();
     let count = |path: &&str| paths.iter().filter(|other| *other == path).count();
-    let [odd] = Vec::from_iter(paths.iter().filter(|path| count(path) == 1 && paths.len() > 2))[..] else {
+    let [odd] = paths.iter().filter(|path| count(path) == 1 && paths.len() > 2).collect::<Vec<_>>()[..]
+    else {
         return None;
     };
     let done = format!("{odd} was created, although the other servers have another file.");
@@ -221,7 +222,7 @@ mod tests {
         let found = needs(TEXT, Some("v")).unwrap();
         let [backend] = &found.backends[..] else { panic!() };
         assert_eq!((backend.binds[0].port, backend.public_name.as_deref()), (443, Some("vault.example")));
-        assert_eq!(Vec::from_iter(found.certificates.keys()), ["/a", "/c/a.pem"]);
+        assert_eq!(found.certificates.keys().collect::<Vec<_>>(), ["/a", "/c/a.pem"]);
         assert!(found.differences.iter().all(|difference| !difference.can_change_result));
     }
 

@@ -46,7 +46,7 @@ struct Hosting<'h> {
 /// Gives the hosts the names by which the balancer knows them. The nodes must not have read their certificates yet.
 pub(crate) fn name_balanced_hosts(nodes: &HostedNodes, scenario: &Scenario) -> Result<()> {
     let balancers = scenario.deployment.client_path.balancers.iter();
-    match Vec::from_iter(balancers.filter(|balancer| users_file(&balancer.kind).is_some()))[..] {
+    match balancers.filter(|balancer| users_file(&balancer.kind).is_some()).collect::<Vec<_>>()[..] {
         [] => Ok(()),
         [balancer] => {
             let hosting = Hosting::read(balancer, nodes)?;
@@ -148,18 +148,24 @@ impl<'h> Hosting<'h> {
         if !servers.is_empty() && servers.iter().all(|server| is_local(&server.host)) {
             bail!("the balancer shares its host with the nodes");
         }
-        let mut nodes = Vec::from_iter(&self.nodes.nodes);
+        let mut nodes: Vec<_> = self.nodes.nodes.iter().collect();
         nodes.rotate_right(hosts.first % self.nodes.nodes.len());
         let texts = hosts.listed.iter().flat_map(|host| {
             host.config.iter().map(|file| &file.text).chain(&host.names).chain(host.environment.values())
         });
-        let texts = Vec::from_iter(texts.map(|text| text.to_lowercase()));
-        let names = Vec::from_iter(nodes.iter().map(|node| {
-            let all = node.process.host.names();
-            let stated =
-                all.iter().filter(|name| texts.iter().any(|text| text.contains(*name))).cloned().collect();
-            NodeNames { all, stated, id: node.config.node_id() }
-        }));
+        let texts: Vec<_> = texts.map(|text| text.to_lowercase()).collect();
+        let names: Vec<_> = nodes
+            .iter()
+            .map(|node| {
+                let all = node.process.host.names();
+                let stated = all
+                    .iter()
+                    .filter(|name| texts.iter().any(|text| text.contains(*name)))
+                    .cloned()
+                    .collect();
+                NodeNames { all, stated, id: node.config.node_id() }
+            })
+            .collect();
         let matching = match_servers(servers, &names);
         let is_new = |name: &String| network.find(name).is_none();
         for (name, index) in matching.given.iter().filter(|(name, _)| is_new(name)) {
@@ -178,7 +184,8 @@ impl<'h> Hosting<'h> {
         for name in matching.strangers.iter().filter(|name| is_new(name)) {
             network.add_name(&elsewhere, name)?;
         }
-        for name in BTreeSet::from_iter(self.needs.peers.iter().filter_map(|peer| Some(address(peer)?.host)))
+        for name in
+            self.needs.peers.iter().filter_map(|peer| Some(address(peer)?.host)).collect::<BTreeSet<_>>()
         {
             let is_named = is_host_name(&name) && !is_address(&name) && !is_local(&name);
             if is_named && is_new(&name) && !matching.pools.contains(&name) {
@@ -236,7 +243,7 @@ impl<'h> Hosting<'h> {
         front.files.write("/etc/resolv.conf", format!("nameserver {LOCAL_NAME_SERVER}\n"))?;
         let local = ["localhost", "127.0.0.1"].map(String::from);
         let names = front.names().into_iter().chain(self.backend.public_name.clone()).chain(local);
-        provide(front, &site.ca.identity(&Vec::from_iter(names))?, &needs.certificates)?;
+        provide(front, &site.ca.identity(&names.collect::<Vec<_>>())?, &needs.certificates)?;
         self.note(needs.differences.clone());
         site.install(front, needs.path.as_ref(), &self.file)
     }
@@ -257,9 +264,10 @@ impl<'h> Hosting<'h> {
         let named =
             self.needs.name_servers.iter().map(String::as_str).chain([LOCAL_NAME_SERVER]).filter_map(address);
         let mut tasks = JoinSet::new();
-        for (name, port) in BTreeSet::from_iter(
-            named.map(|at| (at.host.replace("localhost", "127.0.0.1"), at.port.unwrap_or(53))),
-        ) {
+        for (name, port) in named
+            .map(|at| (at.host.replace("localhost", "127.0.0.1"), at.port.unwrap_or(53)))
+            .collect::<BTreeSet<_>>()
+        {
             let known = is_local(&name).then(|| self.nodes.front.clone()).or_else(|| network.find(&name));
             let host = known.map_or_else(|| network.add_host(&[&name]), Ok)?;
             let socket = host.bind_udp(SocketAddr::new(name.parse().unwrap_or(host.address), port))?;
@@ -325,7 +333,7 @@ impl Trial<'_> {
                     .iter()
                     .all(|server| !server.is_pool && !leader.names().contains(&server.host))
                 {
-                    let hosts = Vec::from_iter(backend.servers.iter().map(|server| &*server.host));
+                    let hosts: Vec<_> = backend.servers.iter().map(|server| &*server.host).collect();
                     causes.push(format!("its servers are {}", hosts.join(", ")));
                 }
                 return Err(self
@@ -343,7 +351,7 @@ impl Trial<'_> {
 
     fn failed(&self, what: &str, mut causes: Vec<String>) -> Error {
         let Hosting { file, needs, .. } = self.hosting;
-        let logs = Vec::from_iter(self.logs.iter().filter_map(|path| std::fs::read(path).ok())).concat();
+        let logs = self.logs.iter().filter_map(|path| std::fs::read(path).ok()).collect::<Vec<_>>().concat();
         causes.extend(first_error(&String::from_utf8_lossy(&logs), needs.path));
         causes.retain(|cause| !cause.is_empty());
         let what = format!("{} {what}", if self.is_nginx { "nginx" } else { "HAProxy" });

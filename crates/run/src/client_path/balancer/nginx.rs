@@ -134,11 +134,11 @@ fn backend(route: &NginxRoute, is_bare: bool) -> Backend {
             .all("server")
             .filter_map(|own| Server::new("", own.word(1), own.has("resolve")))
             .collect(),
-        None => Vec::from_iter(Server::new("", route.target(), false).filter(|_| !is_bare)),
+        None => Server::new("", route.target(), false).filter(|_| !is_bare).into_iter().collect::<Vec<_>>(),
     };
     let verifies_clients = is_on("ssl_verify_client");
-    let mut binds =
-        Vec::from_iter(of_server("listen").filter_map(bind).map(|own| Bind { verifies_clients, ..own }));
+    let mut binds: Vec<_> =
+        of_server("listen").filter_map(bind).map(|own| Bind { verifies_clients, ..own }).collect();
     binds.extend(Bind::at(":80").filter(|_| binds.is_empty()));
     let verified = route.setting("proxy_ssl_name").filter(|_| is_on("proxy_ssl_verify"));
     Backend {
@@ -148,7 +148,7 @@ fn backend(route: &NginxRoute, is_bare: bool) -> Backend {
         public_name: of_server("server_name")
             .flat_map(|names| &names.words[1..])
             .find_map(|name| matching_name(name)),
-        verified_names: Vec::from_iter(verified.and_then(|name| matching_name(name.word(1)))),
+        verified_names: verified.and_then(|name| matching_name(name.word(1))).into_iter().collect::<Vec<_>>(),
         rank: 2 * route.rank() + usize::from(route.ends_tls()),
     }
 }

@@ -31,7 +31,7 @@ pub(super) async fn start(
     // A file of the user does not know the nodes that join later. Only an upgrade and a twin add them.
     let file = balancer.kind.file().map(|(file, _)| file);
     let known = file.map_or(usize::MAX, |_| setting.scenario.blueprint.nodes.into());
-    let addresses = Vec::from_iter(setting.nodes.iter().map(|node| node.endpoint.address.to_string()));
+    let addresses: Vec<_> = setting.nodes.iter().map(|node| node.endpoint.address.to_string()).collect();
     let (nodes, joining) = addresses.split_at(known.min(addresses.len()));
     let is_of_twin = setting.scenario.deployment.twin.as_ref().is_some_and(|twin| twin.has_balancer);
     let tls = setting.nodes[0].endpoint.tls.as_ref();

@@ -36,7 +36,7 @@ pub fn match_servers(servers: &[Server], nodes: &[NodeNames]) -> Matching {
     }
     let mut found = Matching::default();
     let mut open = Vec::new();
-    let mut free = Vec::from_iter(0..nodes.len());
+    let mut free: Vec<_> = (0..nodes.len()).collect();
     for server in &distinct {
         let host = &server.host;
         let is_form_of =
@@ -96,8 +96,8 @@ impl Matching {
 
 /// Whether the other servers form a series, and this one is not part of it.
 fn breaks_pattern(host: &str, servers: &[&Server]) -> bool {
-    let all = Vec::from_iter(servers.iter().map(|server| server.host.as_str()));
-    let others = Vec::from_iter(all.iter().copied().filter(|other| *other != host));
+    let all: Vec<_> = servers.iter().map(|server| server.host.as_str()).collect();
+    let others: Vec<_> = all.iter().copied().filter(|other| *other != host).collect();
     others.len() > 1 && is_series(&others) && !is_series(&all)
 }
 
@@ -110,7 +110,7 @@ fn is_series(hosts: &[&str]) -> bool {
             (rest + &host[first_label(host).len()..], digits.parse().ok())
         }
     };
-    let mut parts = Vec::from_iter(hosts.iter().map(split));
+    let mut parts: Vec<_> = hosts.iter().map(split).collect();
     parts.sort();
     parts
         .windows(2)
@@ -129,7 +129,7 @@ mod tests {
         });
         let entries = servers.split(' ').map(|entry| entry.split_once('=').unwrap_or(("", entry)));
         let found = match_servers(
-            &Vec::from_iter(entries.filter_map(|(label, host)| Server::new(label, host, false))),
+            &entries.filter_map(|(label, host)| Server::new(label, host, false)).collect::<Vec<_>>(),
             &nodes,
         );
         let is_in_doubt = found.assumptions.iter().any(|assumption| assumption.can_change_result);

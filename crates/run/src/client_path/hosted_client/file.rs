@@ -51,7 +51,7 @@ fn option(beside: &Attribute, key: &str, value: &Value) -> String {
         Some(_) if beside.form == Form::Json => format!("{}: [{value}]", json!(key)),
         None if beside.form == Form::Json => format!("{}: {value}", json!(key)),
         Some(inner) => {
-            let inner = Vec::from_iter(inner.iter().map(|(key, value)| option(beside, key, value)));
+            let inner: Vec<_> = inner.iter().map(|(key, value)| option(beside, key, value)).collect();
             format!("{key} = {{ {} }}", inner.join(", "))
         }
         None => format!("{key} = {value}"),

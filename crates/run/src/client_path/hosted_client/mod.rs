@@ -290,7 +290,7 @@ impl Start<'_> {
     /// The rule for the run's own secrets is more specific than any of the user's.
     async fn allow(&self, operator: &Client, targets: impl Iterator<Item = &Target>) -> Result<()> {
         let rules = allow(&self.setting.keys.path_beside("data", 0, "*"))
-            + &String::from_iter(targets.map(Target::rules));
+            + &targets.map(Target::rules).collect::<String>();
         Ok(operator
             .post(&format!("sys/policies/acl/{}", self.name()), json!({ "policy": rules }))
             .await

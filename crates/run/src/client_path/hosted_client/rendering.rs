@@ -32,9 +32,8 @@ pub fn unrendered(file: &ClientFile, host: &Host) -> Option<(String, Option<Stri
 /// A secret that no template with a certificate reads, if there is such a template.
 pub fn secret_to_refuse<'t>(file: &ClientFile, targets: &'t [Target]) -> Option<&'t Target> {
     let requests = file.templates.iter().map(|template| &template.uses.requests);
-    let issuing = Vec::from_iter(
-        requests.filter(|own| own.iter().any(|request| request.pki_role().is_some())).flatten(),
-    );
+    let issuing: Vec<_> =
+        requests.filter(|own| own.iter().any(|request| request.pki_role().is_some())).flatten().collect();
     let is_apart = |target: &&Target| issuing.iter().all(|request| request.path != target.request.path);
     targets.iter().rfind(is_apart).filter(|_| !issuing.is_empty())
 }
@@ -58,7 +57,7 @@ impl<'c> Counter<'c> {
 
     async fn certificates(&self) -> Result<u64> {
         let mut count = 0;
-        for mount in BTreeSet::from_iter(self.issuing.iter().map(|target| &target.mount)) {
+        for mount in self.issuing.iter().map(|target| &target.mount).collect::<BTreeSet<_>>() {
             let listed = self.operator.call(Method::GET, &format!("{mount}/certs?list=true"), None).await?;
             count += listed.body["data"]["keys"].as_array().map_or(0, Vec::len) as u64;
         }
@@ -71,8 +70,8 @@ impl<'c> Counter<'c> {
         let seconds = self.began.elapsed().as_secs();
         let commands = self.host.files.counted_calls().saturating_sub(self.before[1]);
         // Templates with the same request share one certificate.
-        let requests =
-            BTreeSet::from_iter(self.issuing.iter().map(|target| (&target.path, &target.request.arguments)));
+        let requests: BTreeSet<_> =
+            self.issuing.iter().map(|target| (&target.path, &target.request.arguments)).collect();
         let repeats = certificates >= ROUNDS_MIN * requests.len().max(1) as u64;
         Ok(repeats.then_some(Repetition { certificates, commands, seconds }))
     }

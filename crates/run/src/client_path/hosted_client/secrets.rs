@@ -155,9 +155,10 @@ pub async fn provide_secrets(
     setting: &Setting<'_>,
     operator: &Client,
 ) -> Result<String> {
-    let mut rules = String::from_iter(
-        ["sys/leases/renew*", "sys/leases/revoke", "sys/leases/revoke/*", "sys/renew/*"].map(allow),
-    );
+    let mut rules: String = ["sys/leases/renew*", "sys/leases/revoke", "sys/leases/revoke/*", "sys/renew/*"]
+        .map(allow)
+        .into_iter()
+        .collect();
     let engine = if setting.keys.keeps_versions() { "kv-v2" } else { "kv-v1" };
     let mounts = BTreeMap::from([(setting.keys.mount().to_owned(), engine.to_owned())]);
     for (path, fields) in
@@ -189,7 +190,7 @@ pub async fn create(
     operator: &Client,
 ) -> Result<Vec<Target>> {
     let setup = &client.setup;
-    let targets = Vec::from_iter(file.requests().map(|request| Target::new(request, &setup.mounts)));
+    let targets: Vec<_> = file.requests().map(|request| Target::new(request, &setup.mounts)).collect();
     let names =
         file.templates.iter().flat_map(|template| template.uses.words.iter().chain(&template.uses.strings));
     let fields = fields(names.map(String::as_str));
@@ -226,7 +227,7 @@ fn fields<'n>(names: impl Iterator<Item = &'n str>) -> Value {
     let mut fields = json!({ "value": VALUE });
     for name in names {
         let is_chain = name.starts_with(['.', '$']);
-        let chain = if is_chain { Vec::from_iter(name.split('.').skip(1)) } else { vec![name] };
+        let chain = if is_chain { name.split('.').skip(1).collect::<Vec<_>>() } else { vec![name] };
         let chain = chain.strip_prefix(&["Data"]).unwrap_or(&chain);
         let mut field = &mut fields;
         for key in chain

@@ -44,7 +44,7 @@ impl Recorder {
         host: Option<&Arc<Host>>,
     ) -> Result<Self> {
         let own = setting.nodes.iter().position(|node| node.endpoint.url == route.endpoint.url);
-        let targets = Vec::from_iter(setting.nodes.iter().chain(own.is_none().then_some(route)));
+        let targets: Vec<_> = setting.nodes.iter().chain(own.is_none().then_some(route)).collect();
         let ports = ports::reserve(targets.len())?;
         let url_of = |index: usize| {
             format!(
@@ -54,12 +54,14 @@ impl Recorder {
             )
         };
         let url = url_of(own.unwrap_or(setting.nodes.len()));
-        let mut redirects = Vec::from_iter(
-            (0..).zip(&targets).map(|(index, node)| (node.endpoint.url.clone(), url_of(index))),
-        );
-        let advertised = Vec::from_iter(
-            setting.hosted.iter().flat_map(|hosted| &hosted.nodes).map(|node| node.config.api_addr()),
-        );
+        let mut redirects: Vec<_> =
+            (0..).zip(&targets).map(|(index, node)| (node.endpoint.url.clone(), url_of(index))).collect();
+        let advertised: Vec<_> = setting
+            .hosted
+            .iter()
+            .flat_map(|hosted| &hosted.nodes)
+            .map(|node| node.config.api_addr())
+            .collect();
         for (index, address) in advertised.iter().enumerate() {
             let is_shared = advertised.iter().filter(|other| *other == address).count() > 1;
             redirects.extend(

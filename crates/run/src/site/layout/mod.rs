@@ -36,7 +36,7 @@ impl Layout {
         let mut nodes = Vec::new();
         for index in 0..count {
             let own = hosts.get(index).filter(|host| !files(host).is_empty());
-            let mut texts = Vec::from_iter(files(own.unwrap_or(&hosts[0])).iter().map(EditedFile::new));
+            let mut texts: Vec<_> = files(own.unwrap_or(&hosts[0])).iter().map(EditedFile::new).collect();
             texts.iter_mut().for_each(replace_hcl_secrets);
             let config = NodeConfig::new(texts, hosts.get(index).unwrap_or(&hosts[0]).environment.clone())?;
             let names = hosts
@@ -73,16 +73,17 @@ impl Layout {
 
     fn assign_claimed_names(&mut self) {
         let advertised = |node: &NodeLayout| host_name(&node.config.api_addr()?);
-        let claims =
-            |node: &NodeLayout| Vec::from_iter(node.config.bound_names().into_iter().chain(advertised(node)));
-        for name in Vec::from_iter(self.given().flat_map(|(_, node)| claims(node))) {
+        let claims = |node: &NodeLayout| {
+            node.config.bound_names().into_iter().chain(advertised(node)).collect::<Vec<_>>()
+        };
+        for name in self.given().flat_map(|(_, node)| claims(node)).collect::<Vec<_>>() {
             if self.is_taken(&name) || name.contains('{') {
                 continue;
             }
             let is_bound = self
                 .given()
                 .any(|(_, node)| node.is_called(&name) || node.config.bound_names().contains(&name));
-            let claimants = Vec::from_iter(self.given().filter(|(_, node)| claims(node).contains(&name)));
+            let claimants: Vec<_> = self.given().filter(|(_, node)| claims(node).contains(&name)).collect();
             let peers = claimants[0].1.config.peers();
             let is_of_one_node = claimants.len() == 1
                 && (self.given().count() > 1
@@ -108,7 +109,7 @@ impl Layout {
 
     /// Gives the hosts of `retry_join` to the nodes that are not among them yet.
     fn assign_peers(&mut self) {
-        let peers = Vec::from_iter(self.given().flat_map(|(_, node)| node.config.peers()));
+        let peers: Vec<_> = self.given().flat_map(|(_, node)| node.config.peers()).collect();
         for name in &peers {
             let called = self.nodes.iter().position(|node| node.is_called(name));
             if let Some(index) = called.filter(|_| !self.is_taken(name)) {
@@ -116,11 +117,11 @@ impl Layout {
             }
         }
         for name in &peers {
-            let mut open = Vec::from_iter(peers.iter().filter(|name| !self.is_taken(name)));
+            let mut open: Vec<_> = peers.iter().filter(|name| !self.is_taken(name)).collect();
             open.sort();
             open.dedup();
             let unlisted = |index: &usize| !self.nodes[*index].names.iter().any(|own| peers.contains(own));
-            let mut candidates = Vec::from_iter((0..self.nodes.len()).filter(unlisted));
+            let mut candidates: Vec<_> = (0..self.nodes.len()).filter(unlisted).collect();
             if open.len() < candidates.len() {
                 // A file may list only the other nodes.
                 candidates.sort_by_key(|index| !self.nodes[*index].names.is_empty());
@@ -181,14 +182,14 @@ impl Layout {
     }
 
     fn note_exceptions(&mut self) {
-        let patterns = Vec::from_iter(self.given().map(|(_, node)| (node, node.patterns())));
+        let patterns: Vec<_> = self.given().map(|(_, node)| (node, node.patterns())).collect();
         let mut found = Vec::new();
         for (node, own) in patterns.iter().filter(|_| patterns.len() > 2) {
             for (text, pattern) in own {
                 let count =
                     |all: &[(String, String)]| all.iter().filter(|(_, other)| other == pattern).count();
-                let others =
-                    Vec::from_iter(patterns.iter().filter(|(other, _)| !std::ptr::eq(*other, *node)));
+                let others: Vec<_> =
+                    patterns.iter().filter(|(other, _)| !std::ptr::eq(*other, *node)).collect();
                 let agree = |one: &[(String, String)]| {
                     one.iter().map(|(_, pattern)| pattern).eq(others[0].1.iter().map(|(_, pattern)| pattern))
                 };

@@ -7,7 +7,7 @@ fn config(id: &str, api: &str, cluster: &str, peers: &str) -> String {
     format!(
         "api_addr = \"https://{api}:8200\"\ncluster_addr = \"https://{cluster}:8201\"\n\
          storage \"raft\" {{\n  path = \"/opt/vault\"\n  node_id = \"{id}\"\n{}}}\n",
-        String::from_iter(peers.split_whitespace().map(join))
+        peers.split_whitespace().map(join).collect::<String>()
     )
 }
 
@@ -16,12 +16,12 @@ fn layout(texts: &[String]) -> Layout {
         config: vec![ConfigFile { path: "vault.hcl".into(), text: text.clone() }],
         ..NodeHost::default()
     };
-    Layout::new(&Vec::from_iter(texts.iter().map(host)), 3, |host| &host.config).unwrap()
+    Layout::new(&texts.iter().map(host).collect::<Vec<_>>(), 3, |host| &host.config).unwrap()
 }
 
 fn names(layout: &Layout) -> String {
     let hosts = layout.nodes.iter().map(|node| &node.names).chain([&layout.shared]);
-    Vec::from_iter(hosts.map(|names| names.join(" "))).join("|")
+    hosts.map(|names| names.join(" ")).collect::<Vec<_>>().join("|")
 }
 
 fn is_certain(layout: &Layout) -> bool {

@@ -46,9 +46,10 @@ pub fn replace_auto_join(assumptions: &Assumptions, config: &mut NodeConfig, fir
 }
 
 fn has_provider(query: &str) -> bool {
-    let words = Vec::from_iter(
-        query.split(|c: char| c.is_whitespace() || "=\"".contains(c)).filter(|word| !word.is_empty()),
-    );
+    let words: Vec<_> = query
+        .split(|c: char| c.is_whitespace() || "=\"".contains(c))
+        .filter(|word| !word.is_empty())
+        .collect();
     words.windows(2).any(|pair| pair[0] == "provider" && PROVIDERS.split(' ').any(|known| known == pair[1]))
 }
 

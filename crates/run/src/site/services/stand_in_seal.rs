@@ -95,8 +95,8 @@ pub fn replace(assumptions: &Assumptions, config: &mut NodeConfig, has_aws: bool
 }
 
 fn key_name(assumptions: &Assumptions, seal: &Stanza, config: &NodeConfig) -> String {
-    let mut others =
-        BTreeMap::from_iter(seal.body.entries().iter().map(|option| (option.name(), option.value.text())));
+    let mut others: BTreeMap<_, _> =
+        seal.body.entries().iter().map(|option| (option.name(), option.value.text())).collect();
     let mut identity = Vec::new();
     if seal.kind == "awskms" {
         let key = AwsKey::of(seal, config);

@@ -203,7 +203,8 @@ impl<'f> Walk<'_, 'f> {
     fn sections(&mut self, frame: &Frame) {
         let play = &self.play.node;
         (self.may_have_ended, self.completed) = Default::default();
-        self.handlers = Vec::from_iter(play.get("handlers").map(|list| (list.clone(), frame.clone())));
+        self.handlers =
+            play.get("handlers").map(|list| (list.clone(), frame.clone())).into_iter().collect::<Vec<_>>();
         self.tasks(play.list("pre_tasks"), frame);
         self.flush_handlers();
         self.roles(play.list("roles"), frame);
@@ -312,8 +313,8 @@ impl<'f> Walk<'_, 'f> {
             let layers = if passes_parameters { &mut frame.parameters } else { &mut frame.block_variables };
             layers.push(self.files.layer(node.get("vars")));
             frame.is_included |= passes_parameters;
-            let others =
-                Vec::from_iter(modelled::other_entries(node).filter_map(|(key, _)| key.rsplit('.').next()));
+            let others: Vec<_> =
+                modelled::other_entries(node).filter_map(|(key, _)| key.rsplit('.').next()).collect();
             frame.doubt_if(others.len() > 1);
             if node.get("delegate_facts").is_some() && node.mentions("set_fact") {
                 self.visit.unmodelled = Some(node.place.clone());
