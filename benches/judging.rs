@@ -1,10 +1,12 @@
-//! Measures `vaultquake recheck` of a long run, from the folder to the verdict: wall time, CPU time and peak memory, beside
-//! another build of the program and the time to read the history once. Checks only the verdicts.
+//! Measures `vaultquake recheck` of a long run, from the folder to the verdict: wall time, CPU time and peak
+//! memory, beside another build of the program and the time to read the history once. Checks only the
+//! verdicts.
 //!
 //!     cargo bench --bench judging -- [REQUESTS]... [KIND]... [--program PATH] [--peer PATH] [--keep FOLDER]
 //!
-//! The folders are generated below `TMPDIR`, or below `--keep`, where they stay and are used again. Beyond twenty million
-//! requests the history is compressed, and the peer is left out: an older build needs 300 bytes of memory for each.
+//! The folders are generated below `TMPDIR`, or below `--keep`, where they stay and are used again. Beyond
+//! twenty million requests the history is compressed, and the peer is left out: an older build needs 300
+//! bytes of memory for each.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -111,7 +113,8 @@ struct Usage {
 }
 
 impl Usage {
-    /// `times` are the fields of `/proc/self/stat` with the CPU time of the work, counted from the one after the name.
+    /// `times` are the fields of `/proc/self/stat` with the CPU time of the work, counted from the one after
+    /// the name.
     fn measure(times: std::ops::Range<usize>, work: impl FnOnce() -> Option<u64>) -> Self {
         let cpu_s = || {
             let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");

@@ -1,6 +1,6 @@
-//! Measures how long it takes to judge whether a history is linearizable, and how much memory this needs in addition to
-//! the history: up to ten million operations of 100 clients. Also measures the sorting that all checkers share. Prints
-//! figures and checks only the verdict.
+//! Measures how long it takes to judge whether a history is linearizable, and how much memory this needs in
+//! addition to the history: up to ten million operations of 100 clients. Also measures the sorting that all
+//! checkers share. Prints figures and checks only the verdict.
 
 #[path = "synthetic/memory.rs"]
 mod memory;

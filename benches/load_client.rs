@@ -1,6 +1,6 @@
-//! Measures the CPU time per 100 000 requests of the load's HTTP client, compared with `wrk` and with reqwest, the
-//! alternative for the load. All use the same server process: plain HTTP on loopback, answers of the size of a KV
-//! secret, 32 connections, one core each. Prints ratios and checks nothing.
+//! Measures the CPU time per 100 000 requests of the load's HTTP client, compared with `wrk` and with
+//! reqwest, the alternative for the load. All use the same server process: plain HTTP on loopback, answers of
+//! the size of a KV secret, 32 connections, one core each. Prints ratios and checks nothing.
 
 #[path = "peers/ended.rs"]
 mod ended;

@@ -1,5 +1,5 @@
-//! Measures the delay that a link adds while no fault is active: an echo on loopback with and without the link. Prints
-//! percentiles and checks nothing.
+//! Measures the delay that a link adds while no fault is active: an echo on loopback with and without the
+//! link. Prints percentiles and checks nothing.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};

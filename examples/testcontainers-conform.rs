@@ -25,7 +25,8 @@ const PORT: u16 = 8200;
 /// These cases start servers of their own, which would contact a cloud provider.
 const CLOUD_SEALS: [&str; 3] = ["seals/awskms/", "seals/gcpckms/", "seals/azurekeyvault/"];
 
-/// These cases describe a production cluster: Raft with its limit on entries, five key shares, and metrics behind a token.
+/// These cases describe a production cluster: Raft with its limit on entries, five key shares, and metrics
+/// behind a token.
 const PRODUCTION_ONLY: [&str; 10] = [
     "kv2/size/too-large-refused",
     "seals/shamir/status",
@@ -94,7 +95,8 @@ async fn run_cases(endpoint: Endpoint, token: String) -> Result<ServerConformanc
     let scratch = tempfile::tempdir()?;
     let folder = RunFolder::make(scratch.path().join("run"))?;
     let blueprint = scenario::find_blueprint("alphapulse").map_err(|error| error.to_string())?;
-    // The cases that disturb a server need a cluster with storage and unseal keys, which a development server is not.
+    // The cases that disturb a server need a cluster with storage and unseal keys, which a development server
+    // is not.
     let choice = SubjectChoice::Address { endpoint, token, destructive: false };
     let postgres = Err("PostgreSQL that the container can reach".to_owned());
     let never = std::future::pending();

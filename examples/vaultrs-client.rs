@@ -1,8 +1,9 @@
-//! Sends one request with the crate vaultrs, as a client program for Vaultquake: `read` or `write` the secret that
-//! VQ_MOUNT and VQ_PATH name.
+//! Sends one request with the crate vaultrs, as a client program for Vaultquake: `read` or `write` the secret
+//! that VQ_MOUNT and VQ_PATH name.
 //!
-//! Address, token and certificate come from the environment variables that the crate itself reads (VAULT_ADDR, VAULT_TOKEN,
-//! VAULT_CACERT). The value to write comes on standard input. If the crate returns an error, the exit code is 1.
+//! Address, token and certificate come from the environment variables that the crate itself reads
+//! (VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT). The value to write comes on standard input. If the crate returns
+//! an error, the exit code is 1.
 
 use std::env;
 use std::error::Error;

@@ -1,6 +1,7 @@
 //! The public paths of the library. The crates behind them may change freely, as long as this list compiles.
 //!
-//! A name after `as` is an earlier name of the same item. Add an item only if a program outside this project needs it.
+//! A name after `as` is an earlier name of the same item. Add an item only if a program outside this project
+//! needs it.
 
 #![allow(deprecated)]
 

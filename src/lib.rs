@@ -15,9 +15,9 @@
 //! | test a server against documented behaviour | [`conformance::run`] |
 //! | start a cluster for your own tests | [`up::run`] |
 //!
-//! The other modules are the parts of these. Every path and signature stays, and no struct gains a field. Only the catalogues
-//! [`model::FaultKind`], [`model::Workload`] and [`model::Event`] grow, so match them with `_`. The crates named
-//! `vaultquake-*` are internal and promise nothing.
+//! The other modules are the parts of these. Every path and signature stays, and no struct gains a field.
+//! Only the catalogues [`model::FaultKind`], [`model::Workload`] and [`model::Event`] grow, so match them
+//! with `_`. The crates named `vaultquake-*` are internal and promise nothing.
 //!
 //! # Example
 //!

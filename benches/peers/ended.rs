@@ -10,7 +10,8 @@ pub fn run_to_end(command: &mut Command) -> Option<(String, f64)> {
     let mut child = command.stdout(Stdio::piped()).spawn().ok()?;
     let mut output = String::new();
     child.stdout.take()?.read_to_string(&mut output).ok()?;
-    // Its output is closed, so it has ended or is about to. The kernel keeps its CPU times until the process is waited for.
+    // Its output is closed, so it has ended or is about to. The kernel keeps its CPU times until the process
+    // is waited for.
     let until = Instant::now() + Duration::from_secs(5);
     let state = || std::fs::read_to_string(format!("/proc/{}/stat", child.id())).unwrap_or_default();
     while !state().contains(") Z ") && Instant::now() < until {

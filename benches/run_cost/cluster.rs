@@ -14,7 +14,8 @@ const BLUEPRINT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/run_cost/l
 pub const READ: &str = "kv2.read";
 const NAME: &str = "run-cost";
 const TENANT: &str = "00000000-0000-0000-0000-000000000001";
-/// The path and the login are like those of a run. With simpler ones the server would need less time for a peer.
+/// The path and the login are like those of a run. With simpler ones the server would need less time for a
+/// peer.
 pub const SECRET: &str = "secret/tenants/00000000-0000-0000-0000-000000000001/exchanges/vq-0";
 
 /// The path that follows this option on the command line.
@@ -83,8 +84,8 @@ impl Up {
             })
             .expect("one node leads");
         let made = runtime.block_on(async {
-            // The server parses a policy with templates again for every request, and `default` has some. Without them,
-            // two cores can serve the rate.
+            // The server parses a policy with templates again for every request, and `default` has some.
+            // Without them, two cores can serve the rate.
             let policy = r#"path "auth/token/+" { capabilities = ["read", "update"] }"#;
             client.post("sys/policies/acl/default", json!({ "policy": policy })).await.unwrap();
             client.post(SECRET, json!({ "api_key": "key-1", "api_secret": "x".repeat(48) })).await.unwrap();
@@ -100,7 +101,8 @@ impl Up {
         Leader { url, ca: ca.display().to_string(), token, client, runtime }
     }
 
-    /// Reads through the leader at this rate. `read` is the workload with its keys, and `rest` ends the scenario.
+    /// Reads through the leader at this rate. `read` is the workload with its keys, and `rest` ends the
+    /// scenario.
     fn run(&self, program: &str, read: &str, rate: &str, rest: &str) -> Option<(SavedRun, RunResult)> {
         let folder = tempfile::tempdir().unwrap();
         let scenario = folder.path().join("cost.yaml");
@@ -178,7 +180,8 @@ pub struct Leader {
 }
 
 impl Leader {
-    /// How long the server itself took for a request, on average over its last complete interval of ten seconds.
+    /// How long the server itself took for a request, on average over its last complete interval of ten
+    /// seconds.
     pub fn own_ms(&self) -> Option<f64> {
         let response = self.runtime.block_on(self.client.get("sys/metrics")).ok()?;
         let samples = response.body["Samples"].as_array()?;

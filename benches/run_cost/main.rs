@@ -1,12 +1,13 @@
-//! Measures what a whole run costs, beside load generators that also send by a fixed schedule. All read a secret from the
-//! same leader over TLS, as the same kind of tenant, one after the other. Checks nothing.
+//! Measures what a whole run costs, beside load generators that also send by a fixed schedule. All read a
+//! secret from the same leader over TLS, as the same kind of tenant, one after the other. Checks nothing.
 //!
-//! * `cargo bench --bench run_cost -- 1000` prints the CPU time at this rate, the latency as each of them saw it, and the
-//!   server's own figure. It also prints the CPU time of a run that sends almost nothing.
-//! * `cargo bench --bench run_cost -- rounds 1000` takes turns with `h2load`, and with the build after `--peer`. It prints the
-//!   median of their ratios.
+//! * `cargo bench --bench run_cost -- 1000` prints the CPU time at this rate, the latency as each of them saw
+//!   it, and the server's own figure. It also prints the CPU time of a run that sends almost nothing.
+//! * `cargo bench --bench run_cost -- rounds 1000` takes turns with `h2load`, and with the build after
+//!   `--peer`. It prints the median of their ratios.
 //! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets the peers find the knee too.
-//! * `cargo bench --bench run_cost -- request 500` compares the CPU time of `workload: request` with that of `kv2.read`.
+//! * `cargo bench --bench run_cost -- request 500` compares the CPU time of `workload: request` with that of
+//!   `kv2.read`.
 //! * `--program PATH` measures another build of Vaultquake, such as a release.
 
 mod cluster;

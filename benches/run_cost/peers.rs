@@ -65,8 +65,8 @@ fn oha(leader: &Leader, rate: u32) -> Option<Row> {
     Some(Row { requests, seconds: LASTS_S.into(), cpu_s, p50_ms: ms("p50")?, p99_ms: ms("p99")? })
 }
 
-/// From Debian's package `nghttp2-client`. Its clients all send at the same moment, which saves wake-ups, and it counts
-/// latency from when it really sent.
+/// From Debian's package `nghttp2-client`. Its clients all send at the same moment, which saves wake-ups, and
+/// it counts latency from when it really sent.
 fn h2load(leader: &Leader, rate: u32) -> Option<Row> {
     h2load_for(leader, rate, LASTS_S)
 }

@@ -1,5 +1,5 @@
-//! A history that the harness could have recorded: reads, writes and check-and-sets of several clients, all answered
-//! correctly.
+//! A history that the harness could have recorded: reads, writes and check-and-sets of several clients, all
+//! answered correctly.
 
 use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};

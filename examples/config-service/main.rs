@@ -1,5 +1,5 @@
-//! A configuration service in front of a cluster: the reference implementation of the HTTP API that the conformance
-//! cases `config-service/…` describe. See `service/mod.rs`.
+//! A configuration service in front of a cluster: the reference implementation of the HTTP API that the
+//! conformance cases `config-service/…` describe. See `service/mod.rs`.
 
 mod service;
 

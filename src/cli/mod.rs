@@ -1,4 +1,5 @@
-//! The command line: arguments, the terminal, and one file for each command. `vaultquake_driver` does the work.
+//! The command line: arguments, the terminal, and one file for each command. `vaultquake_driver` does the
+//! work.
 
 mod args;
 mod commands;
@@ -46,7 +47,8 @@ pub fn main() -> ExitCode {
         }
     };
     logging::init(cli.verbose);
-    // A bug of the harness must not look like a verdict on the server. The message of the panic is already on stderr.
+    // A bug of the harness must not look like a verdict on the server. The message of the panic is already on
+    // stderr.
     let exit = std::panic::catch_unwind(|| commands::dispatch(cli.command)).unwrap_or_else(|_| {
         errln!("vaultquake: this is a bug in Vaultquake, not a finding about the server");
         Exit::Trouble

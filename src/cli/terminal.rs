@@ -20,7 +20,8 @@ impl Terminal {
     }
 }
 
-/// `vaultquake … | head` must neither panic nor end a run, and a closed stream leaves no place to report the error.
+/// `vaultquake … | head` must neither panic nor end a run, and a closed stream leaves no place to report the
+/// error.
 fn write(mut stream: impl Write, text: &str) {
     let _ = stream.write_all(text.as_bytes());
 }

@@ -1,4 +1,5 @@
-//! Attach files. The released struct holds a switch as an entry of `headers`, under a name that no header can have.
+//! Attach files. The released struct holds a switch as an entry of `headers`, under a name that no header can
+//! have.
 
 use super::twin::*;
 use std::collections::BTreeMap;

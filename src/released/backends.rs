@@ -1,4 +1,5 @@
-//! The clusters whose methods take a twin. Each wraps the cluster of the same name, where its methods are described.
+//! The clusters whose methods take a twin. Each wraps the cluster of the same name, where its methods are
+//! described.
 
 use super::attach::AttachFile;
 use super::clusters::{DockerOptions, ProcessOptions};

@@ -41,7 +41,8 @@ impl Checker {
     }
 }
 
-/// The length is part of the type, so the checkers of newer invariants are only available from [`Checker::new`].
+/// The length is part of the type, so the checkers of newer invariants are only available from
+/// [`Checker::new`].
 pub const CHECKERS: [Checker; 26] = {
     let mut checkers = [const { Checker::new(InvariantId::ServerSound) }; 26];
     let mut index = 0;

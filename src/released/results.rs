@@ -1,5 +1,5 @@
-//! Saved runs and their results. The released structs hold a code as a line of JSON: the last of a violation's evidence, or the
-//! beginning of the text that a known finding matches.
+//! Saved runs and their results. The released structs hold a code as a line of JSON: the last of a
+//! violation's evidence, or the beginning of the text that a known finding matches.
 
 use super::scenario::{Scenario, Step};
 use super::twin::*;
@@ -119,7 +119,8 @@ impl NewerFields for RunResult {
 
 impl NewerFields for Violation {
     fn pack(&mut self, inner: &model::Violation) {
-        // A released violation is the same whether a checker or the judge returns it. The result lists the excuses.
+        // A released violation is the same whether a checker or the judge returns it. The result lists the
+        // excuses.
         let details = ViolationDetails { excused_by: None, ..inner.details.clone() };
         if !details.is_empty() {
             self.evidence.push(format!("{OF_DETAILS}{}", serde_json::json!(details)));
@@ -213,7 +214,8 @@ impl SavedRun {
     }
 }
 
-/// Reads all of a run into memory. That takes about 300 bytes for each request, and twice as much while it is judged.
+/// Reads all of a run into memory. That takes about 300 bytes for each request, and twice as much while it is
+/// judged.
 pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> {
     record::read_run(folder).map(released)
 }
@@ -228,7 +230,8 @@ pub fn known_findings_from_text(path: &Path, text: &str) -> Result<Vec<KnownFind
     files::known_findings_from_text(path, text).map(released)
 }
 
-/// The verdict of a run, with a row for each objective and invariant. The same run always gives the same result.
+/// The verdict of a run, with a row for each objective and invariant. The same run always gives the same
+/// result.
 pub fn judge(run: &SavedRun) -> RunResult {
     released(verdict::judge(&run.inner()))
 }

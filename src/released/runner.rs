@@ -76,7 +76,8 @@ pub struct RunRequest {
     pub prometheus: Option<PathBuf>,
 }
 
-/// Runs a scenario and records it in `folder`. The run's clock starts at `zero`, which is `started_at` on the wall clock.
+/// Runs a scenario and records it in `folder`. The run's clock starts at `zero`, which is `started_at` on the
+/// wall clock.
 pub async fn run(
     request: RunRequest,
     folder: RunFolder,

@@ -1,4 +1,5 @@
-//! Scenarios. What the released structs lack is in `scenario.server.deployment`, whose type callers cannot name.
+//! Scenarios. What the released structs lack is in `scenario.server.deployment`, whose type callers cannot
+//! name.
 
 use super::twin::*;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

@@ -6,7 +6,8 @@ pub(crate) trait Twin {
     fn from_inner(inner: &Self::Inner) -> Self;
 }
 
-/// Carries the fields that the released struct lacks, so that a value loses nothing on its way through a caller.
+/// Carries the fields that the released struct lacks, so that a value loses nothing on its way through a
+/// caller.
 pub(crate) trait NewerFields: Twin {
     fn pack(&mut self, inner: &Self::Inner);
     fn unpack(&self, inner: &mut Self::Inner);
@@ -32,8 +33,9 @@ impl<T: Twin> Twin for Vec<T> {
     }
 }
 
-/// Declares a released struct. The fields before the first `;` have the same type inside, those after it are twins, and those
-/// after a second `;` exist only here. `inner { … }` completes the inner struct, and `by NewerFields` carries its other fields.
+/// Declares a released struct. The fields before the first `;` have the same type inside, those after it are
+/// twins, and those after a second `;` exist only here. `inner { … }` completes the inner struct, and
+/// `by NewerFields` carries its other fields.
 macro_rules! twin {
     ($($(#[$meta:meta])* $name:ident = $inner:ty {
         $($same:ident: $same_type:ty),*; $($twin:ident: $twin_type:ty),* $(; $own:ident: $own_type:ty)?

@@ -29,7 +29,8 @@ pub fn run_all(group: &mut Group) {
     group.run_or_share(group.only_weekly(trials, &[WITH_FIX, TUTORIAL, EXAMPLE]), &[SHEET_ALONE]);
 }
 
-/// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all nodes.
+/// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all
+/// nodes.
 fn write_deployment(folder: &Path) -> Result<(), Failed> {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/deployment");
     fs::create_dir_all(folder.join("shop"))?;
@@ -44,7 +45,8 @@ fn write_deployment(folder: &Path) -> Result<(), Failed> {
     Ok(fs::write(folder.join("vaultquake.yaml"), sheet("unseal: seal\naudit: [file, file]\n"))?)
 }
 
-/// States what the example's other files do not show. Of the events it leaves a lost standby and a restart of all nodes.
+/// States what the example's other files do not show. Of the events it leaves a lost standby and a restart of
+/// all nodes.
 fn sheet(more: &str) -> String {
     let never = "leader-lost leader-hung kms-away power-loss rolling-restart partition disk-full slow-link \
                  leader-slow";

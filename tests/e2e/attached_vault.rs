@@ -1,5 +1,5 @@
-//! Runs on an attached HashiCorp Vault: behind a real HAProxy, and what they add to its count of clients. The tests need
-//! `VAULTQUAKE_VAULT=/path/to/vault`.
+//! Runs on an attached HashiCorp Vault: behind a real HAProxy, and what they add to its count of clients. The
+//! tests need `VAULTQUAKE_VAULT=/path/to/vault`.
 
 use crate::attach::fixture::{Testbed, check, events, run, runtime, scenario};
 use crate::group::Group;

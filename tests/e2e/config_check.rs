@@ -1,5 +1,6 @@
-//! `check` agrees with real servers on every case of its rules: there is an error exactly if the server does not come
-//! up, and an ignored option wherever the server warns of one. What no rule knows, the server refuses in the sandbox.
+//! `check` agrees with real servers on every case of its rules: there is an error exactly if the server does
+//! not come up, and an ignored option wherever the server warns of one. What no rule knows, the server
+//! refuses in the sandbox.
 
 #[path = "../../crates/configcheck/src/tests/cases.rs"]
 mod cases;

@@ -1,5 +1,6 @@
-//! Runs every conformance case as a test with its id, against one cluster of child processes. With `cargo nextest run`,
-//! where each test is a process and would need its own cluster, there is one test for each engine.
+//! Runs every conformance case as a test with its id, against one cluster of child processes. With
+//! `cargo nextest run`, where each test is a process and would need its own cluster, there is one test for
+//! each engine.
 
 use crate::group::Group;
 use libtest_mimic::Failed;
@@ -27,7 +28,8 @@ struct Bench {
 }
 
 pub fn run_all(group: &mut Group) {
-    // Cases use separate names, so they can run in parallel. Those that disturb all users run alone, after all others.
+    // Cases use separate names, so they can run in parallel. Those that disturb all users run alone, after
+    // all others.
     group.prefer_threads(8);
     let shared: Arc<Mutex<Option<Arc<Bench>>>> = Arc::default();
     let nextest = std::env::var_os("NEXTEST").is_some();

@@ -1,5 +1,6 @@
-//! A group of tests that share a fixture. Groups run one after another, because a fixture keeps the machine to itself.
-//! Tests that can share the machine are put aside, and those of all groups run side by side at the end.
+//! A group of tests that share a fixture. Groups run one after another, because a fixture keeps the machine
+//! to itself. Tests that can share the machine are put aside, and those of all groups run side by side at the
+//! end.
 
 use crate::sharing;
 use libtest_mimic::{Arguments, Failed, Trial};
@@ -68,7 +69,8 @@ impl Group {
         names
     }
 
-    /// Marks the tests that take too long for every change. `--include-ignored` runs them, as `.ci/weekly` does.
+    /// Marks the tests that take too long for every change. `--include-ignored` runs them, as `.ci/weekly`
+    /// does.
     pub fn only_weekly(&self, trials: Vec<Trial>, names: &[&str]) -> Vec<Trial> {
         let names = self.names_among(&trials, names);
         let marked = trials.into_iter().map(|trial| {

@@ -1,5 +1,5 @@
-//! Starts the real program, watches it and sends it signals, as a user or a CI job would. Every wait is limited and
-//! reports the last state. Nothing here judges.
+//! Starts the real program, watches it and sends it signals, as a user or a CI job would. Every wait is
+//! limited and reports the last state. Nothing here judges.
 
 use std::fs::{self, File};
 use std::os::unix::process::ExitStatusExt;

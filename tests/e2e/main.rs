@@ -44,8 +44,8 @@ use std::process::ExitCode;
 type RunAll = fn(&mut Group);
 type Groups = &'static [(&'static str, RunAll)];
 
-/// They pass while something of the lowest priority fills the machine. Tests that share the machine start in this order too, so
-/// the heavy ones of `live` and `vault` are apart, and short ones last.
+/// They pass while something of the lowest priority fills the machine. Tests that share the machine start in
+/// this order too, so the heavy ones of `live` and `vault` are apart, and short ones last.
 const BESIDE_A_BUILD: Groups = &[
     ("tools", tools::run_all),
     ("prometheus", prometheus::run_all),
@@ -87,7 +87,8 @@ const ON_A_CALM_MACHINE: Groups = &[
     ("vault", vault::run_on_a_calm_machine),
 ];
 
-/// `assess` starts a drill only while a third of the machine is free, so its tests share it only with each other.
+/// `assess` starts a drill only while a third of the machine is free, so its tests share it only with each
+/// other.
 const ASSESSING: Groups = &[("running_cluster", running_cluster::run_all), ("assess", assess::run_all)];
 
 fn main() -> ExitCode {

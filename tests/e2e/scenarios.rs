@@ -1,6 +1,6 @@
-//! Runs each scenario tagged `ci` as a test with its name, on a cluster like that of the README's first command. The
-//! leader kill runs in containers (`…@docker`), because the group `live` already runs it on processes. scenarios/nightly.yaml
-//! runs most of the others in some night.
+//! Runs each scenario tagged `ci` as a test with its name, on a cluster like that of the README's first
+//! command. The leader kill runs in containers (`…@docker`), because the group `live` already runs it on
+//! processes. scenarios/nightly.yaml runs most of the others in some night.
 
 use crate::docker::engine::docker_engine;
 use crate::group::Group;

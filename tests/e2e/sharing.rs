@@ -1,7 +1,8 @@
-//! Lets tests that mostly wait share the machine. This program then holds the machine-wide lock for all of them, and the
-//! commands of each test lock a file of their own.
+//! Lets tests that mostly wait share the machine. This program then holds the machine-wide lock for all of
+//! them, and the commands of each test lock a file of their own.
 //!
-//! A test that stops an OpenBao leader with SIGTERM under load must not share: on a busy machine that leader can hang.
+//! A test that stops an OpenBao leader with SIGTERM under load must not share: on a busy machine that leader
+//! can hang.
 
 use std::process::Command;
 use std::sync::{Mutex, OnceLock};

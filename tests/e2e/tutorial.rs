@@ -1,4 +1,5 @@
-//! Runs the commands of the book's walk-throughs as they are written, and looks for the output that they show.
+//! Runs the commands of the book's walk-throughs as they are written, and looks for the output that they
+//! show.
 
 use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
 use libtest_mimic::Failed;

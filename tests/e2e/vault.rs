@@ -1,6 +1,6 @@
-//! The program on a real HashiCorp Vault: `VAULTQUAKE_VAULT=/path/to/vault cargo e2e vault::`. Each command runs in a
-//! network namespace without a way out, and its test fails if anything in there tries to connect to another host or to
-//! look up a name.
+//! The program on a real HashiCorp Vault: `VAULTQUAKE_VAULT=/path/to/vault cargo e2e vault::`. Each command
+//! runs in a network namespace without a way out, and its test fails if anything in there tries to connect to
+//! another host or to look up a name.
 
 use crate::group::Group;
 use libtest_mimic::Failed;

@@ -1,5 +1,5 @@
-//! Certificates of the proxies, for runs that replace those of nodes. Clients see only the certificate of a proxy, so
-//! each proxy has its own, which is replaced instead of the node's.
+//! Certificates of the proxies, for runs that replace those of nodes. Clients see only the certificate of a
+//! proxy, so each proxy has its own, which is replaced instead of the node's.
 
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject;

@@ -33,7 +33,8 @@ impl Testbed {
         let (database, access) = database(postgres, folder.path())?;
         let up = UpFolder::at(folder.path(), "testbed")?;
         let blueprint = crate::live::scenario("contended")?.blueprint;
-        // The server's default timing: no bug is planted in elections, and a stall of this machine must not cause one.
+        // The server's default timing: no bug is planted in elections, and a stall of this machine must not
+        // cause one.
         let request = UpRequest {
             blueprint,
             tuning: ServerTuning::default(),
@@ -75,7 +76,8 @@ impl Testbed {
     }
 }
 
-/// A database, and its entry in an attach file. The user in it is the server's, who sees all roles and may create some.
+/// A database, and its entry in an attach file. The user in it is the server's, who sees all roles and may
+/// create some.
 fn database(installation: &Installation, folder: &Path) -> Result<(Database, AttachPostgres)> {
     let runtime = runtime()?;
     let database = runtime.block_on(Database::start(installation, folder, None))?;

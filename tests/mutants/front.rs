@@ -1,4 +1,5 @@
-//! Puts proxies in front of a cluster that belongs to one run. Faults go to the real nodes, requests to the proxies.
+//! Puts proxies in front of a cluster that belongs to one run. Faults go to the real nodes, requests to the
+//! proxies.
 
 use crate::catalogue::Mutant;
 use crate::certificates::Certificates;

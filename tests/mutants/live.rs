@@ -28,7 +28,8 @@ pub fn here() -> PathBuf {
 pub fn scenario(name: &str) -> Result<Scenario> {
     let path = here().join("scenarios").join(format!("{name}.yaml"));
     let mut scenario = load_scenario(&path)?;
-    // The promise for standbys applies to an undisturbed cluster. A node that was sealed comes back with old data.
+    // The promise for standbys applies to an undisturbed cluster. A node that was sealed comes back with old
+    // data.
     if !scenario.timeline.is_empty() || scenario.random.is_some() {
         scenario.blueprint.objectives.clear();
     }
@@ -39,7 +40,8 @@ pub fn scenario(name: &str) -> Result<Scenario> {
     Ok(scenario)
 }
 
-/// The known findings of the server. Those about a flipped bit are left out, so that it serves as a planted bug.
+/// The known findings of the server. Those about a flipped bit are left out, so that it serves as a planted
+/// bug.
 fn known_findings() -> Result<Vec<KnownFinding>> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/known-findings.yaml");
     Ok(load_known_findings(&path)?

@@ -1,6 +1,6 @@
-//! Planted bugs. Each checker must report its bugs and nothing else. Every `cargo test` judges the saved runs again.
-//! VQ_MUTANTS=live plants all bugs on a real cluster, VQ_MUTANTS=save also saves these runs, and VQ_MUTANTS=soak
-//! searches for one bug with random faults.
+//! Planted bugs. Each checker must report its bugs and nothing else. Every `cargo test` judges the saved runs
+//! again. VQ_MUTANTS=live plants all bugs on a real cluster, VQ_MUTANTS=save also saves these runs, and
+//! VQ_MUTANTS=soak searches for one bug with random faults.
 
 mod audit;
 mod bugs;

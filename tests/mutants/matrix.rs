@@ -61,8 +61,8 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     let is_too_new = |id: &str| {
         matches!(InvariantId::from_name(id), Some(ServerSound | AuditComplete | NoPlaintext | ReplicasEqual))
     };
-    // Timing decides whether a read may have missed the leader, how long a restarted node is sealed, and whether a
-    // short run has a sample of what the servers use.
+    // Timing decides whether a read may have missed the leader, how long a restarted node is sealed, and
+    // whether a short run has a sample of what the servers use.
     let is_chance = |id: &str| {
         matches!(InvariantId::from_name(id), Some(Session | SealedSilent | SealedUnhealthy | NoLeak))
     };
@@ -82,7 +82,8 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     unjudged.chain(unplanned).collect()
 }
 
-/// All checkers of servers, in their usual order. The bugs of applications are planted in `tests/e2e/applications.rs`.
+/// All checkers of servers, in their usual order. The bugs of applications are planted in
+/// `tests/e2e/applications.rs`.
 fn columns() -> Vec<&'static str> {
     let of_servers =
         InvariantId::ALL.into_iter().filter(|id| !vaultquake_model::Application::LAWS.contains(id));

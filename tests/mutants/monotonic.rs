@@ -1,5 +1,5 @@
-//! Properties of the verdict on the saved real runs, whatever a scenario expects and however busy its machine was: a violation
-//! fails it, a longer outage never improves it, and less evidence never makes it a pass.
+//! Properties of the verdict on the saved real runs, whatever a scenario expects and however busy its machine
+//! was: a violation fails it, a longer outage never improves it, and less evidence never makes it a pass.
 
 use crate::catalogue::{Mutant, mutants};
 use crate::saved;

@@ -1,5 +1,5 @@
-//! The proxies of one run: an HTTP server in front of each real node, all with the same bug. They use TLS only if the
-//! run replaces certificates.
+//! The proxies of one run: an HTTP server in front of each real node, all with the same bug. They use TLS
+//! only if the run replaces certificates.
 
 use crate::catalogue::Play;
 use crate::certificates::{Certificates, Shows};

@@ -42,7 +42,8 @@ pub fn keep(name: &str, folder: &RunFolder) -> Result<()> {
     Ok(())
 }
 
-/// Removes the request ids. They only link requests to audit entries, which are not saved, and they cannot be compressed.
+/// Removes the request ids. They only link requests to audit entries, which are not saved, and they cannot be
+/// compressed.
 fn without_requests(history: &[u8]) -> serde_json::Result<Vec<u8>> {
     let mut kept = Vec::with_capacity(history.len());
     for line in history.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {

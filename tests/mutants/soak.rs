@@ -1,6 +1,6 @@
-//! Searches for a bug that needs two faults in order, with random faults. One of the seeds must find it, the search
-//! must leave only the two faults, and the written file must repeat the failure. Runs with VQ_MUTANTS=soak; every run
-//! has its own cluster.
+//! Searches for a bug that needs two faults in order, with random faults. One of the seeds must find it, the
+//! search must leave only the two faults, and the written file must repeat the failure. Runs with
+//! VQ_MUTANTS=soak; every run has its own cluster.
 
 use crate::bugs::{legal, random_faults};
 use crate::catalogue::{Mutant, Play};

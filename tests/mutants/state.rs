@@ -231,8 +231,8 @@ impl State {
         }
     }
 
-    /// The newest response to a read of this secret that is at least `age` old. It gets the request id of the `current` one, as
-    /// on a server with stale data. A repeated id would be a second bug.
+    /// The newest response to a read of this secret that is at least `age` old. It gets the request id of the
+    /// `current` one, as on a server with stale data. A repeated id would be a second bug.
     pub fn read_before(&self, path: &str, age: Duration, current: &RawResponse) -> Answer {
         let seen = self.seen.lock().unwrap();
         let (_, old) = seen.reads.get(path)?.iter().rev().find(|(at, _)| at.elapsed() >= age)?;

@@ -1,5 +1,5 @@
-//! One real leader kill, on three child processes. Tests start in the order of their names, so this one starts first, and
-//! the offline tests run while it waits for the cluster.
+//! One real leader kill, on three child processes. Tests start in the order of their names, so this one
+//! starts first, and the offline tests run while it waits for the cluster.
 
 use crate::program::{assert_exit, run};
 use std::fs;
@@ -7,8 +7,8 @@ use std::path::Path;
 use vaultquake_model::record::find_run_folders;
 use vaultquake_model::{RunResult, Verdict};
 
-/// A light load, not the fastest elections and no objective about time, because other tests use the machine too. More reads
-/// could pile up during a stall, and block an OpenBao node for ever (docs/findings.md).
+/// A light load, not the fastest elections and no objective about time, because other tests use the machine
+/// too. More reads could pile up during a stall, and block an OpenBao node for ever (docs/findings.md).
 pub const SCENARIO: &str = "\
 name: quick-leader-kill
 summary: The leader is killed, another node takes over, and no acknowledged write is lost.

@@ -1,4 +1,5 @@
-//! The Compose files that `vaultquake compose` writes: the committed copies are current, and secrets stay private.
+//! The Compose files that `vaultquake compose` writes: the committed copies are current, and secrets stay
+//! private.
 
 use crate::program::assert_exit;
 use std::fs;

@@ -1,4 +1,5 @@
-//! `kube check` on a file, as people and pipelines use it. The rules have their own tests, in `crates/kubecheck`.
+//! `kube check` on a file, as people and pipelines use it. The rules have their own tests, in
+//! `crates/kubecheck`.
 
 use crate::program::assert_exit;
 use serde_json::{Value, json};

@@ -1,5 +1,5 @@
-//! The quick tier, together with the unit tests and `tests/mutants`: everything that works offline, and one real leader
-//! kill. Nothing here needs root or Docker.
+//! The quick tier, together with the unit tests and `tests/mutants`: everything that works offline, and one
+//! real leader kill. Nothing here needs root or Docker.
 
 mod a_leader_kill;
 mod architecture;

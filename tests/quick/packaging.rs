@@ -40,7 +40,8 @@ fn files(root: &Path, folder: &Path) -> Vec<PathBuf> {
     paths.flat_map(|path| if root.join(&path).is_dir() { files(root, &path) } else { vec![path] }).collect()
 }
 
-/// The sources without tests, the files that they include, and those that the build script of the scenarios includes.
+/// The sources without tests, the files that they include, and those that the build script of the scenarios
+/// includes.
 fn needed(root: &Path) -> Vec<PathBuf> {
     let mut needed = files(root, Path::new("shipped"));
     for source in files(root, Path::new("src")) {

@@ -1,5 +1,5 @@
-//! Each invalid file gets an error message that a new user can act on; the snapshots contain these messages. Each
-//! included scenario has a plan. Starts no server.
+//! Each invalid file gets an error message that a new user can act on; the snapshots contain these messages.
+//! Each included scenario has a plan. Starts no server.
 
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -43,7 +43,8 @@ fn assert_snapshot(folder: &str, name: String, text: &str) {
     settings.bind(|| insta::assert_snapshot!(name, text));
 }
 
-/// Compares the error message of every file in a folder with its snapshot. A file without an error fails the test.
+/// Compares the error message of every file in a folder with its snapshot. A file without an error fails the
+/// test.
 fn check_bad_files<E: ToString>(folder: &str, files_min: usize, parse: impl Fn(&Path) -> Result<(), E>) {
     let files = files(folder);
     assert!(files.len() >= files_min, "{folder} holds only {} files", files.len());
@@ -151,8 +152,8 @@ fn a_gitlab_job_ends_its_command_before_it_times_out() {
     }
 }
 
-/// The text that all plans with the same blueprint and seal share. It has one snapshot, so that a change of its words
-/// does not touch the snapshot of every scenario.
+/// The text that all plans with the same blueprint and seal share. It has one snapshot, so that a change of
+/// its words does not touch the snapshot of every scenario.
 #[derive(Default)]
 struct SharedText {
     rows: BTreeMap<String, String>,
@@ -243,7 +244,8 @@ fn the_committed_schema_is_current() {
     );
 }
 
-/// The documents that promise each objective. If a blueprint left one out, it would look as if nobody had promised it.
+/// The documents that promise each objective. If a blueprint left one out, it would look as if nobody had
+/// promised it.
 const PROMISED: [(&str, &[&str]); 33] = [
     ("read.p50", &["alphapulse"]),
     ("read.p99", &["alphapulse", "consciousness"]),

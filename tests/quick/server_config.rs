@@ -1,4 +1,5 @@
-//! The file that a node gets from the user's server configuration: nothing in it leads outside, and mistakes stay.
+//! The file that a node gets from the user's server configuration: nothing in it leads outside, and mistakes
+//! stay.
 
 use std::path::Path;
 use vaultquake::cluster::node_config::{NodeAddresses, NodePlan, render};

@@ -1,7 +1,7 @@
 //! Downloads servers with a script in place of pip: all ways to fail, and two runs at once.
 //!
-//! The wheels (small zip files) and the processes are real; only the download is simulated. The slow tier tests a real
-//! download.
+//! The wheels (small zip files) and the processes are real; only the download is simulated. The slow tier
+//! tests a real download.
 
 use sha2::{Digest, Sha256};
 use std::fs::{self, Permissions};
@@ -18,8 +18,8 @@ use vaultquake_cluster::server::{
 /// Set for the process that acts as the second run: cache, PATH and hash, one per line.
 const OTHER_RUN: &str = "VAULTQUAKE_TEST_OTHER_RUN";
 
-/// Acts as the second run, if this process was started as one. It ends the process, and reports on the standard error,
-/// where the test harness prints nothing.
+/// Acts as the second run, if this process was started as one. It ends the process, and reports on the
+/// standard error, where the test harness prints nothing.
 fn act_as_other_run() {
     if let Ok(setup) = std::env::var(OTHER_RUN) {
         let mut lines = setup.lines();

@@ -1,4 +1,5 @@
-//! The program on its own: in an empty folder it finds the included files and copies them for editing. Starts no cluster.
+//! The program on its own: in an empty folder it finds the included files and copies them for editing. Starts
+//! no cluster.
 
 use std::fs;
 use std::path::Path;

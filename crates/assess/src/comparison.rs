@@ -1,7 +1,8 @@
 //! Decides whether a metric differs between two variants.
 //!
-//! A difference must be large enough to matter, and a rank test must find it. With three runs on each side, that means that
-//! every run of one side is better than every run of the other, which chance does once in twenty times.
+//! A difference must be large enough to matter, and a rank test must find it. With three runs on each side,
+//! that means that every run of one side is better than every run of the other, which chance does once in
+//! twenty times.
 
 use crate::assessment::{Comparison, Metric, Outcome, Spread};
 use crate::variant::Variant;
@@ -45,7 +46,8 @@ fn outcome(metric: &Metric, before: &[f64], after: &[f64]) -> Outcome {
     if !matters {
         return Outcome::Same;
     }
-    // The level is one-sided, except where the sides share a value: with so few runs, ties make the test too bold.
+    // The level is one-sided, except where the sides share a value: with so few runs, ties make the test too
+    // bold.
     let level = if before.iter().any(|value| after.contains(value)) { CHANCE_MAX } else { 2.0 * CHANCE_MAX };
     let is_clear = before.len().min(after.len()) >= PAIRS_MIN && chance(before, after) < level;
     match new.typical.total_cmp(&old.typical) {

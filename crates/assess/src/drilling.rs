@@ -1,4 +1,5 @@
-//! The part of an assessment that has a laboratory: runs the drills, tries fixes or the user's change, and writes the page.
+//! The part of an assessment that has a laboratory: runs the drills, tries fixes or the user's change, and
+//! writes the page.
 
 use crate::assessment::{Assessment, Change, Difference, Metric, Patch, Risk, TriedFix, VERSION};
 use crate::bench::Bench;

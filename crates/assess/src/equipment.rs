@@ -67,7 +67,8 @@ pub fn state_server(facts: &mut Facts, product: &str, version: Option<&str>) {
     }
 }
 
-/// Why results with the server that ran may not be true of the user's. Who has chosen another version wants to test it.
+/// Why results with the server that ran may not be true of the user's. Who has chosen another version wants
+/// to test it.
 pub fn other_server(facts: &Facts, ran: &Server, is_chosen: bool) -> Option<String> {
     let product = facts.product.known()?;
     let other_version = facts.version.known().filter(|version| !is_chosen && !runs(version, ran));

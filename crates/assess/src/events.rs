@@ -1,4 +1,5 @@
-//! The properties of each kind of event and of its drill, and the rate that is assumed where the user states nothing.
+//! The properties of each kind of event and of its drill, and the rate that is assumed where the user states
+//! nothing.
 
 use vaultquake_intake::Event;
 
@@ -8,8 +9,8 @@ pub struct Description {
     /// The subject of a sentence.
     pub subject: &'static str,
     pub per_month: f64,
-    /// For an event that stops every node whatever the files say: how long it lasts in production. A drill measures the
-    /// recovery that follows.
+    /// For an event that stops every node whatever the files say: how long it lasts in production. A drill
+    /// measures the recovery that follows.
     pub lasts_s: Option<f64>,
     /// The user's `failover` limits the outage.
     pub is_failover: bool,

@@ -113,8 +113,8 @@ fn settle(
     }
 }
 
-/// Runs these drills on both sides, and repeats those that look worse. With `pairs_of_failover`, a lost leader is
-/// repeated in any case, because its time varies most.
+/// Runs these drills on both sides, and repeats those that look worse. With `pairs_of_failover`, a lost
+/// leader is repeated in any case, because its time varies most.
 pub fn compare_drills(
     bench: &impl RunsDrills,
     purpose: &str,

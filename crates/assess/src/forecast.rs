@@ -1,7 +1,8 @@
 //! What each kind of event costs, and what a month of them adds up to.
 //!
-//! The cost of an event is its measured outage. If a person has to act, the time until then is added, times the share of
-//! requests that fail meanwhile. The range of a month takes the shortest and the longest run, and the range of each rate.
+//! The cost of an event is its measured outage. If a person has to act, the time until then is added, times
+//! the share of requests that fail meanwhile. The range of a month takes the shortest and the longest run,
+//! and the range of each rate.
 
 use crate::assessment::{Assumption, EventCost, Forecast, Paged, RateSource, Spread};
 use crate::events::describe;

@@ -17,7 +17,8 @@ pub fn edited(original: &Deployment, paths: &[PathBuf], edits: &[Edit]) -> Resul
     Ok(choose(survey, paths, Some(&original.name))?.0)
 }
 
-/// The snapshot, the keys and the audit logs that `vaultquake.yaml` names count before those that lie among the files.
+/// The snapshot, the keys and the audit logs that `vaultquake.yaml` names count before those that lie among
+/// the files.
 pub fn add_named_data(deployment: &mut Deployment) {
     let mut existing = |named: &[Placed<PathBuf>]| {
         let (found, missing): (Vec<_>, Vec<_>) = named.iter().partition(|file| file.value.exists());

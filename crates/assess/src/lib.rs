@@ -1,7 +1,9 @@
-//! `vaultquake assess`: from the files of a deployment to its risks, a forecast for its SLO, and fixes that were tried.
+//! `vaultquake assess`: from the files of a deployment to its risks, a forecast for its SLO, and fixes that
+//! were tried.
 //!
-//! `plan` writes ordinary scenarios, `bench` runs them, and the judge judges them. `reading` takes from each result what
-//! clients felt. All that follows, from `forecast` to `page`, is a pure function of these readings and the files.
+//! `plan` writes ordinary scenarios, `bench` runs them, and the judge judges them. `reading` takes from each
+//! result what clients felt. All that follows, from `forecast` to `page`, is a pure function of these
+//! readings and the files.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

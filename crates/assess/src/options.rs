@@ -9,7 +9,8 @@ const RUNNING: &str = "A running cluster";
 
 #[derive(Args)]
 pub struct AssessOptions {
-    /// Files and folders of your deployment; one server configuration, a vaultquake.yaml, a collected file or a bundle of `vault debug` is enough
+    /// Files and folders of your deployment; one server configuration, a vaultquake.yaml, a collected file or
+    /// a bundle of `vault debug` is enough
     #[arg(value_parser = path_parser(), required_unless_present_any = ["cluster", "policy"])]
     pub paths: Vec<PathBuf>,
     /// Availability that you promise, in percent [default: that of your vaultquake.yaml, or 99.9]
@@ -18,7 +19,8 @@ pub struct AssessOptions {
     /// Show the risks, the facts and which drills would run, and with -v every detail; start nothing
     #[arg(long)]
     pub plan: bool,
-    /// With --plan: write the facts and the open questions to this vaultquake.yaml, or add the questions to it
+    /// With --plan: write the facts and the open questions to this vaultquake.yaml, or add the questions to
+    /// it
     #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "plan")]
     pub write: Option<PathBuf>,
     /// A YAML file of risks that do not count, each with a reason
@@ -45,10 +47,12 @@ pub struct AssessOptions {
     /// Accept an OpenBao version whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,
-    /// For the restore drill with auto-unseal: file with the `seal` stanza. Allows the copy to use that key of your KMS
+    /// For the restore drill with auto-unseal: file with the `seal` stanza. Allows the copy to use that key
+    /// of your KMS
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub seal: Option<PathBuf>,
-    /// For the restore drill with any auto-unseal seal: shell command that decrypts its input with the key of your KMS
+    /// For the restore drill with any auto-unseal seal: shell command that decrypts its input with the key of
+    /// your KMS
     #[arg(long, value_name = "COMMAND", conflicts_with = "seal")]
     pub unwrap: Option<String>,
     /// Most drills at once [default: as many as the cores and the memory bear]
@@ -69,7 +73,8 @@ pub struct AssessOptions {
     /// Print the smallest policy for that token
     #[arg(long, help_heading = RUNNING)]
     pub policy: bool,
-    /// Take the rates of events from this Prometheus, with PROMETHEUS_TOKEN and PROMETHEUS_TENANT if they are set
+    /// Take the rates of events from this Prometheus, with PROMETHEUS_TOKEN and PROMETHEUS_TENANT if they are
+    /// set
     #[arg(long, value_name = "URL", help_heading = RUNNING)]
     pub prometheus: Option<String>,
     /// Labels of the nodes' targets, such as job="vault" [default: those that report the cluster's name]

@@ -1,4 +1,5 @@
-//! The open questions of a sheet of facts, as sentences and as a `vaultquake.yaml` in which they can be answered.
+//! The open questions of a sheet of facts, as sentences and as a `vaultquake.yaml` in which they can be
+//! answered.
 
 use crate::words::{capitalised, listed};
 use std::path::Path;
@@ -100,8 +101,8 @@ impl Paragraph {
     }
 }
 
-/// Writes the sheet, or adds the new questions to an existing one. Every fact is a comment, so that no guess becomes a
-/// statement unseen, and what was read keeps following the files.
+/// Writes the sheet, or adds the new questions to an existing one. Every fact is a comment, so that no guess
+/// becomes a statement unseen, and what was read keeps following the files.
 pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
     let is_new = !path.exists();
     let mut text = if is_new { HEAD.to_owned() } else { read_text(path)? };

@@ -29,7 +29,8 @@ fn around(typical: f64) -> Spread {
     Spread { low: typical / GUESS_UNCERTAINTY, typical, high: typical * GUESS_UNCERTAINTY }
 }
 
-/// `None` if the history is too short to correct the guess. The range is about the 95 % interval of a Poisson count.
+/// `None` if the history is too short to correct the guess. The range is about the 95 % interval of a Poisson
+/// count.
 fn observed(count: f64, months: f64, guess: f64) -> Option<Spread> {
     if months < MONTHS_MIN {
         return (count > guess).then(|| Spread { low: count, ..around(count) });

@@ -69,7 +69,8 @@ pub enum Remedy {
 }
 
 impl DrillResult {
-    /// What a run on an overloaded machine still shows, if all went well in it: that the outage is no longer than this.
+    /// What a run on an overloaded machine still shows, if all went well in it: that the outage is no longer
+    /// than this.
     pub fn upper_bound(
         run: LaboratoryRun,
         drill: &Drill,
@@ -178,7 +179,8 @@ impl DrillResult {
         self.clients.iter().find(|client| client.id == id)
     }
 
-    /// The routes of clients. One that has failed for good is left out, because it counts with a person's time.
+    /// The routes of clients. One that has failed for good is left out, because it counts with a person's
+    /// time.
     fn routes(&self) -> impl Iterator<Item = Disruption> {
         let working = self.clients.iter().filter(|client| client.failure.is_none());
         working.map(|client| client.disruption).chain([self.entrance])
@@ -247,7 +249,8 @@ fn paged(run: &LaboratoryRun, deployment: &Deployment) -> Option<Paged> {
     let is_blind = run.files.monitoring.iter().any(|failure| failure.file.ends_with(SCRAPE_FILE));
     let is_missed = |verdict| verdict == Verdict::Fail || is_blind && verdict == Verdict::Inconclusive;
     let rules = &deployment.rules.as_ref()?.alerts;
-    // The judge also fails an alert that ends too early. It has paged somebody, unlike one that fires at the end.
+    // The judge also fails an alert that ends too early. It has paged somebody, unlike one that fires at the
+    // end.
     let firings = incidents.iter().flat_map(|row| {
         let middle_ms = row.incident.start_ms.midpoint(row.incident.end_ms);
         row.reported_by.iter().filter(move |firing| match row.verdict {

@@ -1,4 +1,5 @@
-//! The sizes at which a takeover is measured: that of the cluster, or three that this machine can fill in time.
+//! The sizes at which a takeover is measured: that of the cluster, or three that this machine can fill in
+//! time.
 
 use std::path::Path;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! What the page says of the backup, the alerts, growth and the calendar, with the risks and the doubts that follow.
+//! What the page says of the backup, the alerts, growth and the calendar, with the risks and the doubts that
+//! follow.
 
 use crate::assessment::{Forecast, Paged, Risk, Standing, Statement, Topic};
 use crate::logged_growth::LoggedGrowth;

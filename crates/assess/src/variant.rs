@@ -122,8 +122,8 @@ impl Variant {
         self.results.lock().unwrap().get(&event).is_some_and(|results| results.readings.is_empty())
     }
 
-    /// Takes over the readings of a variant that differs only in having more alerts. Where one of those fired, the run does
-    /// not show whether anybody is paged without it.
+    /// Takes over the readings of a variant that differs only in having more alerts. Where one of those
+    /// fired, the run does not show whether anybody is paged without it.
     pub fn inherit_readings(&self, with_more_alerts: &Self) {
         let has_alert = |name: &str| {
             self.deployment.rules.iter().flat_map(|rules| &rules.alerts).any(|alert| alert.value.0 == name)

@@ -1,6 +1,7 @@
 //! The safety violations in the runs of drills.
 //!
-//! They are kept apart from the readings, because a run that measures nothing, as on a busy machine, can still show one.
+//! They are kept apart from the readings, because a run that measures nothing, as on a busy machine, can
+//! still show one.
 
 use crate::assessment::Risk;
 use crate::events::describe;
@@ -152,7 +153,8 @@ pub fn add_to_risks(risks: &mut Vec<Risk>, violations: &Violations) {
     }
 }
 
-/// The violations that no risk stands for: a server that was down in few runs, or what only the trial of a fix has shown.
+/// The violations that no risk stands for: a server that was down in few runs, or what only the trial of a
+/// fix has shown.
 pub fn doubts(violations: &Violations, risks: &[Risk]) -> Vec<String> {
     let mut open = violations.list();
     open.retain(|it| {

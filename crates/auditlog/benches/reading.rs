@@ -1,5 +1,6 @@
-//! Times `read` beside `jq`, which extracts the same fields from the same log, and shows the peak memory at one and at ten times
-//! the length. `cargo bench -p vaultquake-auditlog -- 5000` sets the number of requests in the shorter log.
+//! Times `read` beside `jq`, which extracts the same fields from the same log, and shows the peak memory at
+//! one and at ten times the length. `cargo bench -p vaultquake-auditlog -- 5000` sets the number of requests
+//! in the shorter log.
 
 use serde_json::json;
 use std::collections::HashMap;

@@ -1,5 +1,5 @@
-//! When each token, lease, secret id and client certificate was issued, used and renewed. Memory grows with the credentials,
-//! not with the requests.
+//! When each token, lease, secret id and client certificate was issued, used and renewed. Memory grows with
+//! the credentials, not with the requests.
 
 use crate::entry_fields::{Auth, Entry};
 use crate::traffic_summary::{Identity, Operation, Outcome};
@@ -129,8 +129,8 @@ pub struct CredentialHistory {
     /// Only for secret ids that were created during the log.
     pub secret_ids_by_accessor: HashMap<Fingerprint, Fingerprint>,
     pub certificates: BTreeMap<LoginCertificate, Occurrences>,
-    /// By the path with its namespace, and the client. Only for certificates, CRLs, identity tokens and static roles,
-    /// and for secrets, which are too many to be kept for each client.
+    /// By the path with its namespace, and the client. Only for certificates, CRLs, identity tokens and
+    /// static roles, and for secrets, which are too many to be kept for each client.
     pub paths: BTreeMap<(String, Option<Fingerprint>), PathUse>,
     /// Requests without a time, or beyond [`CREDENTIALS_MAX`].
     pub left_out: u64,

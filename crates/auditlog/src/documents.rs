@@ -1,7 +1,8 @@
-//! Turns JSON documents into lines, as a stream: the indented output of `gcloud`, `aws` and `jq`, and arrays of any length.
+//! Turns JSON documents into lines, as a stream: the indented output of `gcloud`, `aws` and `jq`, and arrays
+//! of any length.
 //!
-//! A line ends after each object of the top level, and after each object or array in a list. Lists inside an audit entry are
-//! left whole. Removed line ends follow the line, so it keeps the number at which it began.
+//! A line ends after each object of the top level, and after each object or array in a list. Lists inside an
+//! audit entry are left whole. Removed line ends follow the line, so it keeps the number at which it began.
 
 use std::io::{self, BufRead, Cursor, Read};
 

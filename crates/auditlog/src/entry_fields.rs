@@ -1,4 +1,5 @@
-//! The fields of an audit entry that matter, and what they mean. All other fields are skipped without being copied.
+//! The fields of an audit entry that matter, and what they mean. All other fields are skipped without being
+//! copied.
 
 use crate::traffic_summary::{Identity, Operation, Outcome, is_login};
 use crate::wrappers::parse_time;
@@ -156,9 +157,9 @@ impl Auth<'_> {
 }
 
 impl Entry<'_> {
-    /// Not so for the test that a device writes when it is enabled, nor for the attempt of a standby that then forwards the
-    /// request to the active node, which logs it again. The token store of a standby says only "invalid request", so its
-    /// attempts remain, as failures.
+    /// Not so for the test that a device writes when it is enabled, nor for the attempt of a standby that
+    /// then forwards the request to the active node, which logs it again. The token store of a standby says
+    /// only "invalid request", so its attempts remain, as failures.
     pub fn counts(&self) -> bool {
         !(self.is_device_test() || FORWARDED.iter().any(|words| text(&self.error).contains(words)))
     }
@@ -167,7 +168,8 @@ impl Entry<'_> {
         self.kind == Kind::Request && text(&self.request.path) == DEVICE_TEST && self.identity().is_none()
     }
 
-    /// The TTL in seconds of the token that a login or `auth/token/create` made, and whether it is a batch token.
+    /// The TTL in seconds of the token that a login or `auth/token/create` made, and whether it is a batch
+    /// token.
     pub fn issued_token(&self) -> Option<(u64, bool)> {
         let in_response = self.response.as_ref().and_then(|response| response.auth.as_ref());
         let auth = if text(&self.request.path).starts_with("auth/token/create") {
@@ -294,7 +296,8 @@ impl Entry<'_> {
 
     pub fn outcome(&self) -> Outcome {
         let error = text(&self.error);
-        // Engines and logins say "permission denied" too, so the words count only where the ACL gave no result.
+        // Engines and logins say "permission denied" too, so the words count only where the ACL gave no
+        // result.
         let is_denied = match self.auth.as_ref().and_then(|auth| auth.policy_results.as_ref()) {
             Some(results) => !results.allowed,
             None => REFUSALS.iter().any(|words| error.contains(words)) && !self.is_login(),
@@ -327,8 +330,8 @@ fn is_token(part: &str) -> bool {
     }
 }
 
-/// The rule of the servers: `error` beside other keys is a secret's own field. An engine may also set the status itself. Its 404
-/// is no error here, like the 404 of any read that finds nothing.
+/// The rule of the servers: `error` beside other keys is a secret's own field. An engine may also set the
+/// status itself. Its 404 is no error here, like the 404 of any read that finds nothing.
 fn is_error(data: &RawValue) -> bool {
     let json = data.get();
     if json.len() > 64 << 10 || !(json.contains("\"error\"") || json.contains("\"http_status_code\"")) {

@@ -1,8 +1,9 @@
 //! Reads audit logs of Vault and OpenBao as people have them, and sums them up as distinct requests.
 //!
-//! A file passes through `decompress` (compression, encoding), `line_splitter`, `line_formats` (prefixes, container logs) and
-//! `entry_fields` (what the fields mean). `request_counter` counts the requests, with what `request_body` keeps of
-//! their parameters. `line_counts` accounts for every line, and `activity` tells idle time from the rest.
+//! A file passes through `decompress` (compression, encoding), `line_splitter`, `line_formats` (prefixes,
+//! container logs) and `entry_fields` (what the fields mean). `request_counter` counts the requests, with
+//! what `request_body` keeps of their parameters. `line_counts` accounts for every line, and `activity` tells
+//! idle time from the rest.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

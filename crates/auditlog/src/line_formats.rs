@@ -1,4 +1,5 @@
-//! Finds the entries in a line: behind any prefix, after a cut entry, and inside whatever record holds it as an object or a string.
+//! Finds the entries in a line: behind any prefix, after a cut entry, and inside whatever record holds it as
+//! an object or a string.
 
 use crate::entry_fields::{DEVICE_TEST, Entry, Kind};
 use crate::line_counts::{LineCounts, LineKind};
@@ -240,7 +241,8 @@ fn parse<'a, T: Deserialize<'a>>(text: &'a str, budget: &mut usize) -> Option<(T
     Some((value.ok()?, length))
 }
 
-/// Avoids parsing half of the lines. In doubt it returns false, as for a line that also has a part of another entry.
+/// Avoids parsing half of the lines. In doubt it returns false, as for a line that also has a part of another
+/// entry.
 fn is_only_a_request(line: &str) -> bool {
     static FINDERS: LazyLock<[Finder; 4]> =
         LazyLock::new(|| ["\"response", "\"type\":\"request\"", "\"auth\":", DEVICE_TEST].map(Finder::new));
@@ -276,7 +278,8 @@ fn is_json(text: &str) -> bool {
     serde_json::from_str::<IgnoredAny>(text).is_ok()
 }
 
-/// Whether nothing is cut off: the line is JSON after any prefix, or has JSON in a quoted field, as CSV and logfmt do.
+/// Whether nothing is cut off: the line is JSON after any prefix, or has JSON in a quoted field, as CSV and
+/// logfmt do.
 fn is_whole(line: &str) -> bool {
     let Some(brace) = line.find('{') else { return false };
     let (before, json) = line.split_at(brace);

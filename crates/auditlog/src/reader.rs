@@ -22,7 +22,8 @@ use std::path::{Path, PathBuf};
 const BEGINNING: usize = 2 * LINE_MAX;
 const PROGRESS_STEP: u64 = 1 << 20;
 
-/// Sums up the files. `known` has names by their hash, such as `hmac-sha256:1f…`. `progress` gets the bytes done and their total.
+/// Sums up the files. `known` has names by their hash, such as `hmac-sha256:1f…`. `progress` gets the bytes
+/// done and their total.
 pub fn read(
     files: &[PathBuf],
     known: &HashMap<String, String>,
@@ -105,7 +106,8 @@ fn read_into(
     Ok(tally.finish())
 }
 
-/// Only the end of a file shows that it has no responses. It is then read again, for the second half of its progress.
+/// Only the end of a file shows that it has no responses. It is then read again, for the second half of its
+/// progress.
 fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut(u64)) -> Result<(), Cause> {
     for kind in [Kind::Response, Kind::Request] {
         let gauge = Gauge::default();
@@ -135,9 +137,11 @@ fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut
     Ok(())
 }
 
-/// A quick check before anything starts. Returns the files, also those in folders and below, each once and with an absolute path.
+/// A quick check before anything starts. Returns the files, also those in folders and below, each once and
+/// with an absolute path.
 ///
-/// A file without entries passes if another file has some, because a folder of logs often holds other files too.
+/// A file without entries passes if another file has some, because a folder of logs often holds other files
+/// too.
 pub fn check(paths: &[PathBuf]) -> Result<Vec<PathBuf>, LogError> {
     let mut named = Vec::new();
     for path in paths {

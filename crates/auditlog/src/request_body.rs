@@ -1,4 +1,5 @@
-//! What is kept of a request's data: its keys and its shape, and of its strings only those that are no secret.
+//! What is kept of a request's data: its keys and its shape, and of its strings only those that are no
+//! secret.
 
 use crate::traffic_summary::{ITEMS_MAX, UNKNOWN};
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};

@@ -5,7 +5,8 @@ use crate::line_counts::LineCounts;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Stands in `Request::data` for a hashed string that was not recognised, and for a clear one that may be a secret.
+/// Stands in `Request::data` for a hashed string that was not recognised, and for a clear one that may be a
+/// secret.
 pub const UNKNOWN: &str = "\u{0}unknown";
 /// Further items of an array are only counted, in `Request::longest_array`.
 pub const ITEMS_MAX: usize = 64;
@@ -105,7 +106,8 @@ pub struct Traffic {
     pub untimed: u64,
     /// Attempts of standbys, which the active node logs again. They are not part of `total`.
     pub forwarded: u64,
-    /// By how many the request entries outnumber the response entries, in files that have both. They are not part of `total`.
+    /// By how many the request entries outnumber the response entries, in files that have both. They are not
+    /// part of `total`.
     pub without_response: u64,
     /// Lines that may hold an entry and could not be read. `lines` has the causes.
     pub damaged_lines: u64,

@@ -1,4 +1,5 @@
-//! What collectors and exports do to an entry, whatever their format: they quote it, or move its time into their own record.
+//! What collectors and exports do to an entry, whatever their format: they quote it, or move its time into
+//! their own record.
 
 use jiff::Timestamp;
 
@@ -7,8 +8,8 @@ const TIME_KEYS: [&str; 5] = ["\"@timestamp\":", "\"timestamp\":", "\"_time\":",
 /// How far from an entry its record's time is looked for.
 const NEAR_BYTES: usize = 4 << 10;
 
-/// If the text begins with an object inside a string of JSON, logfmt or CSV: the rest of that string, and its quoted length.
-/// `None` also if the string does not end.
+/// If the text begins with an object inside a string of JSON, logfmt or CSV: the rest of that string, and its
+/// quoted length. `None` also if the string does not end.
 pub(crate) fn unquote(text: &str) -> Option<(String, usize)> {
     let is_csv = text.starts_with("{\"\"");
     if !is_csv && !text.starts_with("{\\") {

@@ -1,7 +1,8 @@
-//! Checks a server's certificate by the rules of Go, which `vault` and `bao` follow. The TLS library is stricter in three
-//! points: it refuses a server's certificate that says `CA:TRUE`, as those of `openssl req -x509` do, it does not trust a
-//! certificate for being in the file of trusted ones, and it ignores wildcards of two labels, such as `*.vault-internal`.
-//! Dates, names and purposes are checked in all cases.
+//! Checks a server's certificate by the rules of Go, which `vault` and `bao` follow. The TLS library is
+//! stricter in three points: it refuses a server's certificate that says `CA:TRUE`, as those of
+//! `openssl req -x509` do, it does not trust a certificate for being in the file of trusted ones, and it
+//! ignores wildcards of two labels, such as `*.vault-internal`. Dates, names and purposes are checked in all
+//! cases.
 
 use crate::p521_signatures::ALGORITHMS;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -116,7 +117,8 @@ impl SignatureVerificationAlgorithm for OfOriginal<'_> {
     }
 }
 
-/// Whether the certificate has `name` with a `*` in place of its first label. `None` if there is nothing to compare.
+/// Whether the certificate has `name` with a `*` in place of its first label. `None` if there is nothing to
+/// compare.
 fn has_wildcard_for(shown: &[u8], name: &ServerName) -> Option<bool> {
     let ServerName::DnsName(name) = name else { return None };
     let wildcard = format!("*.{}", name.as_ref().split_once('.').filter(|(_, rest)| !rest.is_empty())?.1);
@@ -168,8 +170,8 @@ impl ServerCertVerifier for Verifier {
         Ok(ServerCertVerified::assertion())
     }
 
-    // The signature proves that the server owns its certificate. That says nothing if any certificate will do, and the
-    // library cannot read some that Go can, such as those of version 1.
+    // The signature proves that the server owns its certificate. That says nothing if any certificate will
+    // do, and the library cannot read some that Go can, such as those of version 1.
     fn verify_tls12_signature(
         &self,
         message: &[u8],

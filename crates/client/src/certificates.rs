@@ -60,7 +60,8 @@ impl RunCa {
         self.folder.join("ca.pem")
     }
 
-    /// A certificate for the node's name and for the address under which clients and the other nodes reach it.
+    /// A certificate for the node's name and for the address under which clients and the other nodes reach
+    /// it.
     pub fn issue(&self, node: &str, address: IpAddr) -> io::Result<NodeCertificate> {
         self.issue_in(&self.folder, node, address)
     }

@@ -77,7 +77,8 @@ impl Client {
         let tls = endpoint.tls.clone().unwrap_or_else(TlsMaterial::trusting_nobody);
         let other_name = endpoint.name.as_ref().filter(|_| endpoint.tls.is_some());
         // The TLS library sends the host name of the URL to the server, so another DNS name has to be in the
-        // URL. An IP address is never sent. A proxy would connect to the name in the URL, so there it is only checked.
+        // URL. An IP address is never sent. A proxy would connect to the name in the URL, so there it is only
+        // checked.
         let (config, base, host) = match other_name {
             Some(ServerName::DnsName(name)) if endpoint.proxy.is_none() => {
                 let base = format!("https://{}:{}", name.as_ref(), endpoint.address.port());
@@ -126,7 +127,8 @@ impl Client {
         Self { timeout, ..self }
     }
 
-    /// For requests that are repeated until a server has started. One that gets no response must leave time for the next.
+    /// For requests that are repeated until a server has started. One that gets no response must leave time
+    /// for the next.
     #[doc(hidden)]
     pub fn for_polling(self) -> Self {
         self.with_timeout(Some(POLL_TIMEOUT))
@@ -136,7 +138,8 @@ impl Client {
         Self { token: None, ..self.clone() }
     }
 
-    /// Returns the refusal of a quota like any other response, instead of waiting and sending the request again.
+    /// Returns the refusal of a quota like any other response, instead of waiting and sending the request
+    /// again.
     pub fn without_quota_wait(&self) -> Self {
         Self { quota: None, ..self.clone() }
     }

@@ -64,8 +64,8 @@ impl<'s> TlsSettings<'s> {
 }
 
 impl ConnectProblem {
-    /// The message for the user. `node` is the node's name, and `ca` the setting that names the trusted CA: `ca_cert` in
-    /// an attach file. Commands without such a file read the other TLS settings from variables.
+    /// The message for the user. `node` is the node's name, and `ca` the setting that names the trusted CA:
+    /// `ca_cert` in an attach file. Commands without such a file read the other TLS settings from variables.
     pub fn of(&self, node: &str, url: &str, ca: &str) -> String {
         self.in_words(node, url, TlsSettings::by_ca(ca))
     }

@@ -17,13 +17,14 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 
 /// A node's API address. It is resolved once: a name that moves during a run would act like a fault that
-/// Vaultquake did not inject. Pods move by design, so their addresses are read from a file for each connection.
+/// Vaultquake did not inject. Pods move by design, so their addresses are read from a file for each
+/// connection.
 #[derive(Clone)]
 pub struct Endpoint {
     /// `https://127.0.0.1:8200`, without a trailing slash.
     pub url: String,
-    /// The address when the endpoint was created. [`Endpoint::current`] is where the node is now. For a name that
-    /// a proxy resolves, it only distinguishes the node from others.
+    /// The address when the endpoint was created. [`Endpoint::current`] is where the node is now. For a name
+    /// that a proxy resolves, it only distinguishes the node from others.
     pub address: SocketAddr,
     pub host: String,
     pub tls: Option<TlsMaterial>,
@@ -40,7 +41,8 @@ pub struct Endpoint {
 /// The kernel refuses connections to the broadcast address at once.
 const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::BROADCAST), 1);
 
-/// An address for a name that only a proxy can resolve, from the block that RFC 6666 reserves for being discarded.
+/// An address for a name that only a proxy can resolve, from the block that RFC 6666 reserves for being
+/// discarded.
 fn placeholder(host: &str) -> IpAddr {
     let mut hasher = DefaultHasher::new();
     host.hash(&mut hasher);
@@ -158,7 +160,8 @@ impl Endpoint {
         Self { carried, ..self }
     }
 
-    /// The same node. Once it has hung for `limit` in all, the requests of all clients of the result fail at once.
+    /// The same node. Once it has hung for `limit` in all, the requests of all clients of the result fail at
+    /// once.
     pub fn with_hang_limit(&self, limit: Duration) -> Self {
         Self { hang_limit: Some(Arc::new(HangLimit::new(limit))), ..self.clone() }
     }

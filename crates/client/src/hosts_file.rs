@@ -1,5 +1,5 @@
-//! The current addresses of nodes that move, such as pods. Another program keeps the file up to date. A name server
-//! would not do: it keeps returning the old address for up to half a minute.
+//! The current addresses of nodes that move, such as pods. Another program keeps the file up to date. A name
+//! server would not do: it keeps returning the old address for up to half a minute.
 
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use std::error::Error;

@@ -1,8 +1,8 @@
-//! An HTTP proxy between this machine and a node. As in Go, https goes through a tunnel, and plain requests are given to
-//! the proxy, because many proxies open tunnels to a few ports only.
+//! An HTTP proxy between this machine and a node. As in Go, https goes through a tunnel, and plain requests
+//! are given to the proxy, because many proxies open tunnels to a few ports only.
 //!
-//! A proxy that says 5xx could not reach the node, which is what a dead node looks like from behind it. A proxy that is
-//! down or refuses says nothing about the node.
+//! A proxy that says 5xx could not reach the node, which is what a dead node looks like from behind it. A
+//! proxy that is down or refuses says nothing about the node.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hyper::header::HeaderValue;
@@ -187,7 +187,8 @@ mod tests {
     /// `me:hunter2@` in base64.
     const CREDENTIALS: &str = "Basic bWU6aHVudGVyMkA=";
 
-    /// Gives every request this response, and then joins the connection to `node`. Returns its address and the requests.
+    /// Gives every request this response, and then joins the connection to `node`. Returns its address and
+    /// the requests.
     async fn proxy(response: String, node: Option<SocketAddr>) -> (SocketAddr, Arc<Mutex<Vec<String>>>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();

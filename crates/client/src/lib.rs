@@ -7,7 +7,8 @@
 //!   `cargo bench --bench load_client` measures it beside reqwest and `wrk`. It also reports how far a
 //!   request got, which decides between failed and unknown. reqwest hides that.
 //!
-//! No request is sent twice, unless a quota refused it. Then [`Client`] waits and repeats it, and [`LoadClient`] on request.
+//! No request is sent twice, unless a quota refused it. Then [`Client`] waits and repeats it, and
+//! [`LoadClient`] on request.
 //!
 //! Both clients box the future of an exchange where it leaves this crate. Otherwise every calling crate would
 //! compile the exchange again.

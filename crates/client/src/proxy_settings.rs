@@ -1,12 +1,13 @@
-//! Which HTTP proxy leads to an address, by the variables and rules of `vault` and `bao`. Messages never quote a value,
-//! because it may contain a password.
+//! Which HTTP proxy leads to an address, by the variables and rules of `vault` and `bao`. Messages never
+//! quote a value, because it may contain a password.
 
 use crate::EndpointError;
 use crate::http_proxy::Proxy;
 use ipnet::IpNet;
 use std::net::IpAddr;
 
-/// These apply to every address, loopback included, and `NO_PROXY` does not limit them. The first one that is set counts.
+/// These apply to every address, loopback included, and `NO_PROXY` does not limit them. The first one that is
+/// set counts.
 const FOR_ALL: [&str; 4] = ["BAO_PROXY_ADDR", "VAULT_PROXY_ADDR", "BAO_HTTP_PROXY", "VAULT_HTTP_PROXY"];
 const FOR_HTTP: [&str; 2] = ["HTTP_PROXY", "http_proxy"];
 const FOR_HTTPS: [&str; 2] = ["HTTPS_PROXY", "https_proxy"];

@@ -1,4 +1,5 @@
-//! Waits for a rate limit quota to admit a request. The server refuses before it does anything, so repeating is safe.
+//! Waits for a rate limit quota to admit a request. The server refuses before it does anything, so repeating
+//! is safe.
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Mutex;
@@ -18,7 +19,8 @@ pub fn is_quota_refusal(path: &str, status: u16, body: &[u8]) -> bool {
     status == 429 && (!path.contains("sys/health") || String::from_utf8_lossy(body).contains("quota"))
 }
 
-/// The refusals of one node. All its clients share them, so a quota that admits nothing is waited for only once.
+/// The refusals of one node. All its clients share them, so a quota that admits nothing is waited for only
+/// once.
 #[derive(Default)]
 pub(crate) struct QuotaRefusals(Mutex<Refusals>);
 

@@ -1,5 +1,5 @@
-//! What `-vv` shows of a request. A path may contain a token, a lease id or the name of a secret, so only the fixed words of
-//! the API are shown.
+//! What `-vv` shows of a request. A path may contain a token, a lease id or the name of a secret, so only the
+//! fixed words of the API are shown.
 
 use reqwest::{RequestBuilder, Response};
 use std::time::Instant;
@@ -34,7 +34,8 @@ fn redact(path: &str) -> String {
     segments.map(|segment| if is_fixed(segment) { segment } else { "*" }).collect::<Vec<_>>().join("/")
 }
 
-/// The status of a poll may quote a request or a server's error. Its paths are redacted, and it stays on one line.
+/// The status of a poll may quote a request or a server's error. Its paths are redacted, and it stays on one
+/// line.
 pub(super) fn redact_status(status: &str) -> String {
     let word = |word: &str| match word.strip_suffix(':') {
         _ if !word.contains(['/', '?']) => word.to_owned(),

@@ -1,5 +1,5 @@
-//! Servers for unit tests. `Scripted` responds as its script says and records the requests. `TlsTestServer` shows
-//! any certificate that a test gives it.
+//! Servers for unit tests. `Scripted` responds as its script says and records the requests. `TlsTestServer`
+//! shows any certificate that a test gives it.
 
 use crate::{Endpoint, TlsMaterial};
 use rustls::ServerConfig;

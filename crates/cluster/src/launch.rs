@@ -113,7 +113,8 @@ pub struct StartOptions<'a> {
     pub on_formed: Option<&'a (dyn Fn(&Formed) + Sync)>,
 }
 
-/// Starts the nodes, forms a cluster and enables its audit devices. The client is the leader's, with the root token.
+/// Starts the nodes, forms a cluster and enables its audit devices. The client is the leader's, with the root
+/// token.
 pub async fn start(
     cluster: &dyn Cluster,
     blueprint: &Blueprint,

@@ -1,4 +1,5 @@
-//! Servers, containers, network links and services: everything that is needed to start a cluster and set it up.
+//! Servers, containers, network links and services: everything that is needed to start a cluster and set it
+//! up.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

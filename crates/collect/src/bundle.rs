@@ -67,7 +67,8 @@ fn read_parts(path: &Path) -> Result<[Value; 5]> {
     Ok(parts)
 }
 
-/// OpenBao gives each folder a size without content, which `tar::Archive` would skip. An error may quote the archive.
+/// OpenBao gives each folder a size without content, which `tar::Archive` would skip. An error may quote the
+/// archive.
 fn next_entry(archive: &mut impl Read) -> std::io::Result<Option<(PathBuf, u64)>> {
     let mut header = tar::Header::new_old();
     archive.read_exact(header.as_mut_bytes())?;

@@ -1,7 +1,7 @@
 //! Reads a cluster through its API.
 //!
-//! The token goes to the address that the user named, and to a node that the cluster lists. Such a node must first show the
-//! cluster's id, and use TLS if that address does.
+//! The token goes to the address that the user named, and to a node that the cluster lists. Such a node must
+//! first show the cluster's id, and use TLS if that address does.
 
 use crate::members::{self, Lists, RunningNode};
 use crate::reader::{Failure, Reader, Source};

@@ -1,6 +1,8 @@
-//! Makes the record of a running cluster, from its API, from a bundle of `vault debug`, and from its Prometheus.
+//! Makes the record of a running cluster, from its API, from a bundle of `vault debug`, and from its
+//! Prometheus.
 //!
-//! * **It only reads.** Every request to the cluster goes through `reader`, which sends nothing but GET, and keeps the limits.
+//! * **It only reads.** Every request to the cluster goes through `reader`, which sends nothing but GET, and
+//!   keeps the limits.
 //! * **A refused path makes a fact unknown,** and is no error.
 //! * **No response is stored.** `responses` takes named fields, because others can hold secrets.
 //!

@@ -1,4 +1,5 @@
-//! The kinds of findings. Those of deployments are here too, so that every build reads the same `--accept` files.
+//! The kinds of findings. Those of deployments are here too, so that every build reads the same `--accept`
+//! files.
 
 macro_rules! codes {
     ($($(#[$doc:meta])* $group:ident { $($code:ident $name:literal $module:ident,)* })*) => {
@@ -17,7 +18,8 @@ macro_rules! codes {
     };
 }
 
-/// The registry. Each line names a code and its file in `crates/rules/src/rules`. The rules run in this order.
+/// The registry. Each line names a code and its file in `crates/rules/src/rules`. The rules run in this
+/// order.
 #[macro_export]
 macro_rules! with_codes {
     ($apply:ident) => {

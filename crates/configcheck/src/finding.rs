@@ -13,7 +13,8 @@ use std::path::PathBuf;
 pub enum Severity {
     /// The server does not come up, clients are cut off, or data is lost.
     Error,
-    /// The server runs, but not as the file says, or it has less reserve than it seems to have, or needs a person.
+    /// The server runs, but not as the file says, or it has less reserve than it seems to have, or needs a
+    /// person.
     Warning,
     /// Good to know. It does not count as a problem.
     Note,
@@ -184,7 +185,8 @@ impl Finding {
     }
 }
 
-/// A finding about an object is an item of a list. One about a file begins with its place, which editors can open.
+/// A finding about an object is an item of a list. One about a file begins with its place, which editors can
+/// open.
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = &self.what;

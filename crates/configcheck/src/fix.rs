@@ -1,5 +1,5 @@
-//! What fixes a finding, as data. Helm merges mappings, but replaces a list or a string whole. So a fix sets single values,
-//! and describes an edit where it must change a list or the server's configuration.
+//! What fixes a finding, as data. Helm merges mappings, but replaces a list or a string whole. So a fix sets
+//! single values, and describes an edit where it must change a list or the server's configuration.
 
 use serde_json::{Value, json};
 use std::fmt;

@@ -1,6 +1,6 @@
-//! What will go wrong with a server configuration. The rules are a pure function of the parsed files and the server's
-//! version, so they work on a ConfigMap as well as on files. They quote names, never values. [`verify`] also lets
-//! a server judge the files, through a [`host::Host`] that the caller provides.
+//! What will go wrong with a server configuration. The rules are a pure function of the parsed files and the
+//! server's version, so they work on a ConfigMap as well as on files. They quote names, never values.
+//! [`verify`] also lets a server judge the files, through a [`host::Host`] that the caller provides.
 //!
 //! Internal: the library is the crate `vaultquake`.
 
@@ -106,7 +106,8 @@ pub fn check_texts_in(
     Ok(by_rules)
 }
 
-/// Like [`check_texts`], and accounts for every value. With a host, the server itself is started with the files.
+/// Like [`check_texts`], and accounts for every value. With a host, the server itself is started with the
+/// files.
 ///
 /// # Errors
 /// As there.

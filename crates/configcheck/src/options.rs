@@ -1,5 +1,5 @@
-//! Which server has which options and types, and which options `--config` passes to nodes. This module is data, taken from
-//! the servers' sources and programs.
+//! Which server has which options and types, and which options `--config` passes to nodes. This module is
+//! data, taken from the servers' sources and programs.
 
 use crate::release::Release;
 use std::collections::BTreeSet;
@@ -91,8 +91,8 @@ impl Servers {
 /// What becomes of an option when nodes start with the user's configuration. The texts give the reason.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ForNodes {
-    /// Timing, limits and switches. Before you choose this, check in the sources of both servers that the option opens no
-    /// connection and no file, whichever stanza it stands in.
+    /// Timing, limits and switches. Before you choose this, check in the sources of both servers that the
+    /// option opens no connection and no file, whichever stanza it stands in.
     Keep,
     /// A stanza whose options are looked up one by one.
     LookInside,

@@ -16,7 +16,8 @@ pub struct Release {
 }
 
 impl Release {
-    /// `None` if the version does not begin with two numbers. `1.21` is the newest release of that series that was tried.
+    /// `None` if the version does not begin with two numbers. `1.21` is the newest release of that series
+    /// that was tried.
     pub fn new(product: Product, written: &str) -> Option<Self> {
         let version = Version::parse(written)?;
         let of_series =

@@ -306,7 +306,8 @@ impl CaseContext {
         self.afterwards.lock().unwrap().push(Box::pin(done));
     }
 
-    /// The URL of the KMS that all cases share, with the documents' key. The first case that needs it starts it.
+    /// The URL of the KMS that all cases share, with the documents' key. The first case that needs it starts
+    /// it.
     pub async fn kms(&self) -> Checked<String> {
         let started = self.subject.kms.get_or_init(|| async {
             let kms = AwsKms::start(&self.subject.private).await;
@@ -334,8 +335,8 @@ impl CaseContext {
         Ok(())
     }
 
-    /// Removes what this case created on the cluster, in reverse order. The data of a standalone server ends with
-    /// that server.
+    /// Removes what this case created on the cluster, in reverse order. The data of a standalone server ends
+    /// with that server.
     pub(super) async fn clean_up(&self) {
         let operator = self.subject.operator();
         let made = std::mem::take(&mut *self.made.lock().unwrap());

@@ -1,4 +1,5 @@
-//! Whether a node led throughout a case. If it did not, the responses say nothing about the server's conformance.
+//! Whether a node led throughout a case. If it did not, the responses say nothing about the server's
+//! conformance.
 
 use serde_json::Value;
 

@@ -24,8 +24,8 @@ pub struct AnswerId {
 }
 
 impl AnswerId {
-    /// Whether an edit of this response also applies to `response`: it does for the response itself and for later
-    /// ones to the same request.
+    /// Whether an edit of this response also applies to `response`: it does for the response itself and for
+    /// later ones to the same request.
     fn reaches(&self, response: &AnswerId) -> bool {
         self.request == response.request && self.number <= response.number
     }
@@ -96,8 +96,8 @@ impl Recorder {
         Self { edit: Some(edit), ..Self::default() }
     }
 
-    /// Numbers a response, and edits it if this run calls for it. Later responses to the same request are edited
-    /// too, so that a retry does not see the original.
+    /// Numbers a response, and edits it if this run calls for it. Later responses to the same request are
+    /// edited too, so that a retry does not see the original.
     pub fn receive(&self, request: String, received: &mut Received) -> AnswerId {
         let mut state = self.state.lock().unwrap();
         let number = state.numbers.entry(request.clone()).or_insert(0);

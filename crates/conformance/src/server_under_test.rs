@@ -26,8 +26,8 @@ use vaultquake_model::{Blueprint, NodeId, Server, ServerTuning};
 pub enum SubjectChoice {
     /// Child processes of this server binary.
     Process { binary: PathBuf },
-    /// Containers of this image, in which `program` is the server. `binary` is for standalone servers beside the
-    /// cluster, if there is one.
+    /// Containers of this image, in which `program` is the server. `binary` is for standalone servers beside
+    /// the cluster, if there is one.
     Docker { image: String, program: String, binary: Option<PathBuf> },
     /// A server that already runs, and a token that can create mounts and policies.
     Address { endpoint: Endpoint, token: String, destructive: bool },
@@ -42,7 +42,8 @@ pub struct ServerUnderTest {
     pub nodes: Vec<Node>,
     /// Whether cases may disturb the cluster, because Vaultquake started it or the user allowed it.
     pub may_disturb: bool,
-    /// Whether cases must do without logins and further tokens, because the server would count each as a client.
+    /// Whether cases must do without logins and further tokens, because the server would count each as a
+    /// client.
     pub(super) spares_clients: bool,
     pub(super) operator_token: String,
     /// One client for each node, without a token.
@@ -176,7 +177,8 @@ impl ServerUnderTest {
         Ok(())
     }
 
-    /// Enterprise is billed by its clients. A Vault whose settings the token may not read is taken to count them.
+    /// Enterprise is billed by its clients. A Vault whose settings the token may not read is taken to count
+    /// them.
     async fn counts_clients(&self) -> bool {
         if !self.server.is_vault() {
             return false;

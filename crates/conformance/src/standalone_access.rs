@@ -60,7 +60,8 @@ impl CaseContext {
     }
 
     /// Starts a server with this seal, and returns its output. The case is not applicable if the server does
-    /// not know the seal. The server has this machine's network, so the seal must name an address on loopback.
+    /// not know the seal. The server has this machine's network, so the seal must name an address on
+    /// loopback.
     pub async fn knows(&self, seal: &str) -> Checked<String> {
         let server = self.subject.spares.prepare(&SpareConfig::new(Storage::Memory).with(seal))?;
         // The server may exit because it cannot reach the key's system. That does not matter here.
@@ -82,8 +83,8 @@ impl CaseContext {
         server.context(self, "")
     }
 
-    /// Initialises and unseals a standalone server with one key, waits until it is active, and returns access with
-    /// its root token.
+    /// Initialises and unseals a standalone server with one key, waits until it is active, and returns access
+    /// with its root token.
     pub async fn opened(&self, server: &StandaloneServer) -> Checked<CaseContext> {
         let keyed = self.keyed(server, 1, 1).await?;
         keyed.open().await

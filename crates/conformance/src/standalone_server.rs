@@ -1,5 +1,5 @@
-//! Standalone servers: one node with plain HTTP on loopback, which ends with its case. They are for tests that
-//! would disturb a shared cluster, such as sealing, restoring or initialising.
+//! Standalone servers: one node with plain HTTP on loopback, which ends with its case. They are for tests
+//! that would disturb a shared cluster, such as sealing, restoring or initialising.
 
 use crate::{CaseError, Checked};
 use rustix::process::Signal;
@@ -155,8 +155,8 @@ impl StandaloneServer {
         Ok(socket)
     }
 
-    /// Starts or restarts the server, and waits until it responds. If it exits instead, the error contains its
-    /// last output.
+    /// Starts or restarts the server, and waits until it responds. If it exits instead, the error contains
+    /// its last output.
     pub async fn start(&self) -> Result<(), String> {
         let config = self.folder.join("server.hcl");
         let run = self.folder.join(RUN);

@@ -1,5 +1,5 @@
-//! The file of `--accept`: the findings that the operator accepts, each with a reason. Every command checks all entries, and
-//! uses those of its own kinds.
+//! The file of `--accept`: the findings that the operator accepts, each with a reason. Every command checks
+//! all entries, and uses those of its own kinds.
 
 use crate::error::{CommandError, usage};
 use jiff::civil::Date;

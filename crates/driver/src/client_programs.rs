@@ -1,4 +1,5 @@
-//! Finds the third-party programs that scenarios need beside the server, most of them clients, and checks that they work.
+//! Finds the third-party programs that scenarios need beside the server, most of them clients, and checks
+//! that they work.
 
 use crate::extract_builtin::unpack;
 use std::ffi::OsString;
@@ -16,7 +17,8 @@ const OUTPUT_BYTES: usize = 400;
 
 /// Where programs are searched for by name.
 pub struct SearchPath {
-    /// Searched before PATH: the folder for clients in the cache, and the examples that were built beside this program.
+    /// Searched before PATH: the folder for clients in the cache, and the examples that were built beside
+    /// this program.
     first: Vec<PathBuf>,
     search_path: OsString,
 }
@@ -78,8 +80,8 @@ fn look_for(
         return Ok(server.ok_or("the server's own program is not on this machine")?.to_owned());
     }
     if word.contains('/') {
-        // The file was found when the scenario was checked. The program may run in another folder, so the path must be
-        // absolute.
+        // The file was found when the scenario was checked. The program may run in another folder, so the
+        // path must be absolute.
         let path = std::path::absolute(Path::new(&program.folder).join(word));
         return path.explain(|error| format!("`{word}`: {error}"));
     }

@@ -25,7 +25,8 @@ impl Throttling {
         Some(Self { periods: count("nr_periods ")?, throttled: count("nr_throttled ")? })
     }
 
-    /// Adds a remark to the run, for its result, if the pod was stopped between `self` and `now`. Returns the remark.
+    /// Adds a remark to the run, for its result, if the pod was stopped between `self` and `now`. Returns the
+    /// remark.
     pub fn record_until(self, now: Self, folder: &RunFolder) -> Option<String> {
         let percent = (100 * now.throttled.checked_sub(self.throttled)?)
             .checked_div(now.periods.checked_sub(self.periods)?)

@@ -201,7 +201,8 @@ fn print_verdict(
     stop: &Stop,
 ) -> RunOutcome {
     if judged.exit() == Exit::Pass {
-        // Raft data and raw audit files are kept as evidence of a failure. After a pass they would only use up disk space.
+        // Raft data and raw audit files are kept as evidence of a failure. After a pass they would only use
+        // up disk space.
         let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
         let _ = std::fs::remove_dir_all(folder.private().join("hosts"));
     }
@@ -228,7 +229,8 @@ fn print_verdict(
     }
 }
 
-/// The request for a run that has the machine to itself. `scenario` is the planned one with the faults of this run.
+/// The request for a run that has the machine to itself. `scenario` is the planned one with the faults of
+/// this run.
 pub fn request(
     options: &RunOptions,
     planned: &LoadedScenario,

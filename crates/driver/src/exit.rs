@@ -37,7 +37,8 @@ impl Exit {
         all.into_iter().find(|exit| i32::from(exit.code()) == code)
     }
 
-    /// The exit code for several scenarios: 3 before 1 before 2 before 0. An interruption comes before all of them.
+    /// The exit code for several scenarios: 3 before 1 before 2 before 0. An interruption comes before all of
+    /// them.
     pub fn worst(exits: impl IntoIterator<Item = Exit>) -> Exit {
         let order =
             [Exit::Interrupted, Exit::Usage, Exit::Trouble, Exit::Failed, Exit::Inconclusive, Exit::Pass];
@@ -59,7 +60,8 @@ impl From<Verdict> for Exit {
 impl From<&ServerError> for Exit {
     fn from(error: &ServerError) -> Self {
         match error {
-            // No machine can run this version, so the command has to change (another version, a path, --allow-unpinned).
+            // No machine can run this version, so the command has to change (another version, a path,
+            // --allow-unpinned).
             ServerError::UnknownVersion { .. } => Exit::Usage,
             _ => Exit::Trouble,
         }

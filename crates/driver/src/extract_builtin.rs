@@ -1,5 +1,5 @@
-//! Writes the included files to disk for scenarios that need them there: programs run in the scenario's folder, and the
-//! blueprint file is kept with the run.
+//! Writes the included files to disk for scenarios that need them there: programs run in the scenario's
+//! folder, and the blueprint file is kept with the run.
 
 use crate::writable_folders::add_cache_hint;
 use std::fs::{self, Permissions};

@@ -20,7 +20,8 @@ pub struct FileRecords {
 }
 
 impl FileRecords {
-    /// The scenario with which the run is repeated, if a file has failed for want of something that production may have.
+    /// The scenario with which the run is repeated, if a file has failed for want of something that
+    /// production may have.
     pub(crate) fn fallback(&self, scenario: &Scenario) -> Option<Scenario> {
         let failure = self.failure.as_ref().filter(|failure| failure.may_be_ours)?;
         let why = format!("in the sandbox, {}: {}", failure.what, failure.cause);

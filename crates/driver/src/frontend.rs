@@ -1,5 +1,5 @@
-//! What the driver needs from the program around it: output, progress bars and signals. A process has one set of standard
-//! streams, so it has one frontend. Until one is installed, output is discarded.
+//! What the driver needs from the program around it: output, progress bars and signals. A process has one set
+//! of standard streams, so it has one frontend. Until one is installed, output is discarded.
 
 use std::io;
 use std::sync::OnceLock;

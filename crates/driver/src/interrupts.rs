@@ -1,5 +1,6 @@
-//! Handles Ctrl-C, SIGTERM and SIGHUP. The first signal asks every run to heal, collect and report; the second one ends the
-//! program at once. If no run is active, the first signal ends it too. The servers die with the harness in any case.
+//! Handles Ctrl-C, SIGTERM and SIGHUP. The first signal asks every run to heal, collect and report; the
+//! second one ends the program at once. If no run is active, the first signal ends it too. The servers die
+//! with the harness in any case.
 
 use crate::error::CommandError;
 use crate::exit::Exit;
@@ -63,8 +64,8 @@ impl Interrupts {
         std::process::exit(i32::from(Exit::Interrupted.code()));
     }
 
-    /// Registers `stop`, so that a signal triggers it until the return value is dropped. `None` after a signal, because
-    /// nothing new may start then.
+    /// Registers `stop`, so that a signal triggers it until the return value is dropped. `None` after a
+    /// signal, because nothing new may start then.
     pub fn register(&self, stop: &Stop) -> Option<Registration<'_>> {
         let mut state = self.state.lock().unwrap();
         if state.caught {

@@ -1,5 +1,5 @@
-//! Carries out the commands of Vaultquake: runs, suites, shrinking, conformance, rehearsals and local clusters. It reaches the
-//! terminal only through [`frontend`].
+//! Carries out the commands of Vaultquake: runs, suites, shrinking, conformance, rehearsals and local
+//! clusters. It reaches the terminal only through [`frontend`].
 //!
 //! Internal: the library is the crate `vaultquake`.
 

@@ -30,7 +30,8 @@ pub struct LoadedScenario {
 }
 
 impl LoadedScenario {
-    /// The schedule of a run brings the entries that the run accepted. Those of `--accept` replace all of them.
+    /// The schedule of a run brings the entries that the run accepted. Those of `--accept` replace all of
+    /// them.
     pub fn accept(&mut self, accepted: &[KnownFinding]) {
         self.known_findings.retain(|known| known.accepted_for.is_none());
         self.known_findings.extend_from_slice(accepted);
@@ -45,7 +46,8 @@ impl LoadedScenario {
         Some(format!("error: {}: {why}", self.path.display()))
     }
 
-    /// Why a run with this seed may get no verdict, or judge less than it seems to, formatted for the terminal.
+    /// Why a run with this seed may get no verdict, or judge less than it seems to, formatted for the
+    /// terminal.
     pub fn warnings(&self, seed: u64) -> Vec<String> {
         let mut warnings = thin_load(&with_faults_drawn(&self.scenario, seed));
         warnings.extend(latencies_before_actions(&self.scenario));

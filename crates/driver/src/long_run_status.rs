@@ -4,8 +4,9 @@ use std::time::Duration;
 use vaultquake_model::{Span, thousands};
 use vaultquake_run::runner::{ErrorBudget, RunStatus};
 
-/// When the next permanent line is due, if the last one was at `shown`. A log of CI gets about a hundred, the first ones
-/// early, and one at least every five minutes, because some systems end a job that is silent for ten.
+/// When the next permanent line is due, if the last one was at `shown`. A log of CI gets about a hundred, the
+/// first ones early, and one at least every five minutes, because some systems end a job that is silent for
+/// ten.
 pub fn next_line_at(shown: Duration, planned: Duration) -> Duration {
     shown + shown.min(planned / 100).clamp(Duration::from_secs(10), Duration::from_secs(300))
 }

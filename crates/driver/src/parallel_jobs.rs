@@ -1,10 +1,11 @@
 //! Decides which runs of a command share the machine and which run alone.
 //!
 //! `run` takes a machine-wide lock, because a run beside another disturbs its measurements.
-//! The runs of one command can share the machine. Each has its own cluster, ports, folder, runtime and stop flag. A signal
-//! stops all of them, and a single thread starts every server. Scenarios that expect latency or throughput come last and run
-//! alone, so the others have to finish only once. If runs shared the machine, such objectives keep their values but get no
-//! verdict. The processor time of the other runs' servers is counted separately from that of other programs.
+//! The runs of one command can share the machine. Each has its own cluster, ports, folder, runtime and stop
+//! flag. A signal stops all of them, and a single thread starts every server. Scenarios that expect latency
+//! or throughput come last and run alone, so the others have to finish only once. If runs shared the machine,
+//! such objectives keep their values but get no verdict. The processor time of the other runs' servers is
+//! counted separately from that of other programs.
 
 use crate::load_scenarios::LoadedScenario;
 use std::collections::VecDeque;
@@ -25,7 +26,8 @@ pub struct Round<'a> {
     pub jobs: Vec<Job<'a>>,
 }
 
-/// Each scenario `repeat` times. Each run increases the seed by one, from the scenario's own seed or from `first_seed`.
+/// Each scenario `repeat` times. Each run increases the seed by one, from the scenario's own seed or from
+/// `first_seed`.
 pub fn jobs(planned: &[LoadedScenario], repeat: u16, first_seed: u64) -> Vec<Job<'_>> {
     let jobs = planned.iter().flat_map(|planned| {
         let first_seed = planned.scenario.seed.unwrap_or(first_seed);
@@ -34,8 +36,8 @@ pub fn jobs(planned: &[LoadedScenario], repeat: u16, first_seed: u64) -> Vec<Job
     jobs.enumerate().map(|(place, (planned, seed))| Job { place, planned, seed }).collect()
 }
 
-/// All jobs in one round, one after the other. If several may run in parallel, the scenarios that judge latency or
-/// throughput follow in a second round and run alone.
+/// All jobs in one round, one after the other. If several may run in parallel, the scenarios that judge
+/// latency or throughput follow in a second round and run alone.
 pub fn rounds(jobs: Vec<Job<'_>>, at_once: u16) -> Vec<Round<'_>> {
     if at_once <= 1 {
         return vec![Round { at_once: 1, jobs }];
@@ -48,8 +50,8 @@ pub fn rounds(jobs: Vec<Job<'_>>, at_once: u16) -> Vec<Round<'_>> {
 }
 
 impl<'a> Round<'a> {
-    /// Runs the jobs in order, each in the next free thread. If `work` returns `None`, no further job starts, and the
-    /// active ones run to their end.
+    /// Runs the jobs in order, each in the next free thread. If `work` returns `None`, no further job starts,
+    /// and the active ones run to their end.
     pub fn run_all<D: Send>(&self, work: impl Fn(&Job<'a>) -> Option<D> + Sync) -> Vec<(usize, D)> {
         let waiting = Mutex::new(self.jobs.iter().collect::<VecDeque<_>>());
         let done = Mutex::new(Vec::new());

@@ -41,13 +41,15 @@ impl Console {
         }
     }
 
-    /// Waits until no other command uses this machine, and says for whom. The runs of one command share the lock.
+    /// Waits until no other command uses this machine, and says for whom. The runs of one command share the
+    /// lock.
     pub fn lock_machine(&self) -> Result<MachineLock, CommandError> {
         lock::exclusive(&mut |holder| self.line(&format!("another run is using this machine: {holder}")))
             .map_err(CommandError::setup)
     }
 
-    /// The output of one run, with its own progress bar. If several runs are active, `name` precedes its lines.
+    /// The output of one run, with its own progress bar. If several runs are active, `name` precedes its
+    /// lines.
     pub fn part(self: &Arc<Self>, name: Option<String>) -> TaskConsole {
         let prefix = name.as_ref().map(|name| format!("{name}  ")).unwrap_or_default();
         let bar = Mutex::new(self.frontend().and_then(|frontend| frontend.progress_bar(prefix)));

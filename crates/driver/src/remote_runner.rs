@@ -1,4 +1,5 @@
-//! `vaultquake remote-runner`: sends a share of the reads for a run on another machine, which has started this command.
+//! `vaultquake remote-runner`: sends a share of the reads for a run on another machine, which has started
+//! this command.
 
 use crate::error::CommandError;
 use crate::exit::Exit;

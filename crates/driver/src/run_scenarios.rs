@@ -27,7 +27,8 @@ use vaultquake_report as report;
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, Stop, place_clients_in_pods, pod_command};
 use vaultquake_scenario::estimated_duration;
 
-/// Runs the scenarios or the suite of `args`, whose paths must be resolved. Kubernetes has a `run` of its own.
+/// Runs the scenarios or the suite of `args`, whose paths must be resolved. Kubernetes has a `run` of its
+/// own.
 pub fn run(options: &RunOptions) -> Exit {
     if let Some(exit) = suite::run(options) {
         return exit;
@@ -175,7 +176,8 @@ fn check_options(options: &RunOptions, planned: &[LoadedScenario]) -> Result<(),
     Ok(())
 }
 
-/// Finds the servers, the database and the client programs, and skips the scenarios for which one of them is missing.
+/// Finds the servers, the database and the client programs, and skips the scenarios for which one of them is
+/// missing.
 fn find_requirements(
     options: &RunOptions,
     planned: &mut Vec<LoadedScenario>,
@@ -244,7 +246,8 @@ fn run_rounds(
                 RunOutcome::Judged { result, exit, .. } => Some((Some(*result), exit)),
                 RunOutcome::HarnessError(_) | RunOutcome::FileFailed(..) => Some((None, Exit::Trouble)),
                 RunOutcome::WrongKeys(_) => Some((None, Exit::Usage)),
-                // The backend does not support the scenario. This affects no exit code and is the same for every seed.
+                // The backend does not support the scenario. This affects no exit code and is the same for
+                // every seed.
                 RunOutcome::Unsupported(why) => {
                     if unsupported.lock().unwrap().insert(path.clone()) {
                         terminal.line(&format!("{}: {why}", job.planned.scenario.name));

@@ -1,5 +1,6 @@
-//! Runs one job as the first process of new namespaces. This program is started twice more for it: once to leave the machine's
-//! namespaces, and once inside. The job and its result travel as JSON, through standard input and output.
+//! Runs one job as the first process of new namespaces. This program is started twice more for it: once to
+//! leave the machine's namespaces, and once inside. The job and its result travel as JSON, through standard
+//! input and output.
 
 use crate::exit::Exit;
 use crate::frontend::outln;

@@ -24,7 +24,8 @@ pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
         })
     };
     let result = |finding: &Finding| {
-        // GitHub refuses the whole log if one result has no file, so an object of a live cluster stands for one.
+        // GitHub refuses the whole log if one result has no file, so an object of a live cluster stands for
+        // one.
         let of_object =
             || finding.object.as_ref().map_or("cluster".into(), |it| Path::new(it.kind).join(&it.name));
         let (path, line) = finding.place.clone().unwrap_or_else(|| (of_object(), 1));

@@ -1,7 +1,8 @@
 //! When the next drill may start, and how long the rest will take.
 //!
-//! A drill mostly waits for the server's timers, so several fit on a core. But the judge does not trust a run on a full machine.
-//! So drills start one by one and only while there is room, and the youngest gives way if the machine stays full.
+//! A drill mostly waits for the server's timers, so several fit on a core. But the judge does not trust a run
+//! on a full machine. So drills start one by one and only while there is room, and the youngest gives way if
+//! the machine stays full.
 
 use std::time::Duration;
 use vaultquake_cluster::machine;
@@ -80,7 +81,8 @@ impl Places {
         Self { most, now: most, full_windows: 0, calm_windows: 0 }
     }
 
-    /// For drills that take as much of the machine as this many servers. A calm machine may get twice as many.
+    /// For drills that take as much of the machine as this many servers. A calm machine may get twice as
+    /// many.
     pub fn of_this_machine(weight: u32) -> Self {
         let by_cores = u64::from(machine::facts().cores * SERVERS_PER_CORE / weight);
         let by_memory = machine::free_memory_mib()

@@ -44,7 +44,8 @@ pub fn image_named(reference: &str, progress: &mut dyn FnMut(&str)) -> Result<Se
         let image = engine.named_image(reference, progress).await?;
         let scratch = tempfile::tempdir().map_err(CommandError::setup)?;
         let run_id = random_run_id();
-        // There is no run folder with a lock here. `clean` sees from the process id that this command is alive.
+        // There is no run folder with a lock here. `clean` sees from the process id that this command is
+        // alive.
         let owner = Owner { run_id, lock: scratch.path().join("lock") };
         for product in Product::ALL {
             let output = engine.ask_image(&owner, &image, product.binary(), "version").await?;

@@ -26,8 +26,8 @@ pub struct ServerUnderTest {
     pub overrides: Vec<String>,
     /// For scenarios that use a database; only searched for if there are any.
     pub postgres: Option<Installation>,
-    /// The server's program on this machine, which is also a client. `None` if it exists only in an image or on other
-    /// machines.
+    /// The server's program on this machine, which is also a client. `None` if it exists only in an image or
+    /// on other machines.
     pub program: Option<PathBuf>,
 }
 
@@ -101,7 +101,8 @@ impl ServerUnderTest {
         Self { backend, server, upgraded_to: None, overrides, postgres: None, program }
     }
 
-    /// Finds or downloads the database that some scenarios use. On an error, they are skipped or the command exits.
+    /// Finds or downloads the database that some scenarios use. On an error, they are skipped or the command
+    /// exits.
     pub fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {
         if let BackendChoice::Attach { file, .. } = &self.backend {
             let why = file.source().pick(

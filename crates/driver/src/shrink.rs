@@ -1,4 +1,5 @@
-//! `vaultquake shrink`: runs ever smaller schedules of a failed run, and keeps the smallest one that still fails.
+//! `vaultquake shrink`: runs ever smaller schedules of a failed run, and keeps the smallest one that still
+//! fails.
 
 use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};

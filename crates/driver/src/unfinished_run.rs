@@ -1,6 +1,7 @@
 //! `vaultquake report` for a run without a result: one that is still going on, or whose harness was killed.
 //!
-//! Only the reports are written. A `result.json` would make `trend` and `compare` take the run for a finished one.
+//! Only the reports are written. A `result.json` would make `trend` and `compare` take the run for a finished
+//! one.
 
 use crate::write_reports::{JudgedRun, ReportError, judge_only, lock_reports, render_again, write_reports};
 use std::fs::{File, TryLockError};

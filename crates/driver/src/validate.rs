@@ -1,5 +1,5 @@
-//! `vaultquake validate`: checks each file with the code that reads it for a command. Connects to nothing, and never
-//! prints a secret.
+//! `vaultquake validate`: checks each file with the code that reads it for a command. Connects to nothing,
+//! and never prints a secret.
 
 use crate::accept_file::AcceptFile;
 use crate::exit::Exit;
@@ -161,7 +161,8 @@ fn check_yaml(
     .map_err(Into::into)
 }
 
-/// Also checks the files that it names. Missing ones are no error, because secrets often exist only where the runs are.
+/// Also checks the files that it names. Missing ones are no error, because secrets often exist only where the
+/// runs are.
 fn check_attach(path: &Path, file: &AttachFile) -> Checked {
     let is_there = |key: &str, named: &Path| {
         if !named.exists() {
@@ -203,7 +204,8 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
     Ok(valid(path, format!("an attach file (nodes: {nodes}, services: {services}; faults are {faults})")))
 }
 
-/// The files that servers and their tools write. What is none of them is read as a scenario, for its error message.
+/// The files that servers and their tools write. What is none of them is read as a scenario, for its error
+/// message.
 fn check_other(path: &Path, seed: Option<u64>) -> Checked {
     let text = read_text(path).unwrap_or_default();
     let seal = Hcl::parse(&text).ok().and_then(|config| {

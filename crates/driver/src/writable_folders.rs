@@ -1,4 +1,5 @@
-//! Checks whether a run can write to its folders, before anything is downloaded or started. `doctor` uses the same check.
+//! Checks whether a run can write to its folders, before anything is downloaded or started. `doctor` uses the
+//! same check.
 
 use std::path::Path;
 use std::{fs, io};

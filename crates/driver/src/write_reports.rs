@@ -165,7 +165,8 @@ pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     JudgedRun::new(judge.run(), result).without_secrets(folder)
 }
 
-/// Judges the folder again and writes `recheck.json`, never `result.json`. In a read-only folder it only judges.
+/// Judges the folder again and writes `recheck.json`, never `result.json`. In a read-only folder it only
+/// judges.
 pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     let judge = read(folder)?;
     let judged = JudgedRun::new(judge.run(), with_rehearsal(folder, judge.result()));
@@ -175,8 +176,8 @@ pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     }
 }
 
-/// Finds the first secret in the files that were made from the run. A folder that was shared without its private part has no
-/// list of secrets to search for.
+/// Finds the first secret in the files that were made from the run. A folder that was shared without its
+/// private part has no list of secrets to search for.
 pub(crate) fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
     let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(None) };
     let search = Search::new(&secrets.secrets, &[])?;

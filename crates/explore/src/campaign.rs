@@ -26,7 +26,8 @@ use std::time::{Duration, Instant};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Server, bail, fits_glob};
 
-/// Shares of the time: when new findings begin to be shrunk, when known ones do, and when the last sequence begins.
+/// Shares of the time: when new findings begin to be shrunk, when known ones do, and when the last sequence
+/// begins.
 const SHRINK_NEW_FROM: f64 = 0.3;
 const SHRINK_KNOWN_FROM: f64 = 0.6;
 const EXPLORE_UNTIL: f64 = 0.85;

@@ -1,5 +1,5 @@
-//! Throwaway Raft clusters. Every sequence and every replay gets a fresh one, so a cluster is formed once and then started
-//! from copies of its stores. The nodes have the configuration of `reproduction/cluster.sh`.
+//! Throwaway Raft clusters. Every sequence and every replay gets a fresh one, so a cluster is formed once and
+//! then started from copies of its stores. The nodes have the configuration of `reproduction/cluster.sh`.
 
 use crate::request::{Event, Method, Role};
 use crate::response::Response;

@@ -27,7 +27,8 @@ pub struct Differences {
     operations: BTreeSet<Operation>,
     /// By kind, cause and operation: an example, and what each server gave.
     seen: BTreeMap<(DifferenceKind, String, Operation), (String, [String; 2])>,
-    /// Values on which the two runs of a server have ever disagreed. Elsewhere they may have agreed by chance.
+    /// Values on which the two runs of a server have ever disagreed. Elsewhere they may have agreed by
+    /// chance.
     volatile: BTreeSet<(String, Operation)>,
 }
 
@@ -51,7 +52,8 @@ impl Differences {
                 steps.iter().take_while(|_| Instant::now() < deadline).for_each(|step| player.play(step));
                 Ok(player.responses)
             };
-            // In this order, a clock that differs between the servers also differs between the runs of the first.
+            // In this order, a clock that differs between the servers also differs between the runs of the
+            // first.
             let [first, second, second_again, first_again] = [run(0, 0)?, run(1, 0)?, run(1, 1)?, run(0, 1)?];
             let parted = differences.compare(&steps, &[[first, first_again], [second, second_again]]);
             if parted.is_empty() {
@@ -62,7 +64,8 @@ impl Differences {
         Ok(differences)
     }
 
-    /// Returns the writes that not all runs accepted. After the first of them the states differ, so nothing is compared.
+    /// Returns the writes that not all runs accepted. After the first of them the states differ, so nothing
+    /// is compared.
     fn compare(&mut self, steps: &[&Step], runs: &Runs<Responses>) -> Vec<StepId> {
         let mut parted = Vec::new();
         let mut compared = 0;
@@ -191,7 +194,8 @@ impl Differences {
     }
 }
 
-/// The requests, without the reads that only repeated an earlier response of another object than the one just written.
+/// The requests, without the reads that only repeated an earlier response of another object than the one just
+/// written.
 fn informative<'s>(steps: &'s [Step], drawn: &Responses) -> Vec<&'s Step> {
     let taken: BTreeSet<_> = steps
         .iter()

@@ -24,7 +24,8 @@ static JWT: LazyLock<Option<(String, String)>> = LazyLock::new(|| {
     Some((public_key, key.sign(&claims).ok()?))
 });
 
-/// The values that one field may get. A string that begins with `$` stands for a field of an earlier response.
+/// The values that one field may get. A string that begins with `$` stands for a field of an earlier
+/// response.
 struct Choices {
     name: String,
     values: Vec<Value>,
@@ -153,8 +154,8 @@ impl<'a> Generator<'a> {
         operations
     }
 
-    /// For each field outside the path, its two most ordinary values and one other, in a random order. In place of
-    /// what an earlier response gave, there are also values that none did.
+    /// For each field outside the path, its two most ordinary values and one other, in a random order. In
+    /// place of what an earlier response gave, there are also values that none did.
     pub fn variations(&mut self, operation: &Operation) -> Vec<(&'a str, Argument)> {
         let mut variations = Vec::new();
         for field in
@@ -249,7 +250,8 @@ impl<'a> Generator<'a> {
         }
     }
 
-    /// The request with the fields that its error names: added if they were missing, and otherwise drawn again.
+    /// The request with the fields that its error names: added if they were missing, and otherwise drawn
+    /// again.
     pub fn repair(&mut self, request: &Request, error: &str) -> Option<Request> {
         let mut repaired = request.clone();
         let error = error.to_lowercase().replace(' ', "_");

@@ -1,5 +1,5 @@
-//! The steps of a sequence. They name earlier responses instead of containing their values, so they work on any fresh cluster
-//! and hold none of its secrets.
+//! The steps of a sequence. They name earlier responses instead of containing their values, so they work on
+//! any fresh cluster and hold none of its secrets.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -47,8 +47,8 @@ pub fn rota(repertoires: &[&[Repertoire]], seed: u64) -> Vec<Turn> {
     turns
 }
 
-/// The first five laps give every area the four themes that find most, and one of the others. Neighbours get different themes,
-/// so that one cluster works while another waits.
+/// The first five laps give every area the four themes that find most, and one of the others. Neighbours get
+/// different themes, so that one cluster works while another waits.
 fn theme(lap: usize, place: usize, part: Part) -> Theme {
     use Theme::{Absence, LifeCycle, Move, Namespace, Race, Restart, Restore, Sweep};
     let other = |turn: usize| [Restore, Move, Absence, Restart][(place + turn) % 4];

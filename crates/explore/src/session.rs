@@ -143,8 +143,8 @@ impl Session<'_> {
             && self.suspects.iter().all(|other| other.id() != id)
     }
 
-    /// Keeps the case if its conditions hold. Each essential step must keep its status, so that shrinking cannot slip into
-    /// another cause.
+    /// Keeps the case if its conditions hold. Each essential step must keep its status, so that shrinking
+    /// cannot slip into another cause.
     pub fn suspect(&mut self, mut case: Case) -> Option<&mut Case> {
         let responses = &self.player.responses;
         if !case.holds(responses) || !self.is_new(&case) {
@@ -160,7 +160,8 @@ impl Session<'_> {
         self.suspects.last_mut()
     }
 
-    /// The same, with a pause before a step. A replay then shows whether work in the background explains the responses.
+    /// The same, with a pause before a step. A replay then shows whether work in the background explains the
+    /// responses.
     pub fn suspect_after_pause(&mut self, case: Case, before: StepId) {
         if let Some(case) = self.suspect(case) {
             let pause = Step { id: StepId(before.0 - 1), action: Action::Wait(SETTLE) };
@@ -169,7 +170,8 @@ impl Session<'_> {
         }
     }
 
-    /// The parts in which two reads differ, without those that are known to differ by nature or by the manual.
+    /// The parts in which two reads differ, without those that are known to differ by nature or by the
+    /// manual.
     pub fn differences(&self, law: Law, first: &Exchange, second: &Exchange) -> Vec<Vec<String>> {
         let operation = &first.request.operation;
         let mut parts = first.response.differences(&second.response);

@@ -1,4 +1,5 @@
-//! Makes a case smaller while it still breaks its law. Each trial costs a cluster, so likely guesses come first.
+//! Makes a case smaller while it still breaks its law. Each trial costs a cluster, so likely guesses come
+//! first.
 
 use crate::case::Case;
 use crate::law::Law;
@@ -98,7 +99,8 @@ pub fn guesses(case: &Case) -> Vec<Case> {
     guesses
 }
 
-/// `still_fails` returns `None` when the time is up, and so does this function. `case` is then the smallest so far.
+/// `still_fails` returns `None` when the time is up, and so does this function. `case` is then the smallest
+/// so far.
 pub fn shrink(case: &mut Case, still_fails: &mut dyn FnMut(&Case) -> Option<bool>) -> Option<()> {
     let mut adopt = |case: &mut Case, smaller: Case| {
         if smaller.steps != case.steps && still_fails(&smaller)? {

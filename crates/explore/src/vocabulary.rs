@@ -1,5 +1,5 @@
-//! What an API description does not say: which values are ordinary, what must exist first, and where a manual allows what a
-//! law forbids. The YAML files beside this one have the data and explain it.
+//! What an API description does not say: which values are ordinary, what must exist first, and where a manual
+//! allows what a law forbids. The YAML files beside this one have the data and explain it.
 
 use crate::law::Law;
 use crate::request::{Method, Operation, Request};

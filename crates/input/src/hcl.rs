@@ -1,8 +1,8 @@
 //! Reads the HCL of policies and server configurations, and its JSON form.
 //!
-//! Servers read version 1 of HCL. It allows repeated attributes, quoted keys and commas between attributes, which the
-//! crates for version 2 refuse. What a server refuses is refused here too. So is broken JSON, of which a server may
-//! silently read a part.
+//! Servers read version 1 of HCL. It allows repeated attributes, quoted keys and commas between attributes,
+//! which the crates for version 2 refuse. What a server refuses is refused here too. So is broken JSON, of
+//! which a server may silently read a part.
 
 use serde_json::Value;
 use std::ops::Range;
@@ -246,7 +246,8 @@ impl<'t> Parser<'t> {
         word
     }
 
-    /// What follows an opening quote. Inside `${…}`, HCL keeps quotes, backslashes and line breaks as they are.
+    /// What follows an opening quote. Inside `${…}`, HCL keeps quotes, backslashes and line breaks as they
+    /// are.
     fn string(&mut self) -> Parsed<String> {
         const OPEN: &str = "a closing quote is missing";
         let mut text = String::new();

@@ -26,8 +26,8 @@ impl From<ConfigText> for vaultquake_model::ConfigFile {
     }
 }
 
-/// Reads and parses the files, in the order of `paths`. Of a folder, the files that end in `.hcl` or `.json` are read
-/// by name, as the servers document it, and no subfolder. A file that is named twice is read once.
+/// Reads and parses the files, in the order of `paths`. Of a folder, the files that end in `.hcl` or `.json`
+/// are read by name, as the servers document it, and no subfolder. A file that is named twice is read once.
 ///
 /// # Errors
 /// A path cannot be read or parsed, a folder has no such file, or there are too many. No value is quoted.

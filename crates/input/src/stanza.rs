@@ -1,4 +1,5 @@
-//! What the stanzas and values of a configuration mean to a server, whether they are written in HCL or in JSON.
+//! What the stanzas and values of a configuration mean to a server, whether they are written in HCL or in
+//! JSON.
 
 use super::hcl::{Attribute, Form, Hcl};
 use serde_json::Value;

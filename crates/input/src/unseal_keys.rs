@@ -25,8 +25,8 @@ pub fn read_unseal_keys(path: &Path) -> Result<Vec<String>, InputError> {
     keys_of(&read_text(path)?).map_err(|(line, why)| InputError::at(path, line, why))
 }
 
-/// Like [`read_unseal_keys`], but a file without unseal keys may have recovery keys. They make a root token where nodes unseal
-/// themselves, and are the unseal keys after a migration from such a seal.
+/// Like [`read_unseal_keys`], but a file without unseal keys may have recovery keys. They make a root token
+/// where nodes unseal themselves, and are the unseal keys after a migration from such a seal.
 ///
 /// # Errors
 /// As for [`read_unseal_keys`].

@@ -153,8 +153,8 @@ impl Options {
         self.0.get("template").or(self.0.get("env_template")).is_some()
     }
 
-    /// The sum of its failed reads and of the pauses between them, and the line of `exit_on_retry_failure`. The outage counts from the
-    /// first read that fails.
+    /// The sum of its failed reads and of the pauses between them, and the line of `exit_on_retry_failure`.
+    /// The outage counts from the first read that fails.
     pub fn gives_up_after(&self) -> Option<(Span, usize)> {
         let option =
             self.enabled(&["template_config", "exit_on_retry_failure"]).filter(|_| self.has_templates())?;
@@ -178,8 +178,8 @@ impl Options {
             .map(|option| option.line)
     }
 
-    /// With `exit_on_err`, the first login that fails ends it. It renews its token after two thirds of the TTL, and logs in
-    /// if that fails for the last third.
+    /// With `exit_on_err`, the first login that fails ends it. It renews its token after two thirds of the
+    /// TTL, and logs in if that fails for the last third.
     pub fn exits_after(&self, source: &Source, token_ttl: Span) -> Option<Placed<Span>> {
         let at_login = self.exit_on_err().map(|line| (Span::from_secs(token_ttl.0.as_secs() / 3), line));
         let (value, line) = self.gives_up_after().into_iter().chain(at_login).min()?;

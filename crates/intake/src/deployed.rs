@@ -14,7 +14,8 @@ pub struct Deployed {
     pub place: Place,
     /// The name of its environment, such as that of an inventory, unless the path of `place` has it.
     pub environment: Option<String>,
-    /// Whether it is the example or the test of a module or a role. It then counts only if nothing else deploys a server.
+    /// Whether it is the example or the test of a module or a role. It then counts only if nothing else
+    /// deploys a server.
     pub is_example: bool,
     pub is_on_kubernetes: bool,
     /// The storage, the seal and `configuration` follow from `configurations` if they are left unknown.
@@ -25,16 +26,16 @@ pub struct Deployed {
     pub hosts: Vec<ServerHost>,
     /// The environment variables that the servers get, without `VAULT_` or `BAO_`.
     pub variables: BTreeSet<String>,
-    /// The other texts that it installs or runs for this cluster, as rendered: units, crontabs, scripts, the file of a
-    /// balancer, Agents and alert rules. They are recognised by their content.
+    /// The other texts that it installs or runs for this cluster, as rendered: units, crontabs, scripts, the
+    /// file of a balancer, Agents and alert rules. They are recognised by their content.
     pub installed: Vec<Source>,
     /// What it says of backups, audit devices and roles in terms of its own.
     pub operations: Operations,
     pub findings: Vec<Finding>,
     /// The files from which something was taken. No other reader gets them.
     pub files: Vec<TakenFile>,
-    /// The files that were understood, and say nothing about this cluster, such as the template of a storage that is not
-    /// chosen. No other reader gets them either.
+    /// The files that were understood, and say nothing about this cluster, such as the template of a storage
+    /// that is not chosen. No other reader gets them either.
     pub understood: Vec<PathBuf>,
     /// What could not be followed, each with the command whose output would show it.
     pub unread: Vec<UnreadFile>,

@@ -4,7 +4,8 @@ use crate::yaml_tree::{Node, Value};
 use crate::{Place, Source};
 use vaultquake_input::UNKNOWN;
 
-/// Stands for a scalar of a manifest that could not be evaluated. Unlike [`UNKNOWN`], Flux takes it for no variable.
+/// Stands for a scalar of a manifest that could not be evaluated. Unlike [`UNKNOWN`], Flux takes it for no
+/// variable.
 pub const ELLIPSIS: &str = "${…}";
 const ACTION_MAX: usize = 400;
 const TEXT_MAX: usize = 4 << 20;

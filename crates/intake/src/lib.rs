@@ -1,8 +1,10 @@
-//! Turns the files of a team into a [`Deployment`], and proposes edits to them. It reads files and starts nothing.
+//! Turns the files of a team into a [`Deployment`], and proposes edits to them. It reads files and starts
+//! nothing.
 //!
 //! * **Files are recognised by their content,** and every file is accounted for.
 //! * **Messages name options and lines, never values,** because the files may contain secrets.
-//! * **The user's files are never written.** An edit changes a text in memory, which is then read like the original.
+//! * **The user's files are never written.** An edit changes a text in memory, which is then read like the
+//!   original.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

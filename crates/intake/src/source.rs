@@ -3,8 +3,8 @@
 use crate::Place;
 use std::path::PathBuf;
 
-/// A whole file, or a part of one, such as the server's configuration in Helm values. It has no `Debug`, because it may
-/// contain secrets.
+/// A whole file, or a part of one, such as the server's configuration in Helm values. It has no `Debug`,
+/// because it may contain secrets.
 #[derive(Clone, Default)]
 pub struct Source {
     pub file: PathBuf,

@@ -1,5 +1,5 @@
-//! The texts of the user's files by their paths, so that a reference from one file to another can be followed. Nothing
-//! outside the paths that the user named is in it.
+//! The texts of the user's files by their paths, so that a reference from one file to another can be
+//! followed. Nothing outside the paths that the user named is in it.
 
 use crate::Source;
 use std::collections::BTreeMap;
@@ -49,7 +49,8 @@ impl Tree {
     }
 }
 
-/// An absolute path without `..`. Links are not followed, because a file belongs where the user has put its link.
+/// An absolute path without `..`. Links are not followed, because a file belongs where the user has put its
+/// link.
 pub fn normalised(path: &Path) -> PathBuf {
     let mut result = PathBuf::new();
     for part in

@@ -1,4 +1,5 @@
-//! YAML of any shape, with the place of every key. Charts, manifests and jobs have no fixed type to read them into.
+//! YAML of any shape, with the place of every key. Charts, manifests and jobs have no fixed type to read them
+//! into.
 
 use crate::{Place, Placed, Source};
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle};
@@ -110,7 +111,8 @@ impl Builder<'_> {
         })
     }
 
-    /// The first line and the indentation of a block. The parser's mark is after the empty lines at its start.
+    /// The first line and the indentation of a block. The parser's mark is after the empty lines at its
+    /// start.
     fn find_block(&self, text: &str, mark: usize) -> Option<(usize, usize)> {
         let (skipped, first) = text.lines().enumerate().find(|(_, line)| !line.is_empty())?;
         [mark.saturating_sub(skipped), mark, mark + 1].into_iter().find_map(|start| {
@@ -196,8 +198,8 @@ impl Node {
         Self { place: place.clone(), value }
     }
 
-    /// Takes a key of `helm --set`, such as `hosts[0].host` or `annotations.example\.com/name`, and makes what
-    /// is missing on the way. A malformed key changes nothing.
+    /// Takes a key of `helm --set`, such as `hosts[0].host` or `annotations.example\.com/name`, and makes
+    /// what is missing on the way. A malformed key changes nothing.
     pub fn set(&mut self, path: &str, node: Self) {
         let Some(steps) = steps(path) else { return };
         let slot = steps.iter().fold(self, |parent, step| match step {

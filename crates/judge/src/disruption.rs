@@ -1,8 +1,10 @@
-//! The seconds of service that a fault costs the clients of one route. Runs, nights and assessments all charge them to the error budget.
+//! The seconds of service that a fault costs the clients of one route. Runs, nights and assessments all
+//! charge them to the error budget.
 
 use vaultquake_model::{ChartData, Outage, RunResult, Second, Workload};
 
-/// The seconds before the heal, or before the end of the run, in which failures show that the service had not returned.
+/// The seconds before the heal, or before the end of the run, in which failures show that the service had not
+/// returned.
 const LAST_SECONDS: usize = 4;
 /// A pause without errors that no fault or heal began is the machine's disk, unless it is this long.
 const STALL_MAX_MS: f64 = 8_000.0;
@@ -14,8 +16,8 @@ pub const PAUSE_MIN_MS: f64 = 500.0;
 pub struct Disruption {
     /// A second in which a third of the requests fail counts as a third.
     pub seconds: f64,
-    /// The share of requests that still failed when the fault was healed, or when the run ended. It is 0 if the service had
-    /// returned, or could not while the fault lasted.
+    /// The share of requests that still failed when the fault was healed, or when the run ended. It is 0 if
+    /// the service had returned, or could not while the fault lasted.
     pub lasting_share: f64,
 }
 
@@ -24,7 +26,8 @@ pub struct Meter<'r> {
     pub result: &'r RunResult,
     pub charts: &'r ChartData,
     pub fault_ms: f64,
-    /// When the heal began; `None` where requests must fail until then, or where several faults follow each other.
+    /// When the heal began; `None` where requests must fail until then, or where several faults follow each
+    /// other.
     pub heal_ms: Option<f64>,
     /// Whether only errors count, because the fault itself makes requests wait, or cannot cause a pause.
     pub expects_pauses: bool,
@@ -54,8 +57,8 @@ impl Meter<'_> {
     }
 }
 
-/// A request can fail, or wait and then succeed. So each second counts with its errors or its pauses, whichever is more. Both
-/// are in the order of time.
+/// A request can fail, or wait and then succeed. So each second counts with its errors or its pauses,
+/// whichever is more. Both are in the order of time.
 pub(crate) fn disruption(
     seconds: &[&Second],
     pauses: &[&Outage],

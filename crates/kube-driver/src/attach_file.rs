@@ -1,5 +1,5 @@
-//! `run --backend kubernetes`: describes the cluster in an attach file, and runs the scenarios with the backend `attach`. So
-//! pods have the same guard, watchdog and verdict as any other cluster that exists.
+//! `run --backend kubernetes`: describes the cluster in an attach file, and runs the scenarios with the
+//! backend `attach`. So pods have the same guard, watchdog and verdict as any other cluster that exists.
 
 use super::address_watcher::AddressWatcher;
 use super::connect::{open, runtime, setup_failed};
@@ -79,8 +79,8 @@ impl Files {
     }
 }
 
-/// The content of the attach file. JSON is YAML too. Without a context, hooks use the account of their pod. `own_node` is the
-/// node of Kubernetes that the run is on.
+/// The content of the attach file. JSON is YAML too. Without a context, hooks use the account of their pod.
+/// `own_node` is the node of Kubernetes that the run is on.
 pub fn describe_cluster(
     layout: &Installation,
     options: &KubeOptions,

@@ -1,5 +1,5 @@
-//! Heals a cluster from outside after its runner pod has died. Kubernetes starts pods by itself. What is left are
-//! cuts, cordoned nodes, paused and sealed servers, and what the run created in the cluster.
+//! Heals a cluster from outside after its runner pod has died. Kubernetes starts pods by itself. What is left
+//! are cuts, cordoned nodes, paused and sealed servers, and what the run created in the cluster.
 
 use super::attach_file::Files;
 use super::preflight::Verification;

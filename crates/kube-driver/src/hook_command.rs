@@ -87,8 +87,8 @@ async fn done(options: &KubeHookOptions) -> Result<String, KubeError> {
     Ok(evidence)
 }
 
-/// An attach file has no earlier moment to try the image of an upgrade. A hook cannot wait for a slow registry, so only an image
-/// that is known to be wrong is refused. Returns the end of the evidence.
+/// An attach file has no earlier moment to try the image of an upgrade. A hook cannot wait for a slow
+/// registry, so only an image that is known to be wrong is refused. Returns the end of the evidence.
 async fn try_image(api: &KubeApi, order: &Order<'_>) -> Result<String, KubeError> {
     permit(api, order.cluster_id).await?;
     let set = set_of(api, order.pod).await?;

@@ -1,5 +1,5 @@
-//! Clusters in Kubernetes: `vaultquake kube`, and `run --backend kubernetes`. They are a crate of their own, so that the
-//! feature `kubernetes` rebuilds nothing of the driver.
+//! Clusters in Kubernetes: `vaultquake kube`, and `run --backend kubernetes`. They are a crate of their own,
+//! so that the feature `kubernetes` rebuilds nothing of the driver.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

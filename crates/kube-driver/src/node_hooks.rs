@@ -1,5 +1,5 @@
-//! The hooks that end a node of Kubernetes and start it again. Their commands are the user's and run on the user's machine, also
-//! if the run is in a pod.
+//! The hooks that end a node of Kubernetes and start it again. Their commands are the user's and run on the
+//! user's machine, also if the run is in a pod.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -19,8 +19,8 @@ fn done_within(hook: &str) -> Duration {
     Duration::from_secs(if hook == "heal-host" { 170 } else { 25 })
 }
 
-/// Runs the user's command of a hook for a node. Returns what went wrong. `at_terminal` says that this program was started there:
-/// then a Ctrl-C must not reach the command, which may be starting a node again.
+/// Runs the user's command of a hook for a node. Returns what went wrong. `at_terminal` says that this
+/// program was started there: then a Ctrl-C must not reach the command, which may be starting a node again.
 pub async fn run_command(hook: &str, command: &str, node: &str, at_terminal: bool) -> Result<()> {
     let harmless = |c: char| c.is_ascii_alphanumeric() || ".-".contains(c);
     if node.is_empty() || !node.chars().all(harmless) {

@@ -1,4 +1,5 @@
-//! Brings the program and its files into the runner pods, checks that the servers can be reached from there, and starts the run.
+//! Brings the program and its files into the runner pods, checks that the servers can be reached from there,
+//! and starts the run.
 
 use super::attach_file::{Files, describe_cluster};
 use super::connect::setup_failed;
@@ -29,7 +30,8 @@ const CLIENT_KEY: &str = "client.key";
 /// With less than one core, even a single thread is stopped.
 const CORE_MILLI: u64 = 1000;
 
-/// The files that the options name. They are read before anything is created, so that an error has the user's path.
+/// The files that the options name. They are read before anything is created, so that an error has the user's
+/// path.
 pub struct Inputs {
     /// By their names in the pod.
     files: Vec<(&'static str, Vec<u8>)>,
@@ -219,8 +221,8 @@ impl Preparation<'_> {
     }
 }
 
-/// The scenario as the program in the pod finds it. It has the built-in ones itself. Others come with the YAML files next
-/// to them, such as their blueprints.
+/// The scenario as the program in the pod finds it. It has the built-in ones itself. Others come with the
+/// YAML files next to them, such as their blueprints.
 async fn bring(runner: &Runner, path: &Path) -> Result<String, CommandError> {
     let typed = as_typed(path);
     if typed != path {

@@ -1,5 +1,5 @@
-//! Looks at the servers from where the load will come, before any token is sent: whether they can be reached, which CA has signed
-//! their certificates, and by which name each can be verified.
+//! Looks at the servers from where the load will come, before any token is sent: whether they can be reached,
+//! which CA has signed their certificates, and by which name each can be verified.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -142,7 +142,8 @@ fn covers(names: &[String], name: &str) -> bool {
     names.iter().any(|it| it.eq_ignore_ascii_case(name) || it.eq_ignore_ascii_case(&wildcard))
 }
 
-/// The first candidate that all these certificates are valid for. Only certificates tell the domain of the cluster.
+/// The first candidate that all these certificates are valid for. Only certificates tell the domain of the
+/// cluster.
 fn first_covered<'c>(
     candidates: impl IntoIterator<Item = &'c String>,
     certificates: &[&Vec<String>],

@@ -1,5 +1,5 @@
-//! Finds the cluster of Vault or OpenBao among the objects of a namespace: its StatefulSet, pods and services. Knows what
-//! the official Helm charts write.
+//! Finds the cluster of Vault or OpenBao among the objects of a namespace: its StatefulSet, pods and
+//! services. Knows what the official Helm charts write.
 
 use crate::resources::{
     Labels, Object, Resources, has_labels, items, label, labels_in, name, named, node_of,

@@ -1,10 +1,12 @@
-//! Splits the YAML or JSON of Kubernetes objects into single objects, as `helm` and `kubectl` print it and people write it.
+//! Splits the YAML or JSON of Kubernetes objects into single objects, as `helm` and `kubectl` print it and
+//! people write it.
 
 use serde_json::Value;
 use serde_saphyr::{DuplicateKeyPolicy, Options};
 use vaultquake_model::error::Result;
 
-/// What `helm` prints before the objects, with `template` of a chart from a registry and with `install --dry-run`.
+/// What `helm` prints before the objects, with `template` of a chart from a registry and with
+/// `install --dry-run`.
 const PREAMBLE: [&str; 12] = [
     "Pulled:",
     "Digest:",

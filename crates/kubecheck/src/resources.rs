@@ -35,7 +35,8 @@ macro_rules! resources {
             $($(#[$doc])* pub $field: Vec<$kind>,)*
             /// Whether they come from the API. A file may lack any object that the cluster has.
             pub is_live: bool,
-            /// The kinds that may not be read, or of which an object could not be, so that nobody takes them for missing.
+            /// The kinds that may not be read, or of which an object could not be, so that nobody takes them
+            /// for missing.
             pub unread: Vec<&'static str>,
             /// What could not be read in a file, and why; one phrase each.
             pub unreadable: Vec<String>,
@@ -51,8 +52,8 @@ macro_rules! resources {
                 })*
             }
 
-            /// Adds an object of a file in which any scalar may have been written as text, or be a placeholder. Returns the
-            /// JSON pointers of the fields that were left out.
+            /// Adds an object of a file in which any scalar may have been written as text, or be a
+            /// placeholder. Returns the JSON pointers of the fields that were left out.
             pub fn add_untyped(&mut self, object: Value) -> Vec<String> {
                 let mut left_out = Vec::new();
                 $(if is_of_kind::<$kind>(&object) {
@@ -171,13 +172,14 @@ pub fn items<T>(list: &Option<Vec<T>>) -> &[T] {
     list.as_deref().unwrap_or_default()
 }
 
-/// Whether `labels` has all of `wanted`. An empty map selects nothing here: for a service it means that somebody else chooses
-/// the pods.
+/// Whether `labels` has all of `wanted`. An empty map selects nothing here: for a service it means that
+/// somebody else chooses the pods.
 pub fn has_labels(labels: &Labels, wanted: &Labels) -> bool {
     !wanted.is_empty() && wanted.iter().all(|(label, value)| labels.get(label) == Some(value))
 }
 
-/// Whether a selector with `matchLabels` and `matchExpressions` selects these labels. An empty one selects all.
+/// Whether a selector with `matchLabels` and `matchExpressions` selects these labels. An empty one selects
+/// all.
 pub fn selects(selector: &LabelSelector, labels: &Labels) -> bool {
     let holds = |it: &LabelSelectorRequirement| fulfils(labels, &it.key, &it.operator, items(&it.values));
     selector.match_labels.iter().flatten().all(|(label, value)| labels.get(label) == Some(value))

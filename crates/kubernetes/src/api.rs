@@ -153,8 +153,8 @@ pub struct ExecOutput {
     pub failed: Option<String>,
 }
 
-/// Returns the `proxy-url` of a context. It leaves a placeholder, without which `kube` would read the environment, and fail on a
-/// value there that does not apply.
+/// Returns the `proxy-url` of a context. It leaves a placeholder, without which `kube` would read the
+/// environment, and fail on a value there that does not apply.
 fn take_proxy(kubeconfig: &mut Kubeconfig, context: &str) -> Option<String> {
     let wanted = &kubeconfig.contexts.iter().find(|known| known.name == context)?.context.as_ref()?.cluster;
     let cluster = kubeconfig.clusters.iter_mut().find(|known| known.name == *wanted)?.cluster.as_mut()?;
@@ -162,8 +162,8 @@ fn take_proxy(kubeconfig: &mut Kubeconfig, context: &str) -> Option<String> {
 }
 
 impl KubeApi {
-    /// Reads the kubeconfig of this user. Without a context this program must be in a pod, and uses the pod's service
-    /// account.
+    /// Reads the kubeconfig of this user. Without a context this program must be in a pod, and uses the pod's
+    /// service account.
     pub async fn open(context: Option<&str>, namespace: &str) -> Result<Self> {
         let mut of_kubeconfig = None;
         let mut config = match context {
@@ -221,7 +221,8 @@ impl KubeApi {
         Handle { api, plural: K::plural(&()).into_owned(), namespace: Some(namespace.to_owned()) }
     }
 
-    /// The objects of a kind that has no namespace. Those of other kinds can be listed with it, across all namespaces.
+    /// The objects of a kind that has no namespace. Those of other kinds can be listed with it, across all
+    /// namespaces.
     pub fn cluster_wide<K: Resource<DynamicType = ()>>(&self) -> Handle<K> {
         Handle { api: Api::all(self.client.clone()), plural: K::plural(&()).into_owned(), namespace: None }
     }
@@ -245,8 +246,8 @@ impl KubeApi {
         Self::request(what, self.namespaced::<Pod>().api.logs(pod, &params)).await
     }
 
-    /// Runs a command in a container and waits for its end. `input` becomes its standard input, which stays open until it
-    /// ends: old servers cannot close it alone.
+    /// Runs a command in a container and waits for its end. `input` becomes its standard input, which stays
+    /// open until it ends: old servers cannot close it alone.
     pub async fn run_in(
         &self,
         pod: &str,
@@ -281,8 +282,8 @@ impl KubeApi {
         pods.exec(pod, command.to_vec(), &params).await.map_err(|error| KubeError::from_client(what, error))
     }
 
-    /// Runs a command in a container on these streams, until one of them ends. What it writes to its standard error
-    /// becomes the error.
+    /// Runs a command in a container on these streams, until one of them ends. What it writes to its standard
+    /// error becomes the error.
     pub async fn talk_with(
         &self,
         pod: &str,

@@ -1,5 +1,5 @@
-//! The way to the API server through a proxy, by the rules of `kubectl`. The crate `kube` would ignore `NO_PROXY`, send passwords
-//! without decoding them, and quote them in its errors.
+//! The way to the API server through a proxy, by the rules of `kubectl`. The crate `kube` would ignore
+//! `NO_PROXY`, send passwords without decoding them, and quote them in its errors.
 
 use hyper::Uri;
 use hyper_util::rt::{TokioExecutor, TokioIo};

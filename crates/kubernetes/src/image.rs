@@ -39,7 +39,8 @@ impl Image {
         bail!("`{}` is not a valid image: {why}", text.escape_debug())
     }
 
-    /// The image that an upgrade of `present` installs: the `named` one, or else the same with another version.
+    /// The image that an upgrade of `present` installs: the `named` one, or else the same with another
+    /// version.
     pub fn of_upgrade(present: &str, named: Option<&str>, version: &str) -> Result<Self> {
         match named {
             Some(named) => Self::parse(named),
@@ -47,7 +48,8 @@ impl Image {
         }
     }
 
-    /// A `v` and suffixes such as `-ubi` stay. A digest stays only with its tag, because it would overrule another.
+    /// A `v` and suffixes such as `-ubi` stay. A digest stays only with its tag, because it would overrule
+    /// another.
     fn with_version(self, version: &str) -> Result<Self> {
         let old = self.tag.as_deref().unwrap_or_default();
         let has_v = old.strip_prefix('v').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));

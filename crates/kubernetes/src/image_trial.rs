@@ -1,5 +1,5 @@
-//! Runs `version` in a short-lived pod with the image of an upgrade. Otherwise the first to show a wrong image would be a server
-//! that does not come back.
+//! Runs `version` in a short-lived pod with the image of an upgrade. Otherwise the first to show a wrong
+//! image would be a server that does not come back.
 
 use crate::api::{KubeApi, KubeError};
 use crate::hook::{of_a_fault, only};
@@ -52,7 +52,8 @@ impl From<KubeError> for TrialFailure {
     }
 }
 
-/// Returns the product and version that the image reports. The pod is removed in any case, also after a Ctrl-C.
+/// Returns the product and version that the image reports. The pod is removed in any case, also after a
+/// Ctrl-C.
 pub async fn run(
     api: &KubeApi,
     servers: &Installation<'_>,
@@ -80,7 +81,8 @@ fn program<'s>(servers: &Installation<'s>) -> Option<&'s str> {
     words.windows(2).find(|pair| is_server(pair[0]) && pair[1] == "server").map(|pair| pair[0])
 }
 
-/// It has what decides whether a server's pod is admitted and can pull its image, but no volume, variable or token.
+/// It has what decides whether a server's pod is admitted and can pull its image, but no volume, variable or
+/// token.
 fn manifest(servers: &Installation, wanted: &Wanted) -> Pod {
     let theirs = servers.pod_spec();
     let program = program(servers).unwrap_or(wanted.product.unwrap_or(servers.product).binary());

@@ -1,11 +1,12 @@
-//! The file with the current addresses of the pods, in the format of `/etc/hosts`. Clients read it for each new connection,
-//! because a name server keeps returning the old address of a pod for up to half a minute.
+//! The file with the current addresses of the pods, in the format of `/etc/hosts`. Clients read it for each
+//! new connection, because a name server keeps returning the old address of a pod for up to half a minute.
 
 use crate::api::{KubeApi, KubeError};
 use k8s_openapi::api::core::v1::Pod;
 use std::path::Path;
 
-/// The lines for the pods that have an address now. The others are left out, so that nobody takes another pod for them.
+/// The lines for the pods that have an address now. The others are left out, so that nobody takes another pod
+/// for them.
 fn lines(pods: &[Pod], namespace: &str) -> String {
     let line = |pod: &Pod| {
         let spec = pod.spec.as_ref()?;

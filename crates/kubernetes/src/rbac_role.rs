@@ -1,5 +1,5 @@
-//! The rights that a run needs, and no more: those of its pod, and those of the operator who starts it. What reaches beyond the
-//! namespace is a role of its own, so that one can leave it out.
+//! The rights that a run needs, and no more: those of its pod, and those of the operator who starts it. What
+//! reaches beyond the namespace is a role of its own, so that one can leave it out.
 
 use crate::api::{KubeApi, KubeError};
 use k8s_openapi::Resource;
@@ -116,7 +116,8 @@ fn rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
                 inside.push(rule("", &["namespaces"], &["get"], &[scope.namespace.to_owned()]));
             }
             ApiAction::End => inside.push(rule("", &["pods"], &["delete"], &[RUNNER.to_owned()])),
-            // Kubernetes checks commands in a container by the verb of the request, which depends on the client.
+            // Kubernetes checks commands in a container by the verb of the request, which depends on the
+            // client.
             ApiAction::Signal => inside.push(rule("", &["pods/exec"], &["create", "get"], pods)),
             // A rule without names would be for all pods.
             ApiAction::Share(0 | 1) => {}
@@ -174,7 +175,8 @@ fn rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
 /// The rules of the operator within the namespace, and those for the whole cluster.
 fn operator_rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
     let mut ours = vec![RUNNER.to_owned()];
-    // The CA and the id of the cluster are read in the servers' pods. If the runner pod dies, they are healed from outside.
+    // The CA and the id of the cluster are read in the servers' pods. If the runner pod dies, they are healed
+    // from outside.
     let mut entered = [scope.pods, &ours].concat();
     let mut of_faults = Vec::new();
     let mut outside = Vec::new();

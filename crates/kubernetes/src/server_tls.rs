@@ -1,4 +1,5 @@
-//! What the servers' pods tell about TLS: the certificates that they trust, and the names by which they are known.
+//! What the servers' pods tell about TLS: the certificates that they trust, and the names by which they are
+//! known.
 
 use crate::api::{KubeApi, KubeError};
 use std::time::Duration;
@@ -7,9 +8,9 @@ use vaultquake_kubecheck::resources::{items, name};
 
 const READ_WITHIN: Duration = Duration::from_secs(15);
 
-/// Prints the certificates in the files that may have a CA, the likeliest first. Its arguments are the mounted volumes. A key never
-/// leaves the pod, because nothing but certificates is printed. The servers' own certificates come last, for those who sign
-/// their own.
+/// Prints the certificates in the files that may have a CA, the likeliest first. Its arguments are the
+/// mounted volumes. A key never leaves the pod, because nothing but certificates is printed. The servers' own
+/// certificates come last, for those who sign their own.
 const PRINT_CERTIFICATES: &str = r#"
 show() {
     for file; do
@@ -37,7 +38,8 @@ pub struct TrustFile {
     pub pem: String,
 }
 
-/// The files that may have the CA of the servers' certificates, the likeliest first. It is an error if no pod can be read.
+/// The files that may have the CA of the servers' certificates, the likeliest first. It is an error if no pod
+/// can be read.
 pub async fn trust_files(api: &KubeApi, servers: &Installation<'_>) -> Result<Vec<TrustFile>, KubeError> {
     let mut command = vec!["sh", "-c", PRINT_CERTIFICATES, "sh"];
     command.extend(volumes(servers));
@@ -73,8 +75,8 @@ fn add_files(printed: &str, found: &mut Vec<TrustFile>) {
     }
 }
 
-/// A name in the namespace as other pods may write it, from the longest form to the shortest. A certificate may also have it with
-/// the domain of the cluster after `.svc`.
+/// A name in the namespace as other pods may write it, from the longest form to the shortest. A certificate
+/// may also have it with the domain of the cluster after `.svc`.
 fn forms(short: &str, servers: &Installation) -> Vec<String> {
     let namespace = servers.namespace();
     vec![format!("{short}.{namespace}.svc"), format!("{short}.{namespace}"), short.to_owned()]

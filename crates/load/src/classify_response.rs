@@ -89,7 +89,8 @@ pub fn concluded(response: Result<RawResponse, Failure>) -> OperationResult {
     response.map_or_else(of_failure, |response| of_status(&response))
 }
 
-/// The outcome of a request whose body matters too. `refine` gets the response and its outcome by status alone.
+/// The outcome of a request whose body matters too. `refine` gets the response and its outcome by status
+/// alone.
 pub fn concluded_with(
     response: Result<RawResponse, Failure>,
     refine: impl FnOnce(&RawResponse, OperationResult) -> OperationResult,
@@ -97,8 +98,8 @@ pub fn concluded_with(
     response.map_or_else(of_failure, |response| refine(&response, of_status(&response)))
 }
 
-/// A 404 to the read of a secret: there is no such secret. With another text it has another cause, such as a path
-/// without a mount.
+/// A 404 to the read of a secret: there is no such secret. With another text it has another cause, such as a
+/// path without a mount.
 pub fn of_missing(response: &RawResponse, done: OperationResult) -> OperationResult {
     #[derive(Deserialize)]
     struct NoSecret {

@@ -1,7 +1,7 @@
 //! Bounds the connections of one load with a fixed rate to one node. Each request in flight needs one.
 //!
-//! * **A node that is silent** gets [`UNANSWERED_MAX`] requests, and then only trials. These notice when it is back,
-//!   even if the earlier connections are dead. Any response lets the waiting requests go.
+//! * **A node that is silent** gets [`UNANSWERED_MAX`] requests, and then only trials. These notice when it
+//!   is back, even if the earlier connections are dead. Any response lets the waiting requests go.
 //! * **A node that responds** gets as many requests at once as are due in a second, or [`IN_FLIGHT_MIN`].
 //!
 //! The newest request goes first. The oldest would break its connection a moment later, at its deadline.

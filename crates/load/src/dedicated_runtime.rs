@@ -1,12 +1,13 @@
-//! An async runtime on a single thread that nothing else uses. It is in this crate, so that its loop is optimised.
+//! An async runtime on a single thread that nothing else uses. It is in this crate, so that its loop is
+//! optimised.
 
 use std::io;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use vaultquake_cluster::machine::priority;
 
-/// For tasks that send and time requests. Other tasks cannot delay them, and a request takes less processor time,
-/// because no thread has to wake another. The tasks end when this is dropped.
+/// For tasks that send and time requests. Other tasks cannot delay them, and a request takes less processor
+/// time, because no thread has to wake another. The tasks end when this is dropped.
 pub struct DedicatedRuntime {
     handle: Handle,
     /// The thread waits until this is dropped.

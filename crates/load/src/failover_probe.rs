@@ -18,9 +18,9 @@ pub struct FailoverProbe {
 }
 
 const EVERY: Duration = Duration::from_millis(10);
-/// The interval while writes time out or a quota refuses them. A server continues to work on writes that were given up. At the full
-/// rate a slow disk would never finish one in time, and the probe itself would keep the cluster from
-/// recovering.
+/// The interval while writes time out or a quota refuses them. A server continues to work on writes that were
+/// given up. At the full rate a slow disk would never finish one in time, and the probe itself would keep the
+/// cluster from recovering.
 const HELD_UP_EVERY: Duration = Duration::from_millis(100);
 /// A standby may hold back a write that it forwards. It is given up early, so that the next writes keep the
 /// interval within the limit below. The load itself measures writes that take longer.

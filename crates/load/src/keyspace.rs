@@ -74,8 +74,8 @@ impl KeyspacePlan {
         Self { shared, cas }
     }
 
-    /// The same for KV version 1, which keeps only the newest value. With one write per key, every value can be read
-    /// back.
+    /// The same for KV version 1, which keeps only the newest value. With one write per key, every value can
+    /// be read back.
     pub fn for_values(writes: f64) -> Self {
         Self { shared: writes.ceil().clamp(SHARED_MIN, SHARED_MAX) as u32, cas: 0 }
     }
@@ -156,8 +156,8 @@ impl Keyspace {
         self.mount.version != 1
     }
 
-    /// The path of a key below the mount's `data/`, `metadata/` and so on, as documented. KV version 1 has no such
-    /// parts.
+    /// The path of a key below the mount's `data/`, `metadata/` and so on, as documented. KV version 1 has no
+    /// such parts.
     fn path_in(&self, part: &str, key: u32) -> String {
         self.path_beside(part, key, &format!("vq-{key}"))
     }
@@ -221,7 +221,8 @@ impl Keyspace {
         format!("{}-{random:032x}", self.canary)
     }
 
-    /// Whether a text contains values of this run, but none that `is_own` accepts. A value that is cut off does not count.
+    /// Whether a text contains values of this run, but none that `is_own` accepts. A value that is cut off
+    /// does not count.
     #[doc(hidden)]
     pub fn shows_only_foreign_values(&self, text: &str, is_own: impl Fn(&str) -> bool) -> bool {
         const RANDOM_DIGITS: usize = 32;

@@ -1,10 +1,10 @@
 //! Open-loop load: when a request is due never depends on how earlier ones fared. Records every operation;
 //! judges nothing, and knows nothing of faults.
 //!
-//! **Timing.** One thread decides when requests are due, sends them and takes their responses. It does nothing else, so
-//! nothing delays them, and no other thread has to be woken. High rates get further threads. Requests in flight are
-//! limited (`connection_limit`, `ramp`). Latency counts from the intended start, so it includes that wait.
-//! The send lag is recorded and judged.
+//! **Timing.** One thread decides when requests are due, sends them and takes their responses. It does
+//! nothing else, so nothing delays them, and no other thread has to be woken. High rates get further threads.
+//! Requests in flight are limited (`connection_limit`, `ramp`). Latency counts from the intended start, so it
+//! includes that wait. The send lag is recorded and judged.
 //!
 //! **Outcomes.** 2xx is ok. 4xx and a refused connection are failed. Any 5xx, a 307, a reset after sending
 //! and a timeout are unknown: the request may still take effect. (A 307 is a forward that failed, perhaps
@@ -18,15 +18,16 @@
 //! **Secrets.** The history holds the number of a key, its version and a keyed digest of the value. Values
 //! come from the operating system's generator and never from the seed, which is public. All values of a run
 //! begin with one canary, so a leak can be searched for. Lease ids and passwords stay in memory, ciphertexts
-//! too or in the private folder, and the private keys of certificates are dropped with the response that brings them.
+//! too or in the private folder, and the private keys of certificates are dropped with the response that
+//! brings them.
 //!
 //! **Number of keys.** A KV v2 mount keeps ten versions. The number of keys follows from the planned writes,
 //! so that no key gets more than about seven and every acknowledged write can be read back.
 //!
-//! **KV version 1** has workloads of its own, because its responses show something else: no version, and no body after a
-//! write. So every line of the history says what it can prove. People need not choose them, because the version of the
-//! mount does. Only the newest value of a key is kept. There are as many keys as planned writes, so that hardly any value
-//! is replaced before it can be read back.
+//! **KV version 1** has workloads of its own, because its responses show something else: no version, and no
+//! body after a write. So every line of the history says what it can prove. People need not choose them,
+//! because the version of the mount does. Only the newest value of a key is kept. There are as many keys as
+//! planned writes, so that hardly any value is replaced before it can be read back.
 //!
 //! **What requests need exists before the load.** Decryptions start with a few ciphertexts. Each revocation
 //! uses up a certificate, so there are as many as an outage of 20 s could request.
@@ -43,8 +44,8 @@
 //!
 //! **The isolation probe.** Every tenant, a client without a token and one with an invented token request
 //! every tenant's secrets, with thirteen verbs, through every node. Each node gets the whole list. Requests
-//! that change something go to secrets of the probe's own. Denials are responses (`denied` in the history) and
-//! no outage.
+//! that change something go to secrets of the probe's own. Denials are responses (`denied` in the history)
+//! and no outage.
 //!
 //! **Programs.** A client program is started anew for each operation, as a command line, a cron job or a
 //! sidecar would be. That needs no protocol with the harness, and a fault of one invocation cannot affect the

@@ -1,14 +1,15 @@
-//! Steers a ramp while it runs. The rate grows until the server has clearly missed an objective. Then the rates
-//! above the last one that held are tried in smaller steps, because the steps of a ramp are
-//! large. The stages are judged later, from the history.
+//! Steers a ramp while it runs. The rate grows until the server has clearly missed an objective. Then the
+//! rates above the last one that held are tried in smaller steps, because the steps of a ramp are large. The
+//! stages are judged later, from the history.
 //!
 //! A stall of the machine can spoil a stage at any rate. So the ramp goes on after a single missed stage, and
-//! ends early only when requests pile up. For the same reason the small steps go beyond the first rate that was missed.
-//! If no rate has held, the ramp starts again below its first one.
+//! ends early only when requests pile up. For the same reason the small steps go beyond the first rate that
+//! was missed. If no rate has held, the ramp starts again below its first one.
 //!
-//! **Requests in flight are limited** to what a stage needs if each takes twice as long as in the last stage that held, and
-//! at most as long as promised. Without a limit, a pause of the server's garbage collector opens hundreds of connections.
-//! They overload the server for the rest of the stage, at a rate that it could sustain. The wait counts as latency.
+//! **Requests in flight are limited** to what a stage needs if each takes twice as long as in the last stage
+//! that held, and at most as long as promised. Without a limit, a pause of the server's garbage collector
+//! opens hundreds of connections. They overload the server for the rest of the stage, at a rate that it could
+//! sustain. The wait counts as latency.
 
 use hdrhistogram::Histogram;
 use std::sync::{Arc, Mutex};

@@ -66,14 +66,16 @@ impl Schedule {
         Self { rhythm: rhythm.map(|rhythm| (rhythm, 0)), ..self }
     }
 
-    /// The share of the runner with this number, counted from 1. They take turns, so that they send no bursts.
+    /// The share of the runner with this number, counted from 1. They take turns, so that they send no
+    /// bursts.
     pub fn share(self, number: u8, runners: u8) -> Self {
         let first = self.stages.first().filter(|_| number > 1);
         let next = first.map_or(0.0, |(rate, _)| f64::from(number - 1) / rate.0);
         Self { runners, next: Duration::from_secs_f64(next), ..self }
     }
 
-    /// Goes on with these rates instead, from the current stage on. The ramp never has more stages than planned.
+    /// Goes on with these rates instead, from the current stage on. The ramp never has more stages than
+    /// planned.
     pub fn go_on_with(&mut self, rates: &[Rate]) {
         for (stage, rate) in self.stages[self.stage..].iter_mut().zip(rates) {
             stage.0 = *rate;

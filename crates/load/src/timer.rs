@@ -16,7 +16,8 @@ impl Timer {
     pub fn new() -> io::Result<Self> {
         let flags = TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC;
         let timer = timerfd_create(TimerfdClockId::Monotonic, flags)?;
-        // SAFETY: the timer owns its file descriptor, which stays open and the same as long as it is registered.
+        // SAFETY: the timer owns its file descriptor, which stays open and the same as long as it is
+        // registered.
         Ok(Self(unsafe { AsyncFd::register_with_interest(timer, Interest::READABLE) }?))
     }
 
@@ -30,8 +31,8 @@ impl Timer {
         let it_interval = Timespec { tv_sec: 0, tv_nsec: 0 };
         let it_value = Timespec { tv_sec: left.as_secs() as i64, tv_nsec: left.subsec_nanos().into() };
         timerfd_settime(&self.0, TimerfdTimerFlags::empty(), &Itimerspec { it_interval, it_value })?;
-        // The timer is never read, which saves two system calls: setting it clears it too. The clock tells its end from
-        // that of a wait that was given up.
+        // The timer is never read, which saves two system calls: setting it clears it too. The clock tells
+        // its end from that of a wait that was given up.
         while Instant::now() < end {
             self.0.readable().await?.clear_ready();
         }

@@ -1,6 +1,7 @@
 //! The account behind a verdict: everything in its scope ends as shown harmless, shown harmful or undecided.
 //!
-//! A verdict that is derived from an account cannot rest on silence, because an item that nothing decided still counts.
+//! A verdict that is derived from an account cannot rest on silence, because an item that nothing decided
+//! still counts.
 
 use crate::{Verdict, counted, thousands};
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,8 @@
-//! The error of a function whose callers only report it. Where a caller has to tell errors apart, they are an enum.
+//! The error of a function whose callers only report it. Where a caller has to tell errors apart, they are an
+//! enum.
 //!
-//! Unlike `anyhow`, it prints its causes with plain `{}`. Errors end in journals and reports, where a forgotten `{:#}` would
-//! lose the cause unnoticed.
+//! Unlike `anyhow`, it prints its causes with plain `{}`. Errors end in journals and reports, where a
+//! forgotten `{:#}` would lose the cause unnoticed.
 
 use std::error::Error as StdError;
 use std::fmt::{self, Debug, Display};

@@ -1,7 +1,9 @@
-//! Decides whether an entry holds for a server: in known findings, known divergences, the findings of `explore` and `--accept`.
+//! Decides whether an entry holds for a server: in known findings, known divergences, the findings of
+//! `explore` and `--accept`.
 //!
-//! A new release takes the place of the newest listed version before it, and inherits exactly the entries of that one.
-//! An entry that names only older versions was fixed in between, so it is not inherited and its return fails.
+//! A new release takes the place of the newest listed version before it, and inherits exactly the entries of
+//! that one. An entry that names only older versions was fixed in between, so it is not inherited and its
+//! return fails.
 
 use crate::{Server, Version, fits_glob};
 use serde::{Deserialize, Serialize};
@@ -10,11 +12,12 @@ use std::fmt;
 /// `fixed in 2.0.1`, among the versions of an entry, lists a version that does not have the entry.
 pub const FIXED_IN: &str = "fixed in ";
 
-/// `only 2.7.2` names a version without listing it. So no other version inherits the entry, and that version still
-/// inherits the other entries.
+/// `only 2.7.2` names a version without listing it. So no other version inherits the entry, and that version
+/// still inherits the other entries.
 pub const ONLY: &str = "only ";
 
-/// Among the versions of a known finding: it is no news on an earlier release either, although nobody has looked there.
+/// Among the versions of a known finding: it is no news on an earlier release either, although nobody has
+/// looked there.
 pub const AND_EARLIER: &str = "and earlier";
 
 /// Why an entry holds for a server. The closest match comes first.
@@ -27,7 +30,8 @@ pub enum ReleaseMatch {
     Earlier,
 }
 
-/// A product and a version, as an entry names them. `*` stands for any characters, in the formats that allow it.
+/// A product and a version, as an entry names them. `*` stands for any characters, in the formats that allow
+/// it.
 type Named<'e> = (&'e str, &'e str);
 
 pub struct ReleaseMatcher<'s> {
@@ -75,8 +79,9 @@ impl Server {
         version.strip_prefix(ONLY).is_some_and(|version| self.is_release(product, version))
     }
 
-    /// The listed server whose entries this one inherits. `listed` are the product and version of all entries of a
-    /// file. `None` if this one is listed itself, or is neither newer than all nor a later release of a listed series.
+    /// The listed server whose entries this one inherits. `listed` are the product and version of all entries
+    /// of a file. `None` if this one is listed itself, or is neither newer than all nor a later release of a
+    /// listed series.
     pub fn inherits_from<'a>(&self, listed: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Server> {
         let own = Version::parse(&self.version)?;
         let versions: Vec<&str> = listed

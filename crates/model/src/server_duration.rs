@@ -4,7 +4,8 @@ const UNITS: [(&str, f64); 7] =
     [("ns", 1e-9), ("us", 1e-6), ("µs", 1e-6), ("ms", 1e-3), ("s", 1.0), ("m", 60.0), ("h", 3600.0)];
 const DAY_S: f64 = 86_400.0;
 
-/// Servers take whole seconds, whole days as in `30d`, or the durations of Go, which have no days. An empty text is zero.
+/// Servers take whole seconds, whole days as in `30d`, or the durations of Go, which have no days. An empty
+/// text is zero.
 pub fn server_duration_s(text: &str) -> Option<f64> {
     if text.is_empty() {
         return Some(0.0);

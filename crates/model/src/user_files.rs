@@ -42,6 +42,7 @@ pub struct FileFailure {
     pub what: String,
     /// What the program reported, without secrets.
     pub cause: String,
-    /// Whether the sandbox may lack something that production has. The failure then says nothing about the file.
+    /// Whether the sandbox may lack something that production has. The failure then says nothing about the
+    /// file.
     pub may_be_ours: bool,
 }

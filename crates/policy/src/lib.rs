@@ -1,7 +1,8 @@
 //! The one policy that turns what was seen into a verdict, for runs, nights, rehearsals and assessments.
 //!
-//! A caller lists what each check saw, and claims the excuses for which it has evidence. Only the table in `model::excuse`
-//! says what an excuse can do, so no caller can excuse a safety violation with a busy machine, or excuse anything unseen.
+//! A caller lists what each check saw, and claims the excuses for which it has evidence. Only the table in
+//! `model::excuse` says what an excuse can do, so no caller can excuse a safety violation with a busy
+//! machine, or excuse anything unseen.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

@@ -1,4 +1,5 @@
-//! What rehearsals and assessments take over from their runs, which have a verdict on another question than theirs.
+//! What rehearsals and assessments take over from their runs, which have a verdict on another question than
+//! theirs.
 
 use crate::Observation;
 use vaultquake_model::{CheckOutcome, Excuse, RunResult, Verdict, Violation};

@@ -1,4 +1,5 @@
-//! Reads the buckets of a bbolt database in the order of their keys. A damaged file is an error of the kind `InvalidData`.
+//! Reads the buckets of a bbolt database in the order of their keys. A damaged file is an error of the kind
+//! `InvalidData`.
 
 use std::fs::File;
 use std::io::{self, ErrorKind};
@@ -52,7 +53,8 @@ impl Meta {
         Ok((field(0)? == MAGIC_AND_VERSION && field(56)? == fnv1a(&bytes[..56])).then_some(meta))
     }
 
-    /// Transactions write the first two pages in turn. Like bbolt, this takes the newer of those that are valid.
+    /// Transactions write the first two pages in turn. Like bbolt, this takes the newer of those that are
+    /// valid.
     fn newest(file: &File) -> io::Result<Self> {
         let mut valid: Vec<_> = Self::at(file, 0)?.into_iter().collect();
         for page_size in (9..=16).map(|shift| 1 << shift) {
@@ -77,12 +79,14 @@ impl Database {
         Ok(Self { meta: Meta::newest(&file)?, length: file.metadata()?.len(), file })
     }
 
-    /// Whether a running server has committed since the file was opened. It may then have reused the pages that were read.
+    /// Whether a running server has committed since the file was opened. It may then have reused the pages
+    /// that were read.
     pub fn has_changed(&self) -> io::Result<bool> {
         Ok(Meta::newest(&self.file)? != self.meta)
     }
 
-    /// A cursor at the first entry of the bucket whose key is not less than `from`; `None` if there is no such bucket.
+    /// A cursor at the first entry of the bucket whose key is not less than `from`; `None` if there is no
+    /// such bucket.
     pub fn seek(&self, bucket: &str, from: &[u8]) -> io::Result<Option<Cursor<'_>>> {
         let buckets = Cursor::new(self, self.page(self.meta.root)?, bucket.as_bytes())?;
         let Some(entry) = buckets.entry().filter(|entry| entry.key == bucket.as_bytes()) else {
@@ -179,7 +183,8 @@ pub struct Cursor<'d> {
     database: &'d Database,
     /// From the root to the current leaf.
     path: Vec<Page>,
-    /// The least key that may follow. A server would not find an entry whose key, or whose key in a branch, is out of order.
+    /// The least key that may follow. A server would not find an entry whose key, or whose key in a branch,
+    /// is out of order.
     lower_bound: Vec<u8>,
     /// A tree has each page once, so a damaged one ends when more than the file was read.
     bytes_left: u64,

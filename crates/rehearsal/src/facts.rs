@@ -23,7 +23,8 @@ pub struct UpgradeRun {
     pub zero: Instant,
 }
 
-/// `failure` is why the rehearsal ended early through no fault of a server. A cause that a step has found comes first.
+/// `failure` is why the rehearsal ended early through no fault of a server. A cause that a step has found
+/// comes first.
 pub fn assemble(
     Sandbox { job, folder, copied }: &Sandbox,
     rehearsal: &Rehearsal,
@@ -201,8 +202,8 @@ fn requested_ms(run: &SavedRun, id: &str) -> Option<f64> {
     })
 }
 
-/// How long after `from_ms` the cluster had an active node again; 0 if it had one all the time, `None` if it got none. Counts
-/// only the first time without one, because the next step may cause another.
+/// How long after `from_ms` the cluster had an active node again; 0 if it had one all the time, `None` if it
+/// got none. Counts only the first time without one, because the next step may cause another.
 fn active_after(run: &SavedRun, from_ms: f64) -> Option<f64> {
     let mut roles: BTreeMap<&NodeId, Role> = BTreeMap::new();
     let mut was_led = true;

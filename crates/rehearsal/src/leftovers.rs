@@ -1,7 +1,7 @@
 //! What a rehearsal puts on disk of the copied cluster, and its removal.
 //!
-//! The list is written before anything of it exists. So it is also removed after a rehearsal that was killed, by
-//! `vaultquake clean`.
+//! The list is written before anything of it exists. So it is also removed after a rehearsal that was killed,
+//! by `vaultquake clean`.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -26,7 +26,8 @@ pub fn expect_copy(folder: &RunFolder) -> Result<(), RecordError> {
     folder.write_secret(MARK, notice.as_bytes()).map(drop)
 }
 
-/// Removes everything of a copied cluster, and then the list. Returns what was there. Does nothing in other run folders.
+/// Removes everything of a copied cluster, and then the list. Returns what was there. Does nothing in other
+/// run folders.
 pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
     let private = folder.private();
     let mark = private.join(MARK);

@@ -87,8 +87,8 @@ pub fn opens(seal: &SealSeen, keys: usize) -> Result<usize> {
     Ok(seal.threshold)
 }
 
-/// Three nodes keep the store and two snapshots of it each. One more copy is for the way back, and one for a snapshot before
-/// the upgrade.
+/// Three nodes keep the store and two snapshots of it each. One more copy is for the way back, and one for a
+/// snapshot before the upgrade.
 const COPIES: u64 = 12;
 /// For logs and the files of a small store.
 const SPARE_MIB: u64 = 500;

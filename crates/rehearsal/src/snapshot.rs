@@ -1,8 +1,8 @@
-//! Reads a snapshot as it lies on disk: whether it is whole, and what its store says without a key. Holds only a small
-//! piece of it in memory.
+//! Reads a snapshot as it lies on disk: whether it is whole, and what its store says without a key. Holds
+//! only a small piece of it in memory.
 //!
-//! A snapshot is a packed archive. `state.bin` has every entry of the store, sorted by its path. The paths and the
-//! description of the seal are not encrypted.
+//! A snapshot is a packed archive. `state.bin` has every entry of the store, sorted by its path. The paths
+//! and the description of the seal are not encrypted.
 
 use flate2::read::GzDecoder;
 use jiff::Timestamp;
@@ -129,8 +129,8 @@ impl<R: Read> Read for Counted<R> {
     }
 }
 
-/// Reads the entries of the store up to those about the seal and the versions. Each is a message with its length in
-/// front, and has the path as field 1 and the value as field 2.
+/// Reads the entries of the store up to those about the seal and the versions. Each is a message with its
+/// length in front, and has the path as field 1 and the value as field 2.
 fn read_state(state: &mut impl BufRead, seen: &mut SnapshotSeen) -> io::Result<()> {
     let mut recovery: Option<SealSeen> = None;
     while !state.fill_buf()?.is_empty() {

@@ -63,7 +63,8 @@ pub fn headline(result: &RunResult) -> Option<String> {
     missed.or_else(|| account.undecided_clause("incident").map(|clause| format!("for alerts, {clause}")))
 }
 
-/// What a terminal must say about the alerts beside the note of their objective, which it shows only if that did not pass.
+/// What a terminal must say about the alerts beside the note of their objective, which it shows only if that
+/// did not pass.
 pub fn findings(result: &RunResult) -> Vec<String> {
     let objective = result.objectives.iter().find(|row| row.id == ObjectiveId::Alerts.name());
     let shown = objective.filter(|row| row.verdict != Verdict::Pass).map_or("", |row| row.note.as_str());

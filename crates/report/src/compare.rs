@@ -60,8 +60,8 @@ fn figure(FigureComparison { id, unit, a, b, p, change, not_counted, .. }: &Figu
     Row { note, ..row![id, spread(a, unit), spread(b, unit), share, p, change.words()] }
 }
 
-/// The range of each metric for scenarios that ran several times. Empty if there are none, otherwise it ends with a
-/// line break.
+/// The range of each metric for scenarios that ran several times. Empty if there are none, otherwise it ends
+/// with a line break.
 pub fn spreads(spreads: &[ScenarioSpread]) -> String {
     let sections = each(spreads, |ScenarioSpread { scenario, runs, figures }| {
         let lines = each(figures, |FigureSpread { id, unit, sample }| {

@@ -1,5 +1,6 @@
-//! JUnit XML: one test case for the verdict, and one for each objective and invariant. Only rows that decide the
-//! verdict can fail a CI job. The others are skipped unless they pass, and have their value in the output.
+//! JUnit XML: one test case for the verdict, and one for each objective and invariant. Only rows that decide
+//! the verdict can fail a CI job. The others are skipped unless they pass, and have their value in the
+//! output.
 
 use crate::violations::kinds;
 use crate::{labels, result_rows, summary_sentence};
@@ -11,8 +12,8 @@ use vaultquake_model::{InvariantRow, RunResult, SuiteBackend, Verdict};
 const EVIDENCE_LINES_MAX: usize = 50;
 const KINDS_MAX: usize = 100;
 
-/// The run as a JUnit report. A fail is a `<failure>`. An inconclusive result is an `<error>`, also if the harness is
-/// the reason.
+/// The run as a JUnit report. A fail is a `<failure>`. An inconclusive result is an `<error>`, also if the
+/// harness is the reason.
 pub fn junit(result: &RunResult) -> String {
     let name = name(result);
     let mut suite = TestSuite::new(name.as_str());
@@ -78,7 +79,8 @@ pub(super) fn junit_of_cases(name: &str, cases: impl IntoIterator<Item = TestCas
     written(&report)
 }
 
-/// Writing to memory can only fail because of a bug in the library. CI must still get an error in well-formed XML.
+/// Writing to memory can only fail because of a bug in the library. CI must still get an error in well-formed
+/// XML.
 pub(super) fn written(report: &Report) -> String {
     report.to_string().unwrap_or_else(|_| UNWRITTEN.to_owned())
 }
@@ -89,8 +91,8 @@ const UNWRITTEN: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 </testsuite></testsuites>
 "#;
 
-/// The name of the scenario, with the backend and the versions if needed, because one night can run a scenario
-/// several times.
+/// The name of the scenario, with the backend and the versions if needed, because one night can run a
+/// scenario several times.
 fn name(result: &RunResult) -> String {
     let pair = match result.server.all() {
         [from, to] if from.product == to.product => Some(format!("{} → {}", from.version, to.version)),

@@ -103,8 +103,8 @@ fn stale_row(row: &StaleReads) -> Vec<String> {
     ]
 }
 
-/// The node with the oldest responses: `n1 still answered reads for 28 s after it was cut off; 540 of 930 were stale, by
-/// up to 17 s`.
+/// The node with the oldest responses: `n1 still answered reads for 28 s after it was cut off; 540 of 930
+/// were stale, by up to 17 s`.
 pub fn stale_phrase(result: &RunResult) -> Option<String> {
     let cut_off =
         result.stale_reads.iter().filter(|row| row.node.is_some() && row.answered + row.unanswered > 0);

@@ -14,7 +14,8 @@ pub fn highest<T>(items: &[T], most: usize, rank: impl Fn(&T) -> f64) -> Vec<&T>
     ranked.into_iter().map(|(index, _)| &items[index]).collect()
 }
 
-/// The first and the last reasons. A long run can have one for each fault, and the judge puts those in the middle.
+/// The first and the last reasons. A long run can have one for each fault, and the judge puts those in the
+/// middle.
 pub fn reasons(reasons: &[String], most: usize) -> impl Iterator<Item = &String> {
     let first = most / 4;
     let left_out = reasons.len().saturating_sub(most);

@@ -1,10 +1,11 @@
-//! Formats numbers for people. All reports round here and nowhere else, so a number looks the same in all of them.
-//! This module does not know what a number means.
+//! Formats numbers for people. All reports round here and nowhere else, so a number looks the same in all of
+//! them. This module does not know what a number means.
 
 use vaultquake_model::Unit;
 pub use vaultquake_model::{counted, thousands as count};
 
-/// A duration in milliseconds with about three digits: `0.42 ms`, `104 ms`, `11.3 s`, `4 min 19 s`, `1 h 12 min`.
+/// A duration in milliseconds with about three digits: `0.42 ms`, `104 ms`, `11.3 s`, `4 min 19 s`,
+/// `1 h 12 min`.
 pub fn duration(ms: f64) -> String {
     if !ms.is_finite() {
         return "unknown".to_owned();
@@ -67,8 +68,8 @@ pub fn elapsed(ms: f64) -> String {
     if ms.abs() < 999.5 { duration(ms) } else { moment(ms) }
 }
 
-/// A percentage with enough digits to show its difference from 100: `99.53 %`, `99.9956 %`. It is never rounded up to
-/// 100.
+/// A percentage with enough digits to show its difference from 100: `99.53 %`, `99.9956 %`. It is never
+/// rounded up to 100.
 pub fn percent(value: f64) -> String {
     if !value.is_finite() {
         return "unknown".to_owned();
@@ -84,8 +85,8 @@ pub fn percent(value: f64) -> String {
     format!("{} %", trimmed(format!("{value:.decimals$}")))
 }
 
-/// The most readable unit for a time, and the factor to convert it. Other units stay as they are, and so does 0
-/// without an interval.
+/// The most readable unit for a time, and the factor to convert it. Other units stay as they are, and so does
+/// 0 without an interval.
 pub fn readable(value: f64, interval: Option<[f64; 2]>, unit: &str) -> (f64, &str) {
     let Some(unit_ms) = Unit::from_name(unit).and_then(Unit::as_ms) else { return (1.0, unit) };
     let high = interval.map_or(value, |[low, high]| value.abs().max(low.abs()).max(high.abs()));
@@ -133,9 +134,9 @@ fn number(value: f64, unit: &str, interval: Option<[f64; 2]>) -> String {
     three_digits(value)
 }
 
-/// The number of decimals for a number and its interval. It follows from the width of the interval, but at least
-/// three significant digits remain. For percentages, two digits of the difference from 100 remain. `None` if both
-/// ends of the interval are equal.
+/// The number of decimals for a number and its interval. It follows from the width of the interval, but at
+/// least three significant digits remain. For percentages, two digits of the difference from 100 remain.
+/// `None` if both ends of the interval are equal.
 fn decimals([low, high]: [f64; 2], unit: &str) -> Option<usize> {
     let width = (high - low).abs();
     if width == 0.0 || !width.is_finite() {

@@ -1,5 +1,5 @@
-//! The rows that all reports show: objectives and invariants, in words. Rows that decide the verdict come first. No
-//! escaping and no markup here.
+//! The rows that all reports show: objectives and invariants, in words. Rows that decide the verdict come
+//! first. No escaping and no markup here.
 
 use crate::{number_format, slo_labels, violations};
 use vaultquake_model::{Breakdown, InvariantRow, ObjectiveId, ObjectiveRow, RunResult, Unit, Verdict};

@@ -1,5 +1,5 @@
-//! Makes text from outside harmless for every medium: it cannot move the cursor or change the reading direction. Each
-//! medium does its own escaping.
+//! Makes text from outside harmless for every medium: it cannot move the cursor or change the reading
+//! direction. Each medium does its own escaping.
 
 /// Replaces each control and direction character by a blank.
 pub fn visible(text: &str) -> String {

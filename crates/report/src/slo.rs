@@ -27,8 +27,8 @@ const NO_PROMISE: &str = "No promise is stated. Add `slo`, `failover` and `read_
 const FIRST_NIGHT: &str = "nights.json has no earlier night, so outages are not compared, and no earlier finding is \
                            remembered. Restore that file if it was lost, and keep it for the next night.";
 
-/// What a headline must say even of a night that passes: missed promises, the team's own that have no verdict, and a
-/// missing history.
+/// What a headline must say even of a night that passes: missed promises, the team's own that have no
+/// verdict, and a missing history.
 pub(crate) fn reservations(slo: &SloReport) -> Vec<String> {
     let mut all = Vec::new();
     for (status, word) in [

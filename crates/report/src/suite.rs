@@ -1,5 +1,5 @@
-//! The runs of one night together: as a comment on a pull request, for a terminal, and at the top of an index page.
-//! Each run has its own report.
+//! The runs of one night together: as a comment on a pull request, for a terminal, and at the top of an index
+//! page. Each run has its own report.
 
 use crate::document::ParagraphKind::{CutLine, Lead, Line, Normal, Small};
 use crate::document::SectionKind::{Folded, Main, Unfolded};
@@ -25,12 +25,13 @@ const BYTES_MAX: usize = 60_000;
 pub struct Shards {
     /// Such as `shard 2/3`.
     pub label: String,
-    /// Why the result is not complete, such as `shard 2/3 is missing`. They replace the words for how the night ended.
+    /// Why the result is not complete, such as `shard 2/3 is missing`. They replace the words for how the
+    /// night ended.
     pub gaps: Vec<String>,
 }
 
-/// The result of a run in one line: the reason if it did not pass, otherwise what happened. Failures come before
-/// doubts.
+/// The result of a run in one line: the reason if it did not pass, otherwise what happened. Failures come
+/// before doubts.
 pub fn said(result: &RunResult) -> String {
     let objectives = result.objectives.iter().map(|row| (&row.id, row.gating, row.verdict));
     let invariants = result.invariants.iter().map(|row| (&row.id, row.gating, row.verdict));
@@ -43,8 +44,8 @@ pub fn said(result: &RunResult) -> String {
     reason.map_or_else(|| summary_sentence::sentence(result, None), |reason| reason.to_string())
 }
 
-/// The result of the whole night, in the order of the exit codes. A failure of the harness comes first, because it
-/// can hide failures of the server.
+/// The result of the whole night, in the order of the exit codes. A failure of the harness comes first,
+/// because it can hide failures of the server.
 fn gravest(report: &SuiteReport, slo: Option<&SloReport>) -> (Option<Verdict>, &'static str) {
     let at_best = if report.runs.is_empty() || report.end != SuiteEnd::Whole {
         Verdict::Inconclusive
@@ -152,8 +153,8 @@ fn line(left: &LeftOut) -> String {
     if left.why.is_empty() { left.item.to_string() } else { format!("{}: {}", left.item, left.why) }
 }
 
-/// Short GitHub-flavoured Markdown: the headline, a table, and the scenarios that did not run. It always fits into a
-/// comment.
+/// Short GitHub-flavoured Markdown: the headline, a table, and the scenarios that did not run. It always fits
+/// into a comment.
 pub fn suite_markdown(report: &SuiteReport) -> String {
     shards_markdown(report, &Shards::default(), None)
 }
@@ -208,8 +209,8 @@ fn not_run(report: &SuiteReport, most: usize) -> Block {
     })
 }
 
-/// One line for each run, the most serious results first, then the scenarios that did not run. Ends with a line
-/// break.
+/// One line for each run, the most serious results first, then the scenarios that did not run. Ends with a
+/// line break.
 pub fn suite_terminal(report: &SuiteReport, colour: bool) -> String {
     shards_terminal(report, &Shards::default(), None, colour)
 }

@@ -25,8 +25,8 @@ const KINDS: [(&str, &[&str]); 4] = [
     ("token renewals", &["token.renew"]),
 ];
 
-/// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
-/// 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
+/// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none
+/// of 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
 pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     let mut subject = vec![labels::servers_name(&result.server)];
     if let Some(nodes) = nodes.filter(|nodes| *nodes > 0) {
@@ -137,7 +137,8 @@ fn has_operations(result: &RunResult) -> bool {
     result.load.iter().any(|row| row.sent > 0)
 }
 
-/// On an overloaded machine a fault finds no target, or no evidence in time. That says nothing about its effect.
+/// On an overloaded machine a fault finds no target, or no evidence in time. That says nothing about its
+/// effect.
 fn faults(faults: &[FaultRow], is_overloaded: bool) -> Option<String> {
     let first = faults.first()?;
     let without_effect = faults.iter().filter(|fault| fault.applied_ms.is_none()).count();
@@ -157,7 +158,8 @@ fn faults(faults: &[FaultRow], is_overloaded: bool) -> Option<String> {
     }
 }
 
-/// How long each kind of request had no success. If there was no such gap, the share that failed after the warm-up.
+/// How long each kind of request had no success. If there was no such gap, the share that failed after the
+/// warm-up.
 fn service(result: &RunResult) -> String {
     let outages: Vec<&Outage> = outages_of_clients(result).collect();
     let up_to = if result.faults.len() > NAMED_FAULTS_MAX { "up to " } else { "" };
@@ -260,7 +262,8 @@ fn shares_that_failed(result: &RunResult) -> impl Iterator<Item = &LastingFailur
     })
 }
 
-/// For each kind of request, the worst time in which a share went on failing. Other operations count as one kind.
+/// For each kind of request, the worst time in which a share went on failing. Other operations count as one
+/// kind.
 fn lasting_failures(result: &RunResult) -> Option<String> {
     let cost = |it: &LastingFailure| it.failed_percent() * it.length_ms();
     let kinds = KINDS.iter().map(|(noun, _)| Some(*noun)).chain([None]);
@@ -291,8 +294,9 @@ fn relation_to_heal(result: &RunResult, failure: &LastingFailure) -> &'static st
     }
 }
 
-/// The figure of `failover.mttr` if the outage is that of a failover, so that the sentence agrees with the table below it.
-/// That figure includes the time in which only a share of the writes failed, which has its own phrase.
+/// The figure of `failover.mttr` if the outage is that of a failover, so that the sentence agrees with the
+/// table below it. That figure includes the time in which only a share of the writes failed, which has its
+/// own phrase.
 fn write_recovery_ms(result: &RunResult, outage: &Outage) -> Option<f64> {
     if shares_that_failed(result).any(|it| kind_of(&it.operation) == kind_of(&outage.operation)) {
         return None;

@@ -53,8 +53,8 @@ fn change(row: &FigureTrend) -> Text {
     style.text(row.change.words())
 }
 
-/// The index page of a folder of runs: the last night, every run with its verdict and report, and every metric over
-/// time.
+/// The index page of a folder of runs: the last night, every run with its verdict and report, and every
+/// metric over time.
 pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String {
     shards_index(runs, trends, suite, &Shards::default(), None)
 }

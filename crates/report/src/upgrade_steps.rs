@@ -1,4 +1,5 @@
-//! The rehearsal of an upgrade, for the person who decides about the real one. For every medium, without markup.
+//! The rehearsal of an upgrade, for the person who decides about the real one. For every medium, without
+//! markup.
 
 use crate::document::Shape::{self, Number, Short};
 use crate::number_format;
@@ -65,8 +66,8 @@ pub fn rows(rehearsal: &Rehearsal) -> Vec<Vec<String>> {
     rehearsal.steps.iter().map(row).collect()
 }
 
-/// For example `Snapshot before the upgrade, through n1: 412,345 bytes in 0.2 s, complete, SHA-256 0123456789ab…`, or
-/// why there is no snapshot.
+/// For example `Snapshot before the upgrade, through n1: 412,345 bytes in 0.2 s, complete, SHA-256
+/// 0123456789ab…`, or why there is no snapshot.
 pub fn snapshot(rehearsal: &Rehearsal) -> Option<String> {
     let SnapshotFirst { node, bytes, sha256, took_ms, trouble } = rehearsal.snapshot.as_ref()?;
     let through = node.as_ref().map(|node| format!(", through {node}")).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Violations as people read them. Those that look alike are counted together. The worst kind comes first and is the
-//! headline of its row. `result.json` lists each violation on its own.
+//! Violations as people read them. Those that look alike are counted together. The worst kind comes first and
+//! is the headline of its row. `result.json` lists each violation on its own.
 
 use crate::number_format;
 use serde::Deserialize;
@@ -17,8 +17,8 @@ pub struct Kind<'r> {
     pub is_headline: bool,
 }
 
-/// The kinds of violations in a row: new ones before known ones, each in the checker's order. If several nodes violate the
-/// invariant in the same way, the node with the most violations comes first.
+/// The kinds of violations in a row: new ones before known ones, each in the checker's order. If several
+/// nodes violate the invariant in the same way, the node with the most violations comes first.
 pub fn kinds(row: &InvariantRow) -> Vec<Kind<'_>> {
     let nodes: BTreeSet<String> =
         row.violations.iter().flat_map(occasions).filter_map(|occasion| occasion.node).collect();
@@ -54,7 +54,8 @@ pub fn headline(row: &InvariantRow) -> Option<String> {
     kinds(row).into_iter().find(|kind| kind.is_headline).map(|kind| kind.sentence)
 }
 
-/// `no violation`, `2 violations, 1 known finding` or `4 known findings`. Only a pass says that there was no violation.
+/// `no violation`, `2 violations, 1 known finding` or `4 known findings`. Only a pass says that there was no
+/// violation.
 pub fn counted(row: &InvariantRow) -> String {
     let counts = [(count(row, false), "violation"), (count(row, true), "known finding")];
     let found: Vec<String> = counts
@@ -133,7 +134,8 @@ impl Group<'_> {
     }
 }
 
-/// The summary without numbers and nodes, and the nodes that it names. If it names none, the evidence names one.
+/// The summary without numbers and nodes, and the nodes that it names. If it names none, the evidence names
+/// one.
 fn pattern(violation: &Violation, nodes: &BTreeSet<String>) -> (String, String) {
     let mut pattern = String::new();
     let mut named = Vec::new();
@@ -179,7 +181,8 @@ fn occasions(violation: &Violation) -> impl DoubleEndedIterator<Item = Occasion>
     violation.evidence.iter().filter_map(|line| serde_json::from_str::<Occasion>(line).ok())
 }
 
-/// The time of the last piece of evidence. Data that was read after the load only shows what had happened before.
+/// The time of the last piece of evidence. Data that was read after the load only shows what had happened
+/// before.
 fn moment_ms(violation: &Violation) -> Option<f64> {
     occasions(violation)
         .rev()

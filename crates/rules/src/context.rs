@@ -111,7 +111,8 @@ impl<'d> Context<'d> {
         self.facts(FactName::Nodes).node_count()
     }
 
-    /// `None` without Raft, or if their number is not known. A redundancy zone of Vault Enterprise has one voter.
+    /// `None` without Raft, or if their number is not known. A redundancy zone of Vault Enterprise has one
+    /// voter.
     pub fn voters(&self) -> Option<u8> {
         if self.storage() != "raft" || self.record.is_some_and(|record| record.dead_voters().next().is_some())
         {
@@ -243,7 +244,8 @@ impl<'d> Context<'d> {
         Finding { what: what.into(), ..self.rule.finding(self.code).at(places) }
     }
 
-    /// One finding for all places that have the property. `{name}` in `what` stands for the name of the first.
+    /// One finding for all places that have the property. `{name}` in `what` stands for the name of the
+    /// first.
     pub fn report_property(&self, property: Property, what: &str) -> Option<Finding> {
         let all = self.details.sightings.iter().filter(|sighting| sighting.property == property);
         let first = all.clone().min_by_key(|sighting| !sighting.place.is_certain())?;

@@ -2,7 +2,8 @@
 //!
 //! * **Each code has one file** in `rules/`, from which the reference and SARIF's help are generated.
 //! * **A rule sees no text of a file.** The crate `intake` has the files, and depends on this one.
-//! * **A finding is as certain as the weakest fact that its rule has read.** Only the context opens a fact, and it notes each guess.
+//! * **A finding is as certain as the weakest fact that its rule has read.** Only the context opens a fact,
+//!   and it notes each guess.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

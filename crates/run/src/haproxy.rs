@@ -1,4 +1,5 @@
-//! HAProxy's runtime API: the results of its health checks, and the commands with which an operator drains a node.
+//! HAProxy's runtime API: the results of its health checks, and the commands with which an operator drains a
+//! node.
 
 use std::collections::BTreeMap;
 use std::io;

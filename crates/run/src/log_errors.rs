@@ -1,6 +1,7 @@
 //! Finds the errors in the log of a server, an Agent or a balancer.
 
-/// The last two different errors, in the order of the log. The server's reasons are lines that begin with `* `.
+/// The last two different errors, in the order of the log. The server's reasons are lines that begin with
+/// `* `.
 pub(crate) fn last_errors(log: &str) -> String {
     const MARKS: [&str; 5] = ["[ERROR]", "[ALERT]", "[emerg]", "Error ", "failed to unseal core"];
     let mut errors = Vec::new();

@@ -7,7 +7,8 @@ use vaultquake_model::record::RunFolder;
 
 pub const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
-/// Downloads a snapshot and saves it as `name`. If the server refuses, nothing is saved, and the response says why.
+/// Downloads a snapshot and saves it as `name`. If the server refuses, nothing is saved, and the response
+/// says why.
 pub async fn save(client: &Client, folder: &RunFolder, name: &str) -> Result<(Response, Vec<u8>)> {
     let (response, bytes) = download(client).await?;
     if response.is_success() {

@@ -1,6 +1,6 @@
-//! The files of `scenarios/` that are embedded in the program. Their paths begin with `vaultquake:`. Every function
-//! that reads files looks here first, so an embedded file can refer to its neighbours like a file on disk. Knows
-//! nothing about the content of the files.
+//! The files of `scenarios/` that are embedded in the program. Their paths begin with `vaultquake:`. Every
+//! function that reads files looks here first, so an embedded file can refer to its neighbours like a file on
+//! disk. Knows nothing about the content of the files.
 
 use std::path::{Component, Path, PathBuf};
 

@@ -20,12 +20,12 @@ pub struct Copied {
     pub shows_known_findings: bool,
 }
 
-/// The included file of this name. A scenario comes with the programs that it runs. With `with_blueprint` it also comes
-/// with its blueprint, and refers to it by path.
+/// The included file of this name. A scenario comes with the programs that it runs. With `with_blueprint` it
+/// also comes with its blueprint, and refers to it by path.
 ///
 /// # Errors
-/// No included file has this name, several scenarios have it, or a blueprint was requested for a file that is not a
-/// scenario.
+/// No included file has this name, several scenarios have it, or a blueprint was requested for a file that is
+/// not a scenario.
 pub fn copy_to_edit(word: &Path, with_blueprint: bool) -> Result<Copied, FileErrors> {
     let path = look_for_shipped(word)?;
     let Some(text) = shipped_text(&path) else {
@@ -52,7 +52,8 @@ pub fn copy_to_edit(word: &Path, with_blueprint: bool) -> Result<Copied, FileErr
     Ok(Copied { files, shows_known_findings: shows_known_findings(&scenario, &path)? })
 }
 
-/// The included scenario of this name for a blueprint of the user's. `blueprint` is its path as the copy names it.
+/// The included scenario of this name for a blueprint of the user's. `blueprint` is its path as the copy
+/// names it.
 ///
 /// # Errors
 /// No included scenario has this name.

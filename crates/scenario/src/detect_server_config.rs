@@ -1,5 +1,5 @@
-//! Recognises the configuration of a server, and that of vault-benchmark. Users with a cluster often try these files first,
-//! and the YAML parser would only complain about their braces.
+//! Recognises the configuration of a server, and that of vault-benchmark. Users with a cluster often try
+//! these files first, and the YAML parser would only complain about their braces.
 
 use crate::diagnostic::Diagnostic;
 use crate::source_file::Source;

@@ -1,5 +1,5 @@
-//! The message format for all errors in files: the place, the error, the fix, and the line in question. Knows nothing
-//! about YAML or the content of the files.
+//! The message format for all errors in files: the place, the error, the fix, and the line in question. Knows
+//! nothing about YAML or the content of the files.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -67,8 +67,8 @@ impl fmt::Display for Diagnostic {
 }
 
 impl Diagnostic {
-    /// The visible part of the line, the column of the first caret, and the number of carets. Characters that do not
-    /// take exactly one column on a terminal are replaced, so that the carets are in the right place.
+    /// The visible part of the line, the column of the first caret, and the number of carets. Characters that
+    /// do not take exactly one column on a terminal are replaced, so that the carets are in the right place.
     fn snippet(&self) -> (String, usize, usize) {
         let shown: Vec<char> =
             self.source_line.chars().map(|c| if c == '\t' || c.is_control() { ' ' } else { c }).collect();

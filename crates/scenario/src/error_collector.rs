@@ -67,7 +67,8 @@ impl<'a> ErrorCollector<'a> {
         }
     }
 
-    /// A duration that may be missing, for a program that takes only whole seconds. Outer `None`: an error was found.
+    /// A duration that may be missing, for a program that takes only whole seconds. Outer `None`: an error
+    /// was found.
     pub fn whole_seconds(&mut self, text: Option<&Text>, least: Span) -> Option<Option<Span>> {
         let Some(text) = text else { return Some(None) };
         let span: Span = self.quantity(text)?;

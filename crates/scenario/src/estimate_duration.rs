@@ -1,11 +1,12 @@
-//! Estimates the duration of a run from its scenario, to plan the time of a suite. The estimate is rather too long than
-//! too short, because a run that has started is not cut off.
+//! Estimates the duration of a run from its scenario, to plan the time of a suite. The estimate is rather too
+//! long than too short, because a run that has started is not cut off.
 
 use crate::validate::timeline;
 use std::time::Duration;
 use vaultquake_model::{InvariantId, RestoreInto, Scenario, Span, Step, SuiteBackend, Target};
 
-/// Until the cluster has voters, engines and keys. The first election alone takes 5 to 10 s at the server's default timing.
+/// Until the cluster has voters, engines and keys. The first election alone takes 5 to 10 s at the server's
+/// default timing.
 const SET_UP: Duration = Duration::from_secs(20);
 /// Until every voter is healthy after the last fault.
 const SETTLE: Duration = Duration::from_secs(10);

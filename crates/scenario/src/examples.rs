@@ -1,5 +1,5 @@
-//! The examples that hints quote. A key means different things in different places, so each kind of file has its own,
-//! with one line for each key at the top level. The first line is a key that the file needs.
+//! The examples that hints quote. A key means different things in different places, so each kind of file has
+//! its own, with one line for each key at the top level. The first line is a key that the file needs.
 
 use vaultquake_model::FaultKind;
 

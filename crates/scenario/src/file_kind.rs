@@ -19,7 +19,8 @@ pub enum FileKind {
     Rules,
 }
 
-/// Keys that only one kind has at its top level. Attach files come first, because their lines are never shown.
+/// Keys that only one kind has at its top level. Attach files come first, because their lines are never
+/// shown.
 const OWN_KEYS: [(FileKind, &[&str]); 7] = [
     (FileKind::Attach, &["token_file", "hooks", "ca_cert", "disposable", "unseal_keys_file"]),
     (FileKind::Scenario, &["blueprint", "load", "expect", "timeline"]),

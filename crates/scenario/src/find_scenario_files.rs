@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 /// Files next to scenarios that list known behaviour of servers.
 const NO_SCENARIOS: [&str; 2] = [known_findings::FILE_NAME, "known-divergences.yaml"];
 
-/// Returns files as named, and folders with everything below them, except blueprints, suites, rules, known findings and hidden
-/// files. The result is sorted and has no duplicates.
+/// Returns files as named, and folders with everything below them, except blueprints, suites, rules, known
+/// findings and hidden files. The result is sorted and has no duplicates.
 ///
 /// # Errors
 /// A path does not exist or cannot be read, or a folder contains no scenario.

@@ -1,4 +1,5 @@
-//! Reads and checks `known-findings.yaml`, which lists known findings about servers. Does not match violations.
+//! Reads and checks `known-findings.yaml`, which lists known findings about servers. Does not match
+//! violations.
 
 use crate::builtin::{shipped_name, shipped_text};
 use crate::diagnostic::FileErrors;

@@ -1,17 +1,18 @@
 //! Reads scenario files and other files of users, and creates random schedules.
 //!
-//! * **The included scenarios are part of the program.** A build script embeds them, and the path of an embedded file
-//!   begins with `vaultquake:`. A scenario finds its blueprint and known findings next to it, embedded or on disk
-//!   alike. Files are written to the cache only for scenarios that need them on disk: programs run in the scenario's
-//!   folder, and a blueprint file is kept with the run.
+//! * **The included scenarios are part of the program.** A build script embeds them, and the path of an
+//!   embedded file begins with `vaultquake:`. A scenario finds its blueprint and known findings next to it,
+//!   embedded or on disk alike. Files are written to the cache only for scenarios that need them on disk:
+//!   programs run in the scenario's folder, and a blueprint file is kept with the run.
 //! * **Blueprints follow their documents.** Each document has its own secret paths (`tenants/…`, `config`,
-//!   `production/asr-service`), and in two of them applications may only read. A KV mount therefore has `folders`, used
-//!   in turn, and a `writer`. Policies are copied word for word and are not widened for the load. An engine that a
-//!   document names but does not configure is mounted `empty`, and no load can use it. Promises that this version
-//!   cannot measure are objectives too. A test compares the blueprints with the list of promises.
-//! * **Random faults are drawn before the run.** The seed gives an ordinary timeline. Only the start of each step
-//!   depends on the cluster. A step waits until every voter is healthy (`when: whole`), which keeps the quorum; with
-//!   `quorum: may-break` it waits only for a leader.
+//!   `production/asr-service`), and in two of them applications may only read. A KV mount therefore has
+//!   `folders`, used in turn, and a `writer`. Policies are copied word for word and are not widened for the
+//!   load. An engine that a document names but does not configure is mounted `empty`, and no load can use it.
+//!   Promises that this version cannot measure are objectives too. A test compares the blueprints with the
+//!   list of promises.
+//! * **Random faults are drawn before the run.** The seed gives an ordinary timeline. Only the start of each
+//!   step depends on the cluster. A step waits until every voter is healthy (`when: whole`), which keeps the
+//!   quorum; with `quorum: may-break` it waits only for a leader.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

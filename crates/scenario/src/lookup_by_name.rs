@@ -116,8 +116,8 @@ enum NameMatch {
     },
 }
 
-/// Searches the files of `scenarios/` for `word`. The folder and the ending are optional. For scenarios and suites the
-/// name alone is enough.
+/// Searches the files of `scenarios/` for `word`. The folder and the ending are optional. For scenarios and
+/// suites the name alone is enough.
 fn meant<'a>(word: &Path, files: impl Iterator<Item = &'a str> + Clone) -> NameMatch {
     let nothing = NameMatch::Nothing { near: None };
     if !may_ship(word) || word.as_os_str().is_empty() {

@@ -1,8 +1,8 @@
-//! Names the characters that web pages, chats and word processors put into a file in the place of plain ones. The parser
-//! reports them far away, or quotes a word that looks right.
+//! Names the characters that web pages, chats and word processors put into a file in the place of plain ones.
+//! The parser reports them far away, or quotes a word that looks right.
 //!
-//! They are allowed wherever they do no harm, such as in a summary. So a character is blamed only in a file with errors,
-//! and only if the file is better without it.
+//! They are allowed wherever they do no harm, such as in a summary. So a character is blamed only in a file
+//! with errors, and only if the file is better without it.
 
 use crate::diagnostic::{Diagnostic, FileErrors};
 use crate::source_file::Source;
@@ -180,8 +180,8 @@ pub fn read_yaml_with<T>(
     })
 }
 
-/// A line for each invisible character of a valid file, outside of comments and summaries. It is part of a value there,
-/// such as a command or a path.
+/// A line for each invisible character of a valid file, outside of comments and summaries. It is part of a
+/// value there, such as a command or a path.
 pub fn invisible_characters(path: &Path) -> Vec<String> {
     let Ok(source) = Source::read(path) else { return Vec::new() };
     let matters = |it: &Suspect| {

@@ -15,8 +15,8 @@ pub enum Detail {
     Full,
 }
 
-/// Several lines of plain text, each with a line break at the end. Times count from the moment at which the cluster is
-/// ready.
+/// Several lines of plain text, each with a line break at the end. Times count from the moment at which the
+/// cluster is ready.
 pub fn describe(scenario: &Scenario) -> String {
     describe_in(Detail::Full, scenario)
 }
@@ -320,8 +320,8 @@ fn judged(scenario: &Scenario, detail: Detail) -> (Vec<String>, Vec<String>) {
     (gating, also_judged(scenario).iter().map(|id| promise(scenario, id, detail)).collect())
 }
 
-/// The ids of the rows that a run is designed to judge although the scenario does not expect them. Chance can add one:
-/// a node that happens to be sealed when requests arrive is judged by `sealed-silent`.
+/// The ids of the rows that a run is designed to judge although the scenario does not expect them. Chance can
+/// add one: a node that happens to be sealed when requests arrive is judged by `sealed-silent`.
 pub fn also_judged(scenario: &Scenario) -> Vec<String> {
     let timeline =
         scenario.random.as_ref().map_or_else(|| scenario.timeline.clone(), random_timeline::possible);

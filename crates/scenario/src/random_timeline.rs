@@ -1,7 +1,8 @@
-//! Turns `random` and a seed into a timeline. All faults are drawn before the run. Only the leader and the moment at
-//! which the cluster is ready are not known by then; each step finds them out itself.
+//! Turns `random` and a seed into a timeline. All faults are drawn before the run. Only the leader and the
+//! moment at which the cluster is ready are not known by then; each step finds them out itself.
 //!
-//! The generator is named, because an update of `rand` may replace its standard one, and a seed must keep its timeline.
+//! The generator is named, because an update of `rand` may replace its standard one, and a seed must keep its
+//! timeline.
 
 use crate::validate::random::possible_aims;
 use rand::rngs::ChaCha12Rng;

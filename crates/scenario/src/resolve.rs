@@ -41,7 +41,8 @@ pub fn load_scenario(path: &Path) -> Result<Scenario, ScenarioErrors> {
     load_scenario_given(path, None, None)
 }
 
-/// Like [`load_scenario`], with what the command line puts in place of what the files name. `rules` decide the verdict.
+/// Like [`load_scenario`], with what the command line puts in place of what the files name. `rules` decide
+/// the verdict.
 pub fn load_scenario_given(
     path: &Path,
     cluster: Option<&ClusterSpec>,

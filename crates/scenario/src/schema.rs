@@ -8,8 +8,8 @@ use crate::raw::suite::RawSuite;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 
-/// One schema for all kinds of files. Each kind also has its own definition: `#/$defs/scenario`, `blueprint`, `attach`,
-/// `known-findings` and `suite`.
+/// One schema for all kinds of files. Each kind also has its own definition: `#/$defs/scenario`, `blueprint`,
+/// `attach`, `known-findings` and `suite`.
 pub fn schema() -> Value {
     let mut generator = SchemaSettings::draft2020_12().into_generator();
     let any_of = [
@@ -28,7 +28,8 @@ pub fn schema() -> Value {
     })
 }
 
-/// Gives each optional word, number and switch the default `null`, so that its field needs no `#[serde(default)]`.
+/// Gives each optional word, number and switch the default `null`, so that its field needs no
+/// `#[serde(default)]`.
 fn with_null_defaults(definitions: &Map<String, Value>) -> Map<String, Value> {
     let is_optional_scalar = |property: &Value| {
         let types = &property["type"];

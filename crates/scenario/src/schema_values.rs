@@ -1,4 +1,5 @@
-//! Describes the words and quantities of the files for the JSON Schema. The files themselves are checked elsewhere.
+//! Describes the words and quantities of the files for the JSON Schema. The files themselves are checked
+//! elsewhere.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use std::borrow::Cow;

@@ -1,7 +1,7 @@
 //! A value with its place in a YAML file. In the JSON Schema it looks like the value alone.
 //!
-//! `serde_saphyr::Spanned` has no schema, and it also accepts input without places, for which it compiles the reader of
-//! each raw type several times. This type asks the parser for the place in the same way.
+//! `serde_saphyr::Spanned` has no schema, and it also accepts input without places, for which it compiles the
+//! reader of each raw type several times. This type asks the parser for the place in the same way.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::{self, Deserializer, IgnoredAny, IntoDeserializer, MapAccess, Visitor};

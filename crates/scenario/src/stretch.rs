@@ -11,8 +11,8 @@ const FAULTS_MAX: f64 = 20_000.0;
 /// For what comes before and after the load, and for a last fault that ends late.
 const SPARE_TOKEN_LIFE: Duration = Duration::from_secs(3600);
 
-/// Stretches the scenario. Returns a sentence for each thing that is now different from its file. `compare` treats runs with
-/// different sentences as different, so the wording must not change.
+/// Stretches the scenario. Returns a sentence for each thing that is now different from its file. `compare`
+/// treats runs with different sentences as different, so the wording must not change.
 ///
 /// # Errors
 /// Why it cannot be stretched, with a way out.

@@ -39,7 +39,8 @@ pub fn load_suite_and_policy(path: &Path) -> Result<(Suite, SuitePolicy), FileEr
     resolve(&Source::read(path)?, Paths::LookedUp)
 }
 
-/// Like [`load_suite`], from text. `path` is named in errors. Paths are relative to its folder and are not checked.
+/// Like [`load_suite`], from text. `path` is named in errors. Paths are relative to its folder and are not
+/// checked.
 pub fn suite_from_text(path: &Path, text: &str) -> Result<Suite, FileErrors> {
     Ok(resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?, Paths::AsWritten)?.0)
 }

@@ -1,4 +1,5 @@
-//! Parses YAML into the raw types, and translates the parser's errors into plain words. Knows no file format of Vaultquake.
+//! Parses YAML into the raw types, and translates the parser's errors into plain words. Knows no file format
+//! of Vaultquake.
 
 use crate::diagnostic::Diagnostic;
 use crate::examples::example;
@@ -10,8 +11,8 @@ use serde_saphyr::granit_parser::{Event, Parser};
 use serde_saphyr::options::{DuplicateKeyPolicy, MergeKeyPolicy};
 use serde_saphyr::{Error, Location, Options};
 
-/// A word or quantity with its place in the file. It is interpreted later, so that all errors of a file can be reported at
-/// once.
+/// A word or quantity with its place in the file. It is interpreted later, so that all errors of a file can
+/// be reported at once.
 pub(super) type Text = Spanned<String>;
 
 /// Files nest at most five levels when written by hand.
@@ -86,7 +87,8 @@ pub(super) fn declared_kind(source: &Source) -> Option<Text> {
     parse::<Declared>(source).ok()?.kind
 }
 
-/// Whether it is a file of rules for Prometheus, even a broken one. A suite has `groups` too, but none has `rules`.
+/// Whether it is a file of rules for Prometheus, even a broken one. A suite has `groups` too, but none has
+/// `rules`.
 pub(super) fn has_rules(source: &Source) -> bool {
     let lines = || source.text.lines().filter(|line| !line.trim_start().starts_with('#'));
     let has = |key: &str| lines().any(|line| line.replace('"', "").contains(&format!("{key}:")));

@@ -1,9 +1,10 @@
 //! Caches values in Redis. After an acknowledged write, no older value is served.
 //!
-//! A slow read could put the old value into the cache after a write has removed it. Every write therefore announces itself
-//! first: until it is settled, nothing is served from the cache and nothing is added. Every read that finds nothing gets a
-//! number, which each write changes. The value of the read is cached only if the number is still the same. The announcement
-//! of a writer that crashed expires after the longest time that a request to the server can take.
+//! A slow read could put the old value into the cache after a write has removed it. Every write therefore
+//! announces itself first: until it is settled, nothing is served from the cache and nothing is added. Every
+//! read that finds nothing gets a number, which each write changes. The value of the read is cached only if
+//! the number is still the same. The announcement of a writer that crashed expires after the longest time
+//! that a request to the server can take.
 
 use super::configurations::Configuration;
 use super::kv::Mark;

@@ -282,8 +282,8 @@ impl Configurations {
         }
     }
 
-    /// Waits before the next attempt, or returns why there is none. A write with an unknown outcome stays announced,
-    /// because it may still take effect.
+    /// Waits before the next attempt, or returns why there is none. A write with an unknown outcome stays
+    /// announced, because it may still take effect.
     async fn wait_for_another_attempt(
         &self,
         began: Instant,
@@ -341,7 +341,8 @@ impl Configurations {
     }
 }
 
-/// The newer of two states. For different clusters it is the second one, because the first belongs to the previous cluster.
+/// The newer of two states. For different clusters it is the second one, because the first belongs to the
+/// previous cluster.
 fn newest(first: Option<Mark>, second: Option<Mark>) -> Option<Mark> {
     match (first, second) {
         (Some(first), Some(second)) if first.cluster == second.cluster && first.index > second.index => {

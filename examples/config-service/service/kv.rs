@@ -1,4 +1,5 @@
-//! Stores configurations in KV v2. Each is one secret and is written with one request, so it is never incomplete.
+//! Stores configurations in KV v2. Each is one secret and is written with one request, so it is never
+//! incomplete.
 
 use super::nodes::Nodes;
 use base64::Engine;
@@ -27,7 +28,8 @@ pub struct Secret {
     pub write_id: String,
 }
 
-/// The state of a cluster, as reported in its answers. If a request contains it, nodes with older data do not answer.
+/// The state of a cluster, as reported in its answers. If a request contains it, nodes with older data do not
+/// answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mark {
     pub index: u64,
@@ -62,7 +64,8 @@ impl Kv {
         Self { nodes, mount: mount.to_owned() }
     }
 
-    /// The newest version or a given one; `None` if it does not exist. Nodes that are behind `mark` do not answer.
+    /// The newest version or a given one; `None` if it does not exist. Nodes that are behind `mark` do not
+    /// answer.
     pub async fn read(
         &self,
         path: &str,

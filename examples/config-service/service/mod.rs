@@ -23,8 +23,9 @@ use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-/// Settings of the cluster and of Redis come from the environment: VAULT_ADDR (several, with commas), VAULT_TOKEN or
-/// VAULT_TOKEN_FILE, VAULT_CACERT, VAULT_MOUNT_POINT, VAULT_KV_VERSION, REDIS_URL, REDIS_PASSWORD_FILE.
+/// Settings of the cluster and of Redis come from the environment: VAULT_ADDR (several, with commas),
+/// VAULT_TOKEN or VAULT_TOKEN_FILE, VAULT_CACERT, VAULT_MOUNT_POINT, VAULT_KV_VERSION, REDIS_URL,
+/// REDIS_PASSWORD_FILE.
 #[derive(Parser)]
 #[command(name = "config-service")]
 struct Arguments {

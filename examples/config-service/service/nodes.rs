@@ -1,7 +1,7 @@
 //! The nodes of the cluster and their leader.
 //!
-//! Standbys may answer reads with older data than was acknowledged, and forward writes, which can fail halfway. The
-//! service therefore uses only the leader, and keeps track of it.
+//! Standbys may answer reads with older data than was acknowledged, and forward writes, which can fail
+//! halfway. The service therefore uses only the leader, and keeps track of it.
 
 use super::settings::Settings;
 use reqwest::{Certificate, Client, Method, RequestBuilder, redirect::Policy};
@@ -68,7 +68,8 @@ impl Nodes {
     async fn look_within(&self, within: Duration) -> Option<String> {
         let asked = self.addresses.iter().map(|address| self.claim(address, within));
         let claims = futures_util::future::join_all(asked).await.into_iter().flatten();
-        // A leader that was cut off may not know yet that it was replaced. The new leader has the higher index.
+        // A leader that was cut off may not know yet that it was replaced. The new leader has the higher
+        // index.
         let leader = claims.max_by_key(|(index, _)| *index).map(|(_, address)| address);
         let mut known = self.leader.write().unwrap_or_else(PoisonError::into_inner);
         *known = leader.clone().map(|leader| (leader, Instant::now()));

@@ -1,4 +1,5 @@
-//! How the commands are presented: by task, with a short `-h`, and with the same options for the output everywhere.
+//! How the commands are presented: by task, with a short `-h`, and with the same options for the output
+//! everywhere.
 
 use super::Cli;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory};

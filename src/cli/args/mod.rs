@@ -1,4 +1,5 @@
-//! The commands as users type them. The options of those that the driver carries out are in its module `options`.
+//! The commands as users type them. The options of those that the driver carries out are in its module
+//! `options`.
 
 pub mod help;
 mod kube;
@@ -85,8 +86,8 @@ pub enum Command {
         /// A run folder, or a folder of run folders
         #[arg(value_parser = path_parser(), default_value = "reports")]
         folder: PathBuf,
-        /// Remove everything that Vaultquake ever created in the cluster of this attach file instead, even what active
-        /// runs still use
+        /// Remove everything that Vaultquake ever created in the cluster of this attach file instead, even
+        /// what active runs still use
         #[arg(value_parser = path_parser(), long, value_name = "FILE", conflicts_with = "folder")]
         cluster: Option<PathBuf>,
         /// Remove the stores that `fill` and `--reuse` have saved in the cache instead
@@ -133,7 +134,8 @@ pub enum Command {
     /// Heals the cluster if the harness dies; started by the attach backend
     #[command(hide = true)]
     Watchdog { run: PathBuf },
-    /// Holds the copy of a cluster apart from everything else, as its standard input says; started by `rehearse`
+    /// Holds the copy of a cluster apart from everything else, as its standard input says; started by
+    /// `rehearse`
     #[command(hide = true)]
     Sandbox {
         /// Run as the process inside
@@ -153,7 +155,8 @@ pub enum Command {
         #[arg(long)]
         inside: bool,
     },
-    /// Disturbs the network namespace that it runs in, as its standard input says; started by backends that need it
+    /// Disturbs the network namespace that it runs in, as its standard input says; started by backends that
+    /// need it
     #[command(hide = true)]
     LinkAgent,
     /// Manage server binaries and images
@@ -190,7 +193,8 @@ pub enum SchemaFile {
 
 #[derive(Args)]
 pub struct ValidateArgs {
-    /// Files of any kind that Vaultquake reads, folders of YAML files, or names of built-in scenarios and suites
+    /// Files of any kind that Vaultquake reads, folders of YAML files, or names of built-in scenarios and
+    /// suites
     #[arg(value_parser = path_parser(), required = true)]
     pub paths: Vec<PathBuf>,
     /// For a suite: the night to plan, as a number
@@ -272,7 +276,8 @@ pub enum BlueprintCommand {
 pub struct FromSnapshotArgs {
     #[command(flatten)]
     pub copy: SnapshotOptions,
-    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or PRODUCT=/path/to/binary
+    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or
+    /// PRODUCT=/path/to/binary
     #[arg(long, value_name = "SERVER", alias = "server")]
     pub from: String,
     /// Accept an OpenBao version whose hash is not built in

@@ -1,5 +1,5 @@
-//! `vaultquake blueprint`: writes a blueprint file that is like an existing cluster. It only reads from the cluster, or from
-//! a copy of it.
+//! `vaultquake blueprint`: writes a blueprint file that is like an existing cluster. It only reads from the
+//! cluster, or from a copy of it.
 
 use crate::cli::args::{BlueprintCommand, FromClusterArgs};
 use std::fs::OpenOptions;

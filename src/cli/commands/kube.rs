@@ -1,4 +1,5 @@
-//! `vaultquake kube` and the hidden commands for pods. Their library is optional, because it depends on many others.
+//! `vaultquake kube` and the hidden commands for pods. Their library is optional, because it depends on many
+//! others.
 
 use crate::cli::args::{Command, KubeCommand};
 use vaultquake_driver::exit::Exit;

@@ -1,4 +1,5 @@
-//! `vaultquake trend`: how each metric changed across finished runs or assessments, and one result for the shards of a suite.
+//! `vaultquake trend`: how each metric changed across finished runs or assessments, and one result for the
+//! shards of a suite.
 
 use super::compare::runs;
 use std::path::Path;

@@ -12,7 +12,8 @@ self_cell::self_cell! {
     struct WithRun { owner: record::SavedRun, #[covariant] dependent: JudgeFacts, }
 }
 
-/// The judge's facts for one state of the public fields. Methods return references into them, so those of earlier states stay.
+/// The judge's facts for one state of the public fields. Methods return references into them, so those of
+/// earlier states stay.
 pub(super) struct Converted {
     facts: WithRun,
     run: Address,

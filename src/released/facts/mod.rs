@@ -1,4 +1,5 @@
-//! The facts of a run in memory. The judge works on a converted copy, and what is returned points into the caller's run.
+//! The facts of a run in memory. The judge works on a converted copy, and what is returned points into the
+//! caller's run.
 
 mod edits;
 pub mod timing;
@@ -30,8 +31,8 @@ pub struct Part<'a> {
 
 /// The fields and methods are described at [`judge::Facts`].
 ///
-/// Checkers see what a caller has changed in the fields. An operation that is taken out of `loads`, `parts` or `writes` is
-/// missing from the whole history that they judge.
+/// Checkers see what a caller has changed in the fields. An operation that is taken out of `loads`, `parts`
+/// or `writes` is missing from the whole history that they judge.
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
     pub loads: Vec<LoadOps<'a>>,

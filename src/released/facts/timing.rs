@@ -39,8 +39,8 @@ impl Timing {
     }
 }
 
-/// Whether the server responded correctly. This includes a refused check-and-set if another version was there, and a
-/// denied request for another tenant's secret.
+/// Whether the server responded correctly. This includes a refused check-and-set if another version was
+/// there, and a denied request for another tenant's secret.
 pub fn is_served(op: &Operation) -> bool {
     Shape::serves(op.outcome, op.error)
 }

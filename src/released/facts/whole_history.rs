@@ -17,7 +17,8 @@ pub(super) struct Lists<'a> {
     values: OnceLock<Values<'a>>,
 }
 
-/// Nobody waits for `make`, because a thread that works in parallel may take up a task that needs the same cell.
+/// Nobody waits for `make`, because a thread that works in parallel may take up a task that needs the same
+/// cell.
 pub(super) fn once<T>(cell: &OnceLock<T>, make: impl FnOnce() -> T) -> &T {
     cell.get().unwrap_or_else(|| {
         let made = make();

@@ -77,8 +77,8 @@ fn harness_in_fault(testbed: &Testbed, target: &str, folder: &RunFolder) -> Resu
     }
 }
 
-/// Kills the harness with SIGKILL while the leader is down. The watchdog starts the leader again and removes what the run
-/// created.
+/// Kills the harness with SIGKILL while the leader is down. The watchdog starts the leader again and removes
+/// what the run created.
 pub fn killed_harness(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let folder = testbed.run_folder();
@@ -100,8 +100,8 @@ pub fn killed_harness(testbed: &Testbed) -> Result<(), Failed> {
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }
 
-/// Kills the harness and the watchdog while every node is down. No node can tell which cluster it belongs to, so
-/// `clean` uses the id that the run recorded.
+/// Kills the harness and the watchdog while every node is down. No node can tell which cluster it belongs to,
+/// so `clean` uses the id that the run recorded.
 pub fn killed_watchdog(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let folder = testbed.run_folder();

@@ -1,5 +1,5 @@
-//! The attach backend on a real cluster that `up` runs: what it refuses, what it does, and that it leaves nothing
-//! behind, even when it is killed. The tests are skipped if there is no server.
+//! The attach backend on a real cluster that `up` runs: what it refuses, what it does, and that it leaves
+//! nothing behind, even when it is killed. The tests are skipped if there is no server.
 
 mod attached;
 mod conform;

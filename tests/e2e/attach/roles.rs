@@ -52,7 +52,8 @@ impl StateHome {
     }
 
     fn write(value: Option<OsString>) {
-        // SAFETY: the tests run one at a time, and no other thread of this process reads the environment meanwhile.
+        // SAFETY: the tests run one at a time, and no other thread of this process reads the environment
+        // meanwhile.
         unsafe {
             match value {
                 Some(value) => std::env::set_var("XDG_STATE_HOME", value),

@@ -26,8 +26,8 @@ pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Faile
             "it is not the old one".into()
         })?;
         let before = testbed.snapshot()?;
-        // No pause before the restart: a server closes its port within milliseconds, but a leader's process ends up to a
-        // second later.
+        // No pause before the restart: a server closes its port within milliseconds, but a leader's process
+        // ends up to a second later.
         let mut scenario = scenario(FaultKind::Upgrade, 0);
         let step = &mut scenario.timeline[0];
         (step.target, step.rest) = (Target::Each, Some(Span::from_secs(1)));

@@ -1,5 +1,5 @@
-//! The steps of a user: write the files, start the containers, set up the cluster, attach, kill the leader, and stop
-//! everything.
+//! The steps of a user: write the files, start the containers, set up the cluster, attach, kill the leader,
+//! and stop everything.
 
 use super::{check, printed};
 use libtest_mimic::Failed;

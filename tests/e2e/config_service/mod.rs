@@ -1,7 +1,7 @@
-//! Runs the cases for configuration services against the reference implementation and its broken variants, with a real
-//! cluster and a real Redis. The tests are skipped if one of these is missing. Each takes the machine for most of a
-//! minute, so by default only one broken variant runs. `-- --include-ignored` also runs the others, the reference, and the
-//! proof that every case can fail.
+//! Runs the cases for configuration services against the reference implementation and its broken variants,
+//! with a real cluster and a real Redis. The tests are skipped if one of these is missing. Each takes the
+//! machine for most of a minute, so by default only one broken variant runs. `-- --include-ignored` also runs
+//! the others, the reference, and the proof that every case can fail.
 
 #[path = "../../../examples/config-service/service/mod.rs"]
 mod service;

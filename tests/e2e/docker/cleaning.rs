@@ -1,4 +1,5 @@
-//! What a run leaves on the container engine: nothing, or only what `clean` removes. `clean` removes nothing else.
+//! What a run leaves on the container engine: nothing, or only what `clean` removes. `clean` removes nothing
+//! else.
 
 use super::fixture::{Theirs, block_on, everything, image, of_run};
 use crate::harness::{Running, long_kill, place, signal, vaultquake};

@@ -1,7 +1,7 @@
 //! Kills the harness at random moments of random faults, and checks that the machine is the same afterwards.
 //!
-//! The tests compare the state of the whole machine, so nothing else may use the engine meanwhile. `VQ_CYCLES` sets the
-//! number of cycles (50 every week), and `VQ_SEED` repeats a sequence.
+//! The tests compare the state of the whole machine, so nothing else may use the engine meanwhile.
+//! `VQ_CYCLES` sets the number of cycles (50 every week), and `VQ_SEED` repeats a sequence.
 
 use super::fixture::{block_on, everything};
 use crate::harness::{FAST_STEADY, Running, place, processes_with, signal, vaultquake};
@@ -29,7 +29,8 @@ const FAULTS: [(&str, bool); 10] = [
     ("limit-cpu: leader, cpus: 0.1", false),
     ("slow-disk: follower, writes: 50/s", false),
 ];
-/// The fault is requested, takes effect and is healed within this time. The kill comes at a random moment of it.
+/// The fault is requested, takes effect and is healed within this time. The kill comes at a random moment of
+/// it.
 const KILLED_WITHIN: Duration = Duration::from_secs(6);
 const HEAL_AFTER: &str = "2s";
 const GONE_WITHIN: Duration = Duration::from_secs(10);

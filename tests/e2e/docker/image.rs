@@ -67,8 +67,8 @@ pub fn x86_64() -> Result<(), Unmet> {
     if cfg!(target_arch = "x86_64") { Ok(()) } else { Err(Unmet::Missing(why.to_owned())) }
 }
 
-/// Like the program in Vault's own images since 2.0.1. The kernel refuses to execute it in a container that may not lock
-/// memory.
+/// Like the program in Vault's own images since 2.0.1. The kernel refuses to execute it in a container that
+/// may not lock memory.
 pub fn starts_a_program_marked_to_lock_memory(_: &ServerBinary) {
     let mark = [0x0200_0001_u32, 1 << 14, 0, 0, 0].map(u32::to_le_bytes).concat();
     let mut archive = tar::Builder::new(Vec::new());

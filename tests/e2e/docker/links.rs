@@ -104,7 +104,8 @@ fn cut_off(binary: &ServerBinary, beside: bool, within: Duration) {
                 assert_eq!(to.unwrap().arrived > 0, speaks, "{leader} to {other}");
                 assert_eq!(from.unwrap().arrived > 0, hears, "{other} to {leader}");
             }
-            // A leader that only receives nothing still sends heartbeats. Who leads then depends on the server.
+            // A leader that only receives nothing still sends heartbeats. Who leads then depends on the
+            // server.
             if !speaks {
                 let next = wait_active(&cluster, &others).await;
                 eprintln!("{next} leads {:.1} s later", took.at.elapsed().as_secs_f64());

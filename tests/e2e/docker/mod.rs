@@ -1,5 +1,5 @@
-//! The docker backend on a real container engine: its image, its nodes, what it refuses, and that it leaves nothing
-//! behind. The tests are skipped if no engine answers or there is no server.
+//! The docker backend on a real container engine: its image, its nodes, what it refuses, and that it leaves
+//! nothing behind. The tests are skipped if no engine answers or there is no server.
 
 mod cleaning;
 mod clock;

@@ -1,5 +1,5 @@
-//! Restarts the container engine during a run, and fills its disk. Each test has its own engine in its own network
-//! namespace, so that no other engine is affected.
+//! Restarts the container engine during a run, and fills its disk. Each test has its own engine in its own
+//! network namespace, so that no other engine is affected.
 
 use super::strain;
 use crate::harness::{FAST_STEADY, Running, place, signal, vaultquake, wait_for};

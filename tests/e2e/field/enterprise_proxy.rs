@@ -1,5 +1,5 @@
-//! A proxy that makes a node of Vault's community edition respond like Enterprise. No Enterprise build can be had, so it
-//! follows Vault's sources: `http/sys_health.go`, `api/sys_raft.go` and `sdk/logical/error.go`.
+//! A proxy that makes a node of Vault's community edition respond like Enterprise. No Enterprise build can be
+//! had, so it follows Vault's sources: `http/sys_health.go`, `api/sys_raft.go` and `sdk/logical/error.go`.
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};

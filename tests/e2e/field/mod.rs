@@ -1,5 +1,6 @@
-//! Attached clusters of a real Vault as they are in the field: with other storage than Raft, and behind a proxy that
-//! responds like Enterprise. `VAULTQUAKE_VAULT` and `VAULTQUAKE_CONSUL` are the paths of the programs.
+//! Attached clusters of a real Vault as they are in the field: with other storage than Raft, and behind a
+//! proxy that responds like Enterprise. `VAULTQUAKE_VAULT` and `VAULTQUAKE_CONSUL` are the paths of the
+//! programs.
 
 mod enterprise;
 mod enterprise_proxy;

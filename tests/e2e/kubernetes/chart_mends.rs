@@ -1,6 +1,7 @@
-//! Applies the mends of `kube check` to the official Helm charts: the finding must go, and nothing else may change.
-//! VAULTQUAKE_CHARTS names the folders of the charts, separated like PATH, and `helm` must be on PATH. No cluster is needed.
-//! Without the variable the tests are ignored, because the charts are not part of this project.
+//! Applies the mends of `kube check` to the official Helm charts: the finding must go, and nothing else may
+//! change. VAULTQUAKE_CHARTS names the folders of the charts, separated like PATH, and `helm` must be on
+//! PATH. No cluster is needed. Without the variable the tests are ignored, because the charts are not part of
+//! this project.
 
 use crate::group::Group;
 use crate::harness::{place, vaultquake};

@@ -103,7 +103,8 @@ impl Testbed {
         command
     }
 
-    /// Runs a script in which `k` is `kubectl` in the namespace and `vaultquake` is this program. Returns what it prints.
+    /// Runs a script in which `k` is `kubectl` in the namespace and `vaultquake` is this program. Returns
+    /// what it prints.
     pub fn shell(&self, script: &str) -> String {
         let functions =
             format!("k() {{ kubectl --namespace {NAMESPACE} \"$@\"; }}; vaultquake() {{ \"$0\" \"$@\"; }}");
@@ -131,8 +132,8 @@ impl Testbed {
         output(in_cluster("sh").args(["-c", piped]).arg(self.file("token")).arg(script))
     }
 
-    /// The names of all objects, which nodes take pods, and what is mounted in OpenBao. An error until all servers are ready
-    /// and vote.
+    /// The names of all objects, which nodes take pods, and what is mounted in OpenBao. An error until all
+    /// servers are ready and vote.
     fn everything(&self) -> Result<BTreeSet<String>> {
         let kubectl = |arguments: &[&str]| {
             output(in_cluster("kubectl").args(["--namespace", NAMESPACE]).args(arguments))

@@ -1,8 +1,10 @@
-//! `vaultquake kube` and the backend `kubernetes` on a real Kubernetes, which the script `cluster` starts on this machine.
-//! VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first two. Without it they are ignored. This
-//! does not count as a skip, because they change the network of this machine, and the first time they download Kubernetes.
+//! `vaultquake kube` and the backend `kubernetes` on a real Kubernetes, which the script `cluster` starts on
+//! this machine. VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first two.
+//! Without it they are ignored. This does not count as a skip, because they change the network of this
+//! machine, and the first time they download Kubernetes.
 //!
-//! Debian has no Chaos Mesh. If you have installed it on the cluster, VAULTQUAKE_CHAOS_MESH=1 lets it make the cuts.
+//! Debian has no Chaos Mesh. If you have installed it on the cluster, VAULTQUAKE_CHAOS_MESH=1 lets it make
+//! the cuts.
 
 mod applications;
 pub mod chart_mends;

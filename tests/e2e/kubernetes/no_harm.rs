@@ -1,4 +1,5 @@
-//! Drains and upgrades that must be refused before anything changes, and a drain with no more than the printed rights.
+//! Drains and upgrades that must be refused before anything changes, and a drain with no more than the
+//! printed rights.
 
 use super::fixture::{Layout, Testbed};
 use super::scenario;
@@ -13,7 +14,8 @@ fn node_of(testbed: &Testbed, is_active: bool) -> String {
     ))
 }
 
-/// Runs what must end as a wrong command line, with these words, and leave the servers and the nodes as they are.
+/// Runs what must end as a wrong command line, with these words, and leave the servers and the nodes as they
+/// are.
 fn expect_refusal(testbed: &Testbed, timeline: &str, options: &[&str], words: &[&str]) -> Ended {
     let state = "k get statefulsets,pods,nodes --output \
                  custom-columns=:.metadata.uid,:.metadata.generation,:.metadata.deletionTimestamp,:.spec.\

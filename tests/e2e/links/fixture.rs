@@ -116,8 +116,8 @@ impl Testbed {
         began.elapsed()
     }
 
-    /// Waits until a write through one of the nodes is acknowledged, and returns the time that it took. New writes go
-    /// to every node all the time, because an earlier one may hang.
+    /// Waits until a write through one of the nodes is acknowledged, and returns the time that it took. New
+    /// writes go to every node all the time, because an earlier one may hang.
     pub async fn writable(&self, nodes: &[NodeId], within: Duration) -> Duration {
         let began = Instant::now();
         let clients: Vec<_> = nodes.iter().map(|id| self.client(id)).collect();

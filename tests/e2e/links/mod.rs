@@ -1,5 +1,5 @@
-//! Cuts and heals the network between real nodes: the effect of the links, and the behaviour of the servers. The tests
-//! are skipped if there is no server.
+//! Cuts and heals the network between real nodes: the effect of the links, and the behaviour of the servers.
+//! The tests are skipped if there is no server.
 
 mod cut;
 mod fixture;

@@ -1,4 +1,5 @@
-//! `rehearse --change --fail-on breaks` on a real cluster whose one client logs in with a certificate and names no role.
+//! `rehearse --change --fail-on breaks` on a real cluster whose one client logs in with a certificate and
+//! names no role.
 
 use super::copied::{TO, one_node};
 use super::copied_clients::rehearse;

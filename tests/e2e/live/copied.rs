@@ -1,5 +1,5 @@
-//! A rehearsal on a copy of a real cluster, which has a lease that expires in a real database outside. The copy must
-//! not reach it.
+//! A rehearsal on a copy of a real cluster, which has a lease that expires in a real database outside. The
+//! copy must not reach it.
 
 use crate::harness::{Ended, RUN_WITHIN, Running, find_runs, place, vaultquake};
 use crate::sharing::take_machine;

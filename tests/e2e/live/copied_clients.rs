@@ -1,4 +1,5 @@
-//! Rehearsals of changes on a real cluster with a real audit log: whom they break, and that nothing else is found.
+//! Rehearsals of changes on a real cluster with a real audit log: whom they break, and that nothing else is
+//! found.
 
 use super::copied::{TO, one_node, walk};
 use crate::harness::{Ended, RUN_WITHIN, Running, finish, place, vaultquake};
@@ -19,8 +20,8 @@ const CONFIG: &str = r#"max_lease_ttl = "777h"
 const SHOP: &str = r#"path "kv/{{identity.entity.metadata.team}}/*" { capabilities = ["read"] }
     path "transit/+/orders" { capabilities = ["update"] }
     path "auth/token/create" { capabilities = ["update"], allowed_parameters = { "policies" = [] } }"#;
-/// Takes a folder from `ann`, lets a certificate role issue any name, removes three roles and adds two. Writing a role
-/// again as it is changes nothing.
+/// Takes a folder from `ann`, lets a certificate role issue any name, removes three roles and adds two.
+/// Writing a role again as it is changes nothing.
 const CHANGE: &str = r#"set -e
     echo 'path "transit/+/orders" { capabilities = ["update"] }' | bao policy write shop -
     bao patch pki/roles/web allow_any_name=true

@@ -1,5 +1,5 @@
-//! A rehearsal on the copy of a cluster that a real transit server unseals. The copy must reach that server, and not the
-//! database beside it, in which one of its leases expires.
+//! A rehearsal on the copy of a cluster that a real transit server unseals. The copy must reach that server,
+//! and not the database beside it, in which one of its leases expires.
 
 use super::copied::{FROM, TO, connections, original, rehearsed_run, walk};
 use crate::harness::{RUN_WITHIN, Running, place, vaultquake};

@@ -13,8 +13,8 @@ use vaultquake_test_support::Unmet;
 
 const DISK_MIB: u32 = 32;
 
-/// Whether this machine allows private mounts. They end with the last process in their namespace, and no other process sees
-/// them.
+/// Whether this machine allows private mounts. They end with the last process in their namespace, and no
+/// other process sees them.
 pub fn private_mounts() -> Result<(), Unmet> {
     let tried = Command::new("unshare")
         .args(["-m", "sh", "-c", "mount -t tmpfs none /mnt"])

@@ -1,4 +1,5 @@
-//! `run --for`: files are rotated and checked, and neither a report meanwhile nor a node that hangs ends the run.
+//! `run --for`: files are rotated and checked, and neither a report meanwhile nor a node that hangs ends the
+//! run.
 
 use super::limits::freeze;
 use crate::harness::{Running, events, finish, place, result, vaultquake, wait_for};

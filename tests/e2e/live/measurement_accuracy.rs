@@ -1,5 +1,5 @@
-//! The measurements show what happened to the cluster: fast and slow elections, and a stall that a closed-loop load would
-//! hide.
+//! The measurements show what happened to the cluster: fast and slow elections, and a stall that a
+//! closed-loop load would hide.
 
 use super::runs;
 use crate::harness::{Finished, Running, finish, place, result};
@@ -19,8 +19,8 @@ fn mttr_s(run: &Finished) -> f64 {
     // A later first write is not a measurement error: the server and its disk need time for the first commit.
     assert!(write_ms >= log_ms - 50.0, "first write {write_ms} ms, the log says {log_ms} ms");
     let error_ms = failover.phases_ms.first_error.unwrap();
-    // Clients find the new leader soon after it is ready. On a busy machine this takes a few hundred milliseconds, so the
-    // limit is only far below what distinguishes the two runs.
+    // Clients find the new leader soon after it is ready. On a busy machine this takes a few hundred
+    // milliseconds, so the limit is only far below what distinguishes the two runs.
     let sent_ms = |op: &Operation| op.sent_ms() - applied_ms;
     let done_ms = |op: &Operation| op.done_ms() - applied_ms;
     let acknowledged = |op: &&Operation| op.op == Workload::Kv2Write && op.is_ok() && sent_ms(op) > error_ms;
@@ -34,18 +34,19 @@ fn mttr_s(run: &Finished) -> f64 {
 pub fn tells_multiplier_1_from_5() {
     let fast = mttr_s(runs::leader_kill_fast());
     let slow = mttr_s(runs::leader_kill());
-    // A follower waits one to two heartbeat timeouts (1 s × multiplier), chosen at random, before it stands for
-    // election. A split vote costs another round.
+    // A follower waits one to two heartbeat timeouts (1 s × multiplier), chosen at random, before it stands
+    // for election. A split vote costs another round.
     assert!((0.9..4.5).contains(&fast), "multiplier 1: {fast} s");
     assert!((4.9..25.0).contains(&slow), "multiplier 5: {slow} s");
 }
 
-/// The leader is suspended for 2 s. At the default timing this is too short for an election, so only clients notice.
+/// The leader is suspended for 2 s. At the default timing this is too short for an election, so only clients
+/// notice.
 pub fn shows_a_stall_of_two_seconds() {
     let text = runs::fast("{ at: 0s, pause: leader, heal_after: 2s }")
         .replace("server: { performance_multiplier: 1 }\n", "")
-        // More delayed reads than the server has permits, together with writes, block it forever (docs/findings.md). On
-        // a busy machine a stall delays more requests than those of its two seconds.
+        // More delayed reads than the server has permits, together with writes, block it forever
+        // (docs/findings.md). On a busy machine a stall delays more requests than those of its two seconds.
         .replace("rate: 50/s", "rate: 10/s")
         // A slow disk must not need another second for the delayed requests.
         .replace("rate: 20/s", "rate: 10/s")
@@ -84,7 +85,8 @@ pub fn shows_a_stall_of_two_seconds() {
             .filter(move |second| second.start_ms + 1e3 > from_ms && second.start_ms < to_ms);
         seconds.map(|second| second.p99_us as f64 / 1e6).fold(0.0, f64::max)
     };
-    // Leaves out the last second before the pause, because the pause itself can delay a write that was sent then.
+    // Leaves out the last second before the pause, because the pause itself can delay a write that was sent
+    // then.
     let before_s = p99_of(applied_ms - 4e3, applied_ms - 2e3);
     let during_s = p99_of(applied_ms, applied_ms + 2e3);
     assert!((1.5..=3.0).contains(&during_s), "worst second of the stall: p99 {during_s} s");

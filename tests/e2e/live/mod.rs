@@ -1,5 +1,5 @@
-//! The harness on real servers, through the real program: what it leaves behind, how it ends, what it reports, and
-//! whether it measures correctly. The tests are skipped if there is no server.
+//! The harness on real servers, through the real program: what it leaves behind, how it ends, what it
+//! reports, and whether it measures correctly. The tests are skipped if there is no server.
 
 mod audit;
 mod auto_unseal;
@@ -60,7 +60,8 @@ const WEEKLY: [&str; 20] = [
     "disk::full_in_the_steady_phase",
 ];
 
-/// Tests that examine the same run of `runs` are either all here or none, because its folder ends with the group.
+/// Tests that examine the same run of `runs` are either all here or none, because its folder ends with the
+/// group.
 const SHARING: &[&str] = &[
     "the_example_of_the_library_passes",
     "copied_clients::send_their_requests_as_load",

@@ -33,7 +33,8 @@ storage "raft" {
 listener "tcp" { tls_disable = true }
 "#;
 
-/// Leaves `keys`, of which the first is wrong, and returns two snapshots. The second has a token that expires before it is restored.
+/// Leaves `keys`, of which the first is wrong, and returns two snapshots. The second has a token that expires
+/// before it is restored.
 async fn original(place: &Path) -> [Vec<u8>; 2] {
     let (cluster, access, _, _ports) = one_node(place, TO, None).await;
     let operator = Client::new(&cluster.nodes()[0].endpoint).unwrap().with_token(&access.root_token);

@@ -1,4 +1,5 @@
-//! `--reuse` saves the first node's store for later runs. If a node does not start with it, the saved store is removed.
+//! `--reuse` saves the first node's store for later runs. If a node does not start with it, the saved store
+//! is removed.
 
 use crate::harness::{FAST_STEADY, Finished, Running, events, finish, place, vaultquake};
 use std::fs;

@@ -16,7 +16,8 @@ pub fn passes() {
     assert_eq!(result(&run.folder).faults.iter().filter(|fault| fault.healed_ms.is_some()).count(), 3);
 }
 
-/// Once 2.7 has led, 2.6 unseals but never becomes active. The pauses and limits are short, because the run waits for them all.
+/// Once 2.7 has led, 2.6 unseals but never becomes active. The pauses and limits are short, because the run
+/// waits for them all.
 pub fn fails() {
     let mut text = include_str!("../../../scenarios/upgrade/rolling.yaml").to_owned();
     for (shipped, shorter) in [

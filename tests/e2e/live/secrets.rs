@@ -34,7 +34,8 @@ fn files_below(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// The secrets in the text and their encodings, without the values, so that the output of the test stays safe.
+/// The secrets in the text and their encodings, without the values, so that the output of the test stays
+/// safe.
 fn leaks_in(text: &[u8], search: &Search) -> Vec<String> {
     search.text(text).into_iter().map(|hit| format!("{}, {}", hit.secret, hit.form)).collect()
 }
@@ -92,7 +93,8 @@ pub fn stay_private_in_a_run_that_does_not() {
     assert!(run.folder.private().join("nodes/n1/data").is_dir(), "raft data is evidence, and is kept");
 }
 
-/// The search itself can fail: it finds each secret in each encoding when it is planted in a copy of the folder.
+/// The search itself can fail: it finds each secret in each encoding when it is planted in a copy of the
+/// folder.
 pub fn planted_ones_are_found() {
     let run = runs::leader_kill_fast();
     let root = run.folder.root();

@@ -51,7 +51,8 @@ fn overlap(a: &RunFolder, b: &RunFolder) -> bool {
     a_start < b_end && b_start < a_end
 }
 
-/// Two runs share the machine. A third one judges latency and runs after them, although it is listed between them.
+/// Two runs share the machine. A third one judges latency and runs after them, although it is listed between
+/// them.
 pub fn share_the_machine_but_for_latency() {
     let place = place("side-by-side");
     let kill = runs::fast("{ at: 0s, kill: leader, heal_after: 4s }");

@@ -1,4 +1,5 @@
-//! `rehearse --migrate` on a real file storage. With a namespace, its second start on Raft crashes OpenBao 2.6.2.
+//! `rehearse --migrate` on a real file storage. With a namespace, its second start on Raft crashes OpenBao
+//! 2.6.2.
 
 use super::copied::{TO, walk};
 use super::restore_drill::FAST;

@@ -1,4 +1,5 @@
-//! Runs that prove nothing get no verdict: a fault on a dead node, an early heal, too few operations, an aborted run.
+//! Runs that prove nothing get no verdict: a fault on a dead node, an early heal, too few operations, an
+//! aborted run.
 
 use super::runs;
 use crate::harness::{Running, find_runs, finish, place, result, vaultquake};

@@ -1,5 +1,5 @@
-//! Nodes without servers: processes in their own network namespaces, connected by a bridge in another namespace. Everything
-//! disappears with these processes, and they end with the test.
+//! Nodes without servers: processes in their own network namespaces, connected by a bridge in another
+//! namespace. Everything disappears with these processes, and they end with the test.
 
 use libtest_mimic::Failed;
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};

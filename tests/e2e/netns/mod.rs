@@ -1,4 +1,5 @@
-//! Filters packets between real network namespaces. The tests are skipped if the machine or the user lacks a requirement.
+//! Filters packets between real network namespaces. The tests are skipped if the machine or the user lacks a
+//! requirement.
 
 mod agents;
 mod fixture;

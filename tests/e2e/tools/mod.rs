@@ -1,4 +1,5 @@
-//! Parts of the library that drive another program or need root: PostgreSQL, Redis, gpgv and file capabilities.
+//! Parts of the library that drive another program or need root: PostgreSQL, Redis, gpgv and file
+//! capabilities.
 
 mod capabilities;
 mod postgres;

@@ -1,4 +1,5 @@
-//! Runs a set of twins that has every pair of source, storage, seal, backend and kind of scenario that can work together.
+//! Runs a set of twins that has every pair of source, storage, seal, backend and kind of scenario that can
+//! work together.
 
 use super::team::Team;
 use crate::harness::{RUN_WITHIN, find_runs, result};
@@ -17,7 +18,8 @@ const PARTS: [&[&str]; 5] = [
 
 type Case = [&'static str; 5];
 
-/// The quick tier shows that a plan refuses the others, except those that need a second Vault or the KMS of a snapshot.
+/// The quick tier shows that a plan refuses the others, except those that need a second Vault or the KMS of a
+/// snapshot.
 fn can_work(&[source, storage, seal, backend, scenario]: &Case) -> bool {
     let needs_raft = matches!(scenario, "leader-isolated" | "upgrade/rolling");
     (storage == "raft" || backend == "process" && source != "snapshot" && !needs_raft)
@@ -64,7 +66,8 @@ pub fn run() -> Result<(), Failed> {
     if failures.is_empty() { Ok(()) } else { Err(failures.join("\n").into()) }
 }
 
-/// Whether the server keeps every promise is not the subject. The faults must have been applied, and the writes read back.
+/// Whether the server keeps every promise is not the subject. The faults must have been applied, and the
+/// writes read back.
 fn run_case(case @ [source, storage, seal, backend, scenario]: Case) -> Result<(), Failed> {
     let team = Team::new(&case.join("-").replace('/', "-"), storage, seal);
     let _original = (source == "snapshot").then(|| team.add_snapshot(seal == "static"));

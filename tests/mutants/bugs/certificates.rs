@@ -13,8 +13,8 @@ pub fn current(_: u64) -> Which {
     Which::Current
 }
 
-/// One in three connections shows the previous certificate instead of the expired one, as if a part of the server had not
-/// reloaded.
+/// One in three connections shows the previous certificate instead of the expired one, as if a part of the
+/// server had not reloaded.
 pub fn sometimes_the_one_before(connection: u64) -> Which {
     if connection.is_multiple_of(3) { Which::Before } else { Which::Current }
 }

@@ -98,7 +98,8 @@ pub async fn revoked_unasked(asked: Asked, ctx: Arc<State>) -> Answer {
     Some(response)
 }
 
-/// The request takes effect but is answered with 500. This is legal: the audit device or the storage may fail afterwards.
+/// The request takes effect but is answered with 500. This is legal: the audit device or the storage may fail
+/// afterwards.
 pub async fn done_and_500(asked: Asked, ctx: Arc<State>) -> Answer {
     let answer = ctx.forward(&asked).await;
     let kinds = [Kind::Encrypt, Kind::Rotate, Kind::Issue, Kind::RevokeCertificate];

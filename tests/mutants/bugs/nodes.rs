@@ -28,7 +28,8 @@ pub async fn split_brain(asked: Asked, ctx: Arc<State>) -> Answer {
     with_a_claim(&asked, &ctx).await
 }
 
-/// The standby claims to be the leader but cannot store anything, like an old leader that never notices its loss.
+/// The standby claims to be the leader but cannot store anything, like an old leader that never notices its
+/// loss.
 pub async fn only_a_claim(asked: Asked, ctx: Arc<State>) -> Answer {
     if asked.is_write() && asked.node == ctx.culprit() {
         return Some(refused(500, "node is not the leader"));

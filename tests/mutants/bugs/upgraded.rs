@@ -25,8 +25,8 @@ async fn passed_on(asked: &Asked, ctx: &State) -> Answer {
     Some(response)
 }
 
-/// The first upgraded node no longer forwards requests that only the leader can serve. Its health endpoint reports no
-/// problem.
+/// The first upgraded node no longer forwards requests that only the leader can serve. Its health endpoint
+/// reports no problem.
 pub async fn forwarding_broken(asked: Asked, ctx: Arc<State>) -> Answer {
     let is_first = is_upgraded(asked.node, &ctx) && {
         let mine = format!("{} is the first", asked.node);

@@ -1,4 +1,5 @@
-//! Mutants under faults: cut-off nodes, nodes that cannot audit, and restored clusters. Each has its own cluster.
+//! Mutants under faults: cut-off nodes, nodes that cannot audit, and restored clusters. Each has its own
+//! cluster.
 
 use super::{
     AUDIT, EXPIRED, LEADER, LOST, MINORITY, Mutant, NEWEST, NOTHING, ORDER, RENEWED, SERVED, SESSION,

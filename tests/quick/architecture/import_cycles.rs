@@ -1,5 +1,5 @@
-//! Finds import cycles between sibling modules, at every depth. An import counts for the module that defines the item, so a
-//! re-export hides nothing. A module and its own children may use each other.
+//! Finds import cycles between sibling modules, at every depth. An import counts for the module that defines
+//! the item, so a re-export hides nothing. A module and its own children may use each other.
 
 use super::{code, has_word};
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 type Modules = BTreeMap<String, String>;
 type Imports = BTreeSet<(String, String)>;
 
-/// The paths in `code`, with those of `use a::{b, c as d}` one by one, each with the name under which it is known.
+/// The paths in `code`, with those of `use a::{b, c as d}` one by one, each with the name under which it is
+/// known.
 fn paths(code: &str) -> Vec<(String, String)> {
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
     let code = lines.collect::<Vec<_>>().join(" ").replace(" as ", "@");

@@ -1,5 +1,5 @@
-//! Checks the rules of the architecture that Cargo cannot enforce: no cycles between the modules of a crate, no access
-//! to live systems in code that judges runs, and a few rules for every file.
+//! Checks the rules of the architecture that Cargo cannot enforce: no cycles between the modules of a crate,
+//! no access to live systems in code that judges runs, and a few rules for every file.
 
 mod import_cycles;
 mod redirects;

@@ -1,4 +1,5 @@
-//! The conformance result in its three forms: what turns CI red, both texts of a divergence, and nothing that runs.
+//! The conformance result in its three forms: what turns CI red, both texts of a divergence, and nothing that
+//! runs.
 
 use quick_junit::{Report, TestCaseStatus};
 use std::path::Path;

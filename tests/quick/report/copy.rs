@@ -1,4 +1,5 @@
-//! The report about an upgrade of one particular cluster: how it looks, and that nothing in it formats or mentions.
+//! The report about an upgrade of one particular cluster: how it looks, and that nothing in it formats or
+//! mentions.
 
 use vaultquake_model::testing::{client_facts, copy_facts, lost_access, moved_copy};
 use vaultquake_rehearsal::verdict;

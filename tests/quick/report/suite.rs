@@ -1,4 +1,5 @@
-//! The report of a whole night: what stands first, what a comment may hold, and that nothing in it formats or mentions.
+//! The report of a whole night: what stands first, what a comment may hold, and that nothing in it formats or
+//! mentions.
 
 use vaultquake_model::{
     Excuse, FailOn, LeftOut, LeftOutFor, PromiseRow, PromiseStatus, SloReport, Span, SuiteBackend, SuiteEnd,

@@ -1,5 +1,5 @@
-//! Skips tests if this machine lacks a requirement, and reports the reason. With VAULTQUAKE_DENY_SKIPS=1 a skip is a
-//! failure. A requirement that is broken, not missing, always fails the test.
+//! Skips tests if this machine lacks a requirement, and reports the reason. With VAULTQUAKE_DENY_SKIPS=1 a
+//! skip is a failure. A requirement that is broken, not missing, always fails the test.
 
 use libtest_mimic::{Completion, Failed, Trial};
 use vaultquake_cluster::server::ServerError;

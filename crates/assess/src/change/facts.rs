@@ -59,7 +59,8 @@ pub fn only_schedules_backup(pair: &ChangedLine, place: &Place, deployment: &Dep
     after_schedule(old) == after_schedule(new) && deployment.backup_of_jobs().place() == Some(place)
 }
 
-/// Whether only one time changed: old files are kept for longer, or an Agent's interval moves towards that of the drills.
+/// Whether only one time changed: old files are kept for longer, or an Agent's interval moves towards that of
+/// the drills.
 pub fn is_more_cautious(pair: &ChangedLine) -> bool {
     let [Some(old), Some(new)] = pair else { return false };
     let differs = |index: &usize| old.words.get(*index) != new.words.get(*index);

@@ -1,8 +1,11 @@
 //! The parts of a change that no drill has tested.
 //!
-//! * **A line of a program's file** has reached the drills, unless what changed in it was replaced or left out.
-//! * **Any other line** has reached them if undoing it alone gives other drills. So no reader has to say what it used.
-//! * **A line needs no drill** if it only describes, or if all that it says is a fact, which is compared as such.
+//! * **A line of a program's file** has reached the drills, unless what changed in it was replaced or left
+//!   out.
+//! * **Any other line** has reached them if undoing it alone gives other drills. So no reader has to say what
+//!   it used.
+//! * **A line needs no drill** if it only describes, or if all that it says is a fact, which is compared as
+//!   such.
 
 use super::facts;
 use super::lines::{ChangedLine, Line, changed, significant};
@@ -54,7 +57,8 @@ impl Reach<'_> {
         untested
     }
 
-    /// The differences that can change a result, and that only one side has or that concern a changed file as a whole.
+    /// The differences that can change a result, and that only one side has or that concern a changed file as
+    /// a whole.
     fn uneven_differences(&self, touched: &BTreeSet<Place>) -> Vec<Difference> {
         let [old, new] = self.variants.map(|variant| differences::list(variant, self.accepted));
         let lacks = |list: &[Difference], difference: &Difference| {

@@ -1,4 +1,5 @@
-//! What is said before anything starts: the risks, the facts, the drills that follow, and the first questions.
+//! What is said before anything starts: the risks, the facts, the drills that follow, and the first
+//! questions.
 
 use super::summary::places;
 use super::{cluster, facts, total_loss};

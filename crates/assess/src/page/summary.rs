@@ -1,4 +1,5 @@
-//! The first screen: the standing, the worst risks, where the budget goes, and one line for each other question.
+//! The first screen: the standing, the worst risks, where the budget goes, and one line for each other
+//! question.
 
 use crate::assessment::{Assessment, EventCost, Outcome, Risk, Standing, Statement, Topic, TriedFix};
 use crate::events::describe;

@@ -10,7 +10,8 @@ use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::QuietBadge;
 use vaultquake_report::document::{Block, Format, Layout, Table, group, row, with_code};
 
-/// What is decided comes first. The undecided losses share one line, unless a terminal is to show every detail.
+/// What is decided comes first. The undecided losses share one line, unless a terminal is to show every
+/// detail.
 pub fn section(total: &TotalLoss, format: Format, is_verbose: bool) -> Block {
     let line = |standing: Standing, text: String| {
         let word = match standing {

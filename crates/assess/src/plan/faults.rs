@@ -1,7 +1,7 @@
 //! The fault of each drill, or why a deployment gets none.
 //!
-//! A fault lasts well beyond the longest time that the files allow for a failover. So requests that still fail when it is
-//! healed show that the service does not return by itself.
+//! A fault lasts well beyond the longest time that the files allow for a failover. So requests that still
+//! fail when it is healed show that the service does not return by itself.
 
 use super::choice::{Choice, Fault, at, healed_after, node, step};
 use super::{Setting, storage, upkeep};
@@ -29,7 +29,8 @@ const SLOW_RESPONSE: Span = Span::from_secs(2);
 
 const OR_LEAVE_OUT: &str = "a rate of 0 in vaultquake.yaml leaves it out";
 
-/// How long the parts of a deployment may take. Variants that are compared share one, so that their faults are alike.
+/// How long the parts of a deployment may take. Variants that are compared share one, so that their faults
+/// are alike.
 #[derive(Clone, Copy, Default)]
 pub struct Timing {
     election_s: u64,
@@ -55,8 +56,9 @@ impl Timing {
         }
     }
 
-    /// The load before a fault that costs a Raft cluster its leader. A node that has just started waits three times as long for an
-    /// election, during its first three to six timeouts. After five of them, that no longer prolongs a failover.
+    /// The load before a fault that costs a Raft cluster its leader. A node that has just started waits three
+    /// times as long for an election, during its first three to six timeouts. After five of them, that no
+    /// longer prolongs a failover.
     pub(super) fn before_election(self) -> Span {
         Span::from_secs(self.election_s.saturating_sub(SETUP_AND_WARM_UP_S))
     }

@@ -41,7 +41,8 @@ pub fn server_key(
     )
 }
 
-/// A short value stays JSON, in which the user's text has quotes. Each part of a long one follows a `line_start`.
+/// A short value stays JSON, in which the user's text has quotes. Each part of a long one follows a
+/// `line_start`.
 fn yaml(value: &Value, line_start: &str) -> String {
     let inline = format!(" {value}");
     let deeper = format!("{line_start}  ");

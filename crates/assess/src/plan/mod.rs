@@ -174,7 +174,8 @@ impl Plan {
         }
     }
 
-    /// Adds the drill in which a cluster of these files gets those of `new`, unless the servers' files are the same.
+    /// Adds the drill in which a cluster of these files gets those of `new`, unless the servers' files are
+    /// the same.
     pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &Setting) {
         let event = Event::Rollout;
         let next = given::hosts(new, Owner::NextServer);

@@ -1,6 +1,8 @@
-//! The drills that only a running cluster has: a takeover at its size, and a lost leader beside its dead voters.
+//! The drills that only a running cluster has: a takeover at its size, and a lost leader beside its dead
+//! voters.
 //!
-//! They have its storage, timers and autopilot, and none of the user's files. So a filled store fits every later assessment.
+//! They have its storage, timers and autopilot, and none of the user's files. So a filled store fits every
+//! later assessment.
 
 use super::choice::{Fault, at, healed_after, node, step};
 use super::text::{BLUEPRINT, Writer, head, load, timeline};

@@ -134,7 +134,8 @@ impl Writer<'_> {
             + &server_key(self.deployment, event, first_host, self.hosts, next)
     }
 
-    /// Writes keep their connections, and each read opens a new one, because a balancer treats the two differently.
+    /// Writes keep their connections, and each read opens a new one, because a balancer treats the two
+    /// differently.
     fn load(&self, fault: &Fault) -> Node {
         use Workload::{ApproleLogin, Kv2Read, Kv2Write};
         let [reads, writes, logins] = self.setting.traffic.as_ref().map_or([0.0; 3], |log| {

@@ -39,7 +39,8 @@ pub fn differences(files: &[GivenFile]) -> Vec<FileDifference> {
     found.into_iter().collect()
 }
 
-/// The absolute paths and the host names of a line, each with its words, from the most general to the most specific.
+/// The absolute paths and the host names of a line, each with its words, from the most general to the most
+/// specific.
 fn names(line: &str) -> impl Iterator<Item = (&str, Vec<&str>)> {
     let tokens = line.split(|letter: char| !letter.is_ascii_alphanumeric() && !"/._-".contains(letter));
     tokens.filter_map(|token| {
@@ -53,7 +54,8 @@ fn names(line: &str) -> impl Iterator<Item = (&str, Vec<&str>)> {
     })
 }
 
-/// `one` sorts before `other`. Words that differ only in their last letter are a series, such as `nodea` and `nodeb`.
+/// `one` sorts before `other`. Words that differ only in their last letter are a series, such as `nodea` and
+/// `nodeb`.
 fn is_typo(one: &str, other: &str) -> bool {
     let [one, other] = [one, other].map(|word| word.trim_end_matches(|letter: char| letter.is_ascii_digit()));
     let is_word = |word: &str| word.len() >= LETTERS_MIN && word.chars().all(char::is_alphabetic);

@@ -7,7 +7,8 @@ pub fn differences(deployment: &Deployment) -> Vec<FileDifference> {
     spent_logins(deployment).into_iter().chain(backup_job(deployment)).collect()
 }
 
-/// A job can fail in more ways than a reader knows, so only its snapshot or the user's word shows that it works.
+/// A job can fail in more ways than a reader knows, so only its snapshot or the user's word shows that it
+/// works.
 fn backup_job(deployment: &Deployment) -> Option<FileDifference> {
     let Fact::Read(Backup::Every(_), place) = &deployment.facts.backup else { return None };
     let untested = "whether it makes a backup. Add a fresh snapshot with its keys, or confirm \

@@ -1,7 +1,8 @@
 //! The risks of a deployment, the worst first: what the drills have shown, and what the files alone show.
 //!
-//! A risk is a cause, so several drills can show the same one. The order depends on the kind of harm, and then on the outage
-//! in a month. A person's time outweighs what differs between two runs, so the same files give the same order.
+//! A risk is a cause, so several drills can show the same one. The order depends on the kind of harm, and
+//! then on the outage in a month. A person's time outweighs what differs between two runs, so the same files
+//! give the same order.
 
 mod dead_voters;
 mod failed_files;

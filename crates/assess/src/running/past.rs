@@ -8,7 +8,8 @@ use vaultquake_intake::running::{History, Incident, Record, api_place};
 use vaultquake_intake::{Code, Harm};
 use vaultquake_model::counted;
 
-/// Election timers are random between one and two timeouts, so an outage can be this much longer than that of a drill.
+/// Election timers are random between one and two timeouts, so an outage can be this much longer than that of
+/// a drill.
 const SCATTER: f64 = 2.0;
 const SCRAPE_LAG_MAX_S: i64 = 600;
 

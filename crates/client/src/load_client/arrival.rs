@@ -1,5 +1,6 @@
-//! When a response reached this machine. The kernel records that, so a busy load need not wake up for each response. It reads
-//! several at once, which takes far less processor time, because the code for that is then in the cache.
+//! When a response reached this machine. The kernel records that, so a busy load need not wake up for each
+//! response. It reads several at once, which takes far less processor time, because the code for that is then
+//! in the cache.
 
 use std::cell::Cell;
 use std::io;
@@ -22,7 +23,8 @@ tokio::task_local! {
     static ARRIVED: Cell<Option<Instant>>;
 }
 
-/// Held during a handshake, or an operation of several requests. Its next step waits for a response, so none may be left unread.
+/// Held during a handshake, or an operation of several requests. Its next step waits for a response, so none
+/// may be left unread.
 pub struct Dialogue(());
 
 impl Dialogue {
@@ -98,7 +100,8 @@ impl AsyncRead for TimedStream {
             let mut received = None;
             let outcome = self.0.try_io(Interest::READABLE, || {
                 let (bytes, _) = *received.insert(self.receive(room)?);
-                // A short read has emptied the socket. Telling the runtime saves the call that would find that out.
+                // A short read has emptied the socket. Telling the runtime saves the call that would find
+                // that out.
                 if (1..room.len()).contains(&bytes) { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
             });
             match (received, outcome) {

@@ -38,7 +38,8 @@ impl Connection {
         })
     }
 
-    /// Whether the server has neither closed it nor sent anything unasked. The runtime knows that without a system call.
+    /// Whether the server has neither closed it nor sent anything unasked. The runtime knows that without a
+    /// system call.
     pub fn is_open(&mut self) -> bool {
         unconstrained(self.stream.read(&mut [0])).now_or_never().is_none()
     }

@@ -1,5 +1,5 @@
-//! The client for load and observers: keep-alive connections to one node. The calling task also writes and reads the
-//! socket, because a task for each connection would cost half as much processor time again.
+//! The client for load and observers: keep-alive connections to one node. The calling task also writes and
+//! reads the socket, because a task for each connection would cost half as much processor time again.
 //!
 //! It reports how far a request got. That decides between *failed* (never sent, so certainly without effect)
 //! and *unknown* (sent, but without a response). It never sends a request twice that may have had an effect.
@@ -60,7 +60,8 @@ pub enum Failure {
     Connect,
     /// The client or the server rejected the handshake, for example because of an expired certificate.
     Tls,
-    /// This machine had no socket or port left, or its HTTP proxy is down or refuses. That says nothing about the server.
+    /// This machine had no socket or port left, or its HTTP proxy is down or refuses. That says nothing about
+    /// the server.
     Exhausted,
     /// The connection broke after the request was sent.
     Reset,
@@ -72,10 +73,12 @@ pub enum Failure {
 /// files.
 const IDLE_MAX: usize = 512;
 
-/// How many connections are opened at once. After a short stall, hundreds of requests wait for a connection. If each opened
-/// its own, the handshakes would keep the server too busy to respond, for as long as the load lasts.
+/// How many connections are opened at once. After a short stall, hundreds of requests wait for a connection.
+/// If each opened its own, the handshakes would keep the server too busy to respond, for as long as the load
+/// lasts.
 const OPENING_MAX: usize = 8;
-/// An attempt without a response stops counting after this time, because the next one may find the node reachable again.
+/// An attempt without a response stops counting after this time, because the next one may find the node
+/// reachable again.
 const OPENING_FOR: Duration = Duration::from_millis(100);
 
 const API: &str = "/v1/";
@@ -124,7 +127,8 @@ impl LoadClient {
         Self::over(&self.endpoint, self.tls.clone(), self.keeps)
     }
 
-    /// The same for requests of the harness itself: one that a quota refuses is sent again, with a new deadline.
+    /// The same for requests of the harness itself: one that a quota refuses is sent again, with a new
+    /// deadline.
     pub fn waiting_for_quotas(&self) -> Self {
         Self { waits_for_quotas: true, ..self.apart() }
     }
@@ -182,8 +186,8 @@ impl LoadClient {
         self.boxed(RequestParts { method, root, path, token: None, body: &body, headers }, within).await
     }
 
-    /// Takes less processor time than [`Self::send`]. `path` is below `/v1/`. The response has only the headers that begin with
-    /// `X-Vault-`.
+    /// Takes less processor time than [`Self::send`]. `path` is below `/v1/`. The response has only the
+    /// headers that begin with `X-Vault-`.
     pub async fn get(
         &self,
         path: &str,
@@ -218,8 +222,8 @@ impl LoadClient {
         self.boxed(RequestParts { method, root: API, path, token, body, headers: None }, within).await
     }
 
-    /// Not `async` and never inlined, so that the exchange is compiled once, here and optimised, instead of in every
-    /// caller.
+    /// Not `async` and never inlined, so that the exchange is compiled once, here and optimised, instead of
+    /// in every caller.
     #[inline(never)]
     fn boxed<'a>(
         &'a self,
@@ -278,7 +282,8 @@ impl LoadClient {
         Ok(response)
     }
 
-    /// Gives a plain request to a proxy. The connection is not kept, because some proxies close it without saying so.
+    /// Gives a plain request to a proxy. The connection is not kept, because some proxies close it without
+    /// saying so.
     async fn forward(
         &self,
         proxy: &Proxy,

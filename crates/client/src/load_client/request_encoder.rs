@@ -15,7 +15,8 @@ pub struct RequestParts<'a> {
     pub path: &'a str,
     pub token: Option<&'a str>,
     pub body: &'a [u8],
-    /// `None` if the caller cares about no headers of HTTP itself, here or in the response. The body is JSON then.
+    /// `None` if the caller cares about no headers of HTTP itself, here or in the response. The body is JSON
+    /// then.
     pub headers: Option<&'a HeaderMap>,
 }
 

@@ -1,5 +1,5 @@
-//! Finds a response in the bytes of a connection (RFC 9112). `httparse` reads the lines, and this module knows where the
-//! body ends.
+//! Finds a response in the bytes of a connection (RFC 9112). `httparse` reads the lines, and this module
+//! knows where the body ends.
 
 use super::RawResponse;
 use bytes::{Buf, BytesMut};

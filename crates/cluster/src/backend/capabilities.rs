@@ -1,5 +1,5 @@
-//! What each backend can do by design. This one table is behind `doctor` and behind the reason why a scenario is
-//! unsupported.
+//! What each backend can do by design. This one table is behind `doctor` and behind the reason why a scenario
+//! is unsupported.
 
 use super::Ability::{self, *};
 

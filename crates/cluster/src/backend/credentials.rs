@@ -1,5 +1,5 @@
-//! The unseal keys and tokens of a cluster. They are kept in memory and in the run folder's private part, and nowhere
-//! else. The type has no `Debug`, so that they cannot be printed by accident.
+//! The unseal keys and tokens of a cluster. They are kept in memory and in the run folder's private part, and
+//! nowhere else. The type has no `Debug`, so that they cannot be printed by accident.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,8 +16,8 @@ pub struct Credentials {
     /// Key shares that have been replaced, the newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub retired_keys: Vec<String>,
-    /// The token with which the cluster was initialised, if `root_token` belongs to another operator so that this one
-    /// can be revoked.
+    /// The token with which the cluster was initialised, if `root_token` belongs to another operator so that
+    /// this one can be revoked.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub initial_root: String,
     pub tenants: Vec<TenantAccess>,

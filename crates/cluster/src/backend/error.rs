@@ -34,7 +34,8 @@ fn beginning(log: &[String]) -> String {
     quote(&log[..log.len().min(QUOTED_LINES)])
 }
 
-/// The last of the lines that [`ClusterError::Ended`] quotes. Unlike those before it, it seldom differs between nodes.
+/// The last of the lines that [`ClusterError::Ended`] quotes. Unlike those before it, it seldom differs
+/// between nodes.
 pub fn last_quoted_line(log: &[String]) -> String {
     let end = log.len().min(QUOTED_LINES);
     quote(&log[end.saturating_sub(1)..end])

@@ -7,7 +7,8 @@ pub enum HealthSource {
     Autopilot,
     /// Each node is queried.
     Nodes {
-        /// Whether the token may read `sys/ha-status`, in which the active node lists the standbys that it hears.
+        /// Whether the token may read `sys/ha-status`, in which the active node lists the standbys that it
+        /// hears.
         lists_standbys: bool,
         /// Whether a majority of the nodes is needed, as with Raft. With shared storage one node is enough.
         needs_majority: bool,

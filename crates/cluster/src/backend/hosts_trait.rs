@@ -23,8 +23,8 @@ pub trait Hosts: Send + Sync {
     /// Ends the isolation. Returns once the node is in contact with the others again.
     async fn rejoin(&self, node: &NodeId) -> Result<FaultEvidence, ClusterError>;
 
-    /// Sets the clock of the node's host ahead by `by_s` seconds, or back if that is negative. Returns once the node
-    /// itself reports that time.
+    /// Sets the clock of the node's host ahead by `by_s` seconds, or back if that is negative. Returns once
+    /// the node itself reports that time.
     async fn shift_clock(
         &self,
         node: &NodeId,

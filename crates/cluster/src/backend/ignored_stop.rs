@@ -1,4 +1,5 @@
-//! A server that hangs while it shuts down could never be started again. So it is killed, as by a service manager.
+//! A server that hangs while it shuts down could never be started again. So it is killed, as by a service
+//! manager.
 
 use super::{Cluster, ClusterError, Signal};
 use vaultquake_model::NodeId;

@@ -22,8 +22,8 @@ pub struct Node {
 /// The files that a node writes, if we can read them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeFiles {
-    /// One for each audit device. Rotated files are in the same folder, and their names begin with the name of the
-    /// original.
+    /// One for each audit device. Rotated files are in the same folder, and their names begin with the name
+    /// of the original.
     pub audit: Vec<PathBuf>,
     /// The server's output.
     pub log: Option<PathBuf>,
@@ -54,8 +54,8 @@ impl NodeFiles {
 pub enum Signal {
     /// SIGKILL.
     Kill,
-    /// SIGTERM, then wait until the process has ended. A process or container of our own that does not end is killed, and
-    /// the result is an error.
+    /// SIGTERM, then wait until the process has ended. A process or container of our own that does not end is
+    /// killed, and the result is an error.
     Stop,
     /// SIGSTOP, or freezing the whole container.
     Pause,
@@ -69,8 +69,8 @@ pub enum Signal {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnexpectedExit {
     pub how: String,
-    /// Whether something outside the server ended it, such as a person or the kernel. A server never exits with
-    /// success, or by one of these signals, on its own.
+    /// Whether something outside the server ended it, such as a person or the kernel. A server never exits
+    /// with success, or by one of these signals, on its own.
     pub killed: bool,
 }
 
@@ -97,7 +97,8 @@ pub enum Ability {
     Operate,
     /// Cut single nodes off from all others.
     Isolate,
-    /// Cut nodes off from each other: in one or both directions, by dropping packets or by refusing connections.
+    /// Cut nodes off from each other: in one or both directions, by dropping packets or by refusing
+    /// connections.
     CutPeers,
     /// Cut clients off from a node.
     CutClients,
@@ -261,8 +262,8 @@ pub trait Cluster: Send + Sync {
         Err(ClusterError::NotApplicable(format!("the program of {node} cannot be replaced")))
     }
 
-    /// Replaces the certificate and key in a node's files, and returns the new certificate's fingerprint. The node
-    /// uses it once it is asked to reopen its files.
+    /// Replaces the certificate and key in a node's files, and returns the new certificate's fingerprint. The
+    /// node uses it once it is asked to reopen its files.
     async fn certify(&self, node: &NodeId, _validity: Validity) -> Result<String, ClusterError> {
         Err(ClusterError::NotApplicable(format!("the certificate of {node} cannot be replaced")))
     }
@@ -292,7 +293,8 @@ pub trait Cluster: Send + Sync {
         None
     }
 
-    /// The store of a node, with the id and the address by which Raft knows the node. A user's files have their own.
+    /// The store of a node, with the id and the address by which Raft knows the node. A user's files have
+    /// their own.
     #[doc(hidden)]
     fn raft_peer(&self, node: &NodeId) -> Option<DataDir> {
         self.store(node)
@@ -339,8 +341,8 @@ pub trait Cluster: Send + Sync {
         None
     }
 
-    /// Called before a node is sealed through the API. A backend whose nodes outlive the harness records it, or
-    /// refuses.
+    /// Called before a node is sealed through the API. A backend whose nodes outlive the harness records it,
+    /// or refuses.
     async fn before_seal(&self, _node: &NodeId) -> Result<(), ClusterError> {
         Ok(())
     }

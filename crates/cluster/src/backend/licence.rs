@@ -1,5 +1,5 @@
-//! The licence of an Enterprise server. It is taken from the user's environment and passed on to the nodes, and never
-//! written to a file.
+//! The licence of an Enterprise server. It is taken from the user's environment and passed on to the nodes,
+//! and never written to a file.
 
 use std::env;
 use std::path::PathBuf;

@@ -4,8 +4,8 @@ use super::{ClusterError, FaultEvidence};
 use async_trait::async_trait;
 use vaultquake_model::{LinkMap, NodeId};
 
-/// The links that a run disturbs. Proxies and rules for them must be in place before the nodes start. All other links
-/// are left alone.
+/// The links that a run disturbs. Proxies and rules for them must be in place before the nodes start. All
+/// other links are left alone.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkNeeds {
     /// Between the nodes.
@@ -25,15 +25,15 @@ pub struct LinkSighting {
 
 #[async_trait]
 pub trait Links: Send + Sync {
-    /// The means by which the network is disturbed, in words for reports, such as `TCP proxies` or `nftables in each
-    /// node's namespace`.
+    /// The means by which the network is disturbed, in words for reports, such as `TCP proxies` or
+    /// `nftables in each node's namespace`.
     fn way(&self) -> &str;
 
-    /// Makes the network match `map`. Links that the map does not name are no longer disturbed. `at` is the moment
-    /// from which the map was in force on every link.
+    /// Makes the network match `map`. Links that the map does not name are no longer disturbed. `at` is the
+    /// moment from which the map was in force on every link.
     async fn set(&self, map: &LinkMap) -> Result<FaultEvidence, ClusterError>;
 
-    /// Sends a few probe packets over a link in one direction, without involving the servers. Takes at most a second
-    /// longer than the delay of the link.
+    /// Sends a few probe packets over a link in one direction, without involving the servers. Takes at most a
+    /// second longer than the delay of the link.
     async fn probe(&self, from: &NodeId, to: &NodeId) -> Result<LinkSighting, ClusterError>;
 }

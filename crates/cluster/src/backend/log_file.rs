@@ -1,5 +1,5 @@
-//! The log of a node in a long run. A server never reopens its standard output, so the harness writes the file for it, and
-//! can then replace the file without losing a line.
+//! The log of a node in a long run. A server never reopens its standard output, so the harness writes the
+//! file for it, and can then replace the file without losing a line.
 
 use std::fs::OpenOptions;
 use std::io::{self, BufRead, BufReader, PipeWriter, Read, Write};
@@ -34,7 +34,8 @@ impl PipedLog {
             let mut reader = BufReader::new(reader);
             let mut line = Vec::new();
             while reader.by_ref().take(LINE_MAX).read_until(b'\n', &mut line).is_ok_and(|read| read > 0) {
-                // The server must never wait for its log. The journal is on the same disk, and reports a full one.
+                // The server must never wait for its log. The journal is on the same disk, and reports a full
+                // one.
                 let _ = append(&log, &line);
                 line.clear();
             }

@@ -1,5 +1,5 @@
-//! Renders the server configuration of one node. Settings that are not written here have the server's default, or the
-//! value of the user's own configuration.
+//! Renders the server configuration of one node. Settings that are not written here have the server's
+//! default, or the value of the user's own configuration.
 
 use std::fmt::Write;
 use std::net::SocketAddr;
@@ -13,8 +13,8 @@ pub struct NodeAddresses {
     /// The address on which the node listens.
     pub api: SocketAddr,
     pub cluster: SocketAddr,
-    /// The address at which clients and other nodes reach the node, as `host:port`: the same address, a proxy in
-    /// front of it, or a name.
+    /// The address at which clients and other nodes reach the node, as `host:port`: the same address, a proxy
+    /// in front of it, or a name.
     pub known_api: String,
     pub known_cluster: String,
 }
@@ -33,8 +33,8 @@ pub struct NodePlan<'a> {
 /// The documented value.
 const METRICS_RETENTION: Span = Span::from_secs(30);
 
-/// The audit file of a device, relative to the node's folder. A standby refuses to serve if its path differs from the
-/// leader's.
+/// The audit file of a device, relative to the node's folder. A standby refuses to serve if its path differs
+/// from the leader's.
 pub fn audit_file(device: &AuditDevice) -> String {
     format!("{}/{}.log", Disk::Audit.folder(), device.name)
 }
@@ -56,17 +56,19 @@ pub fn audit_stanza(device: &AuditDevice, collector: Option<SocketAddr>) -> Opti
     Some(format!("audit \"{kind}\" \"{name}\" {{\n  options {{\n    {option} = \"{value}\"\n  }}\n}}\n"))
 }
 
-/// Vault does not start with integrated storage unless this option is set. OpenBao reports that it no longer needs
-/// it.
+/// Vault does not start with integrated storage unless this option is set. OpenBao reports that it no longer
+/// needs it.
 pub const MLOCK: &str = "disable_mlock = true";
 
 /// Long enough to upload a snapshot of many GB.
 const UPLOAD_WITHIN: &str = "24h";
 
-/// For a node that takes the copy of another cluster. Servers report options that they do not know, and go on.
+/// For a node that takes the copy of another cluster. Servers report options that they do not know, and go
+/// on.
 ///
-/// Newer releases make a root token from the unseal keys only if their configuration allows it, OpenBao by the listener
-/// and Vault by the last line. An audit device of the copy may have a prefix, which needs a permission too.
+/// Newer releases make a root token from the unseal keys only if their configuration allows it, OpenBao by
+/// the listener and Vault by the last line. An audit device of the copy may have a prefix, which needs a
+/// permission too.
 const OF_COPIES: &str =
     "allow_audit_log_prefixing = true\nenable_unauthenticated_access = [\"generate-root\"]";
 /// A login with a role that is bound to a network says in a header where it comes from.
@@ -77,8 +79,9 @@ const OF_COPIES_IN_THE_LISTENER: &str = "  disable_unauthed_generate_root_endpoi
 /// The file of a node's configuration, beside the folder of its data.
 pub const FILE: &str = "server.hcl";
 
-/// The configuration of a copy whose responses to clients are compared. It has its root token already, so it refuses to make
-/// one as a server does by default. The salts of its audit devices are read through `sys/raw`.
+/// The configuration of a copy whose responses to clients are compared. It has its root token already, so it
+/// refuses to make one as a server does by default. The salts of its audit devices are read through
+/// `sys/raw`.
 pub fn for_comparison(config: &str) -> String {
     let replaced = ["generate-root", "generate_root", "raw_storage_endpoint"];
     let lines = config.lines().filter(|line| !replaced.iter().any(|name| line.contains(name)));

@@ -145,8 +145,8 @@ pub struct PreparedNodes {
     pub ca: Option<RunCa>,
 }
 
-/// Writes folders, certificates and configurations below `folder`, with `n1` for the first of `addresses` and so on.
-/// If we are root, each node gets its own `disks`.
+/// Writes folders, certificates and configurations below `folder`, with `n1` for the first of `addresses` and
+/// so on. If we are root, each node gets its own `disks`.
 pub fn prepare(
     settings: ServerSettings,
     folder: &Path,

@@ -1,5 +1,5 @@
-//! The last known state of each node. Observers write it; the routing of the load and the choice of fault targets
-//! read it.
+//! The last known state of each node. Observers write it; the routing of the load and the choice of fault
+//! targets read it.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -194,8 +194,8 @@ impl ClusterView {
         self.looks[index].fetch_add(1, Ordering::Release);
     }
 
-    /// The number of completed checks of the node. Checks run one after the other. So if two more have completed
-    /// since some moment, the role was read after that moment.
+    /// The number of completed checks of the node. Checks run one after the other. So if two more have
+    /// completed since some moment, the role was read after that moment.
     pub fn looks(&self, index: usize) -> u64 {
         self.looks[index].load(Ordering::Acquire)
     }
@@ -205,7 +205,8 @@ impl ClusterView {
         ROLES[self.roles[index].load(Ordering::Relaxed) as usize]
     }
 
-    /// The node that most recently began to claim leadership, if it still does; otherwise any node that claims it.
+    /// The node that most recently began to claim leadership, if it still does; otherwise any node that
+    /// claims it.
     #[inline]
     pub fn leader(&self) -> Option<usize> {
         let last = self.last_leader();
@@ -272,7 +273,8 @@ impl ClusterView {
         self.activity_notified()
     }
 
-    /// To be called if a slow response is better than none, because nobody measures how soon a hang is noticed.
+    /// To be called if a slow response is better than none, because nobody measures how soon a hang is
+    /// noticed.
     pub fn use_long_timeouts(&self) {
         self.is_patient.store(true, Ordering::Relaxed);
     }

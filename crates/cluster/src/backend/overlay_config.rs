@@ -1,4 +1,5 @@
-//! Fills the user's configuration with what one node needs: its addresses, paths, certificate, seal and audit devices.
+//! Fills the user's configuration with what one node needs: its addresses, paths, certificate, seal and audit
+//! devices.
 
 use serde_json::Value;
 use std::fmt::Write;
@@ -48,8 +49,8 @@ fn options_of(block: &Hcl) -> Vec<ConfigOption> {
     block.entries().into_iter().filter(is_needed).map(option).collect()
 }
 
-/// Ours take the places of the user's, as often as those are written, so that a server still sees an option twice. They
-/// keep our spelling: a storage would ignore `Address`, and connect to its default.
+/// Ours take the places of the user's, as often as those are written, so that a server still sees an option
+/// twice. They keep our spelling: a storage would ignore `Address`, and connect to its default.
 fn merged(users: &[ConfigOption], ours: &[ConfigOption]) -> Vec<ConfigOption> {
     let filled = users.iter().filter_map(|user| match ours.iter().find(|our| user.is(&our.name)) {
         Some(ConfigOption { name, value: ConfigValue::Block { labels, options } }) => {

@@ -1,5 +1,5 @@
-//! The clusters of runs that go on at the same time in one process, so that each run can recognise the others'
-//! servers.
+//! The clusters of runs that go on at the same time in one process, so that each run can recognise the
+//! others' servers.
 
 use super::Cluster;
 use std::sync::{Arc, Mutex, Weak};

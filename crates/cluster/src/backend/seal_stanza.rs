@@ -26,8 +26,8 @@ pub enum SealStanza {
 const KEY_FILE: &str = "seal.key";
 
 impl SealStanza {
-    /// Returns the stanza for the node with this folder, and writes the files that the stanza names. `host` is the
-    /// address of this machine, as the node reaches it.
+    /// Returns the stanza for the node with this folder, and writes the files that the stanza names. `host`
+    /// is the address of this machine, as the node reaches it.
     pub fn place(&self, folder: &Path, host: Ipv4Addr) -> io::Result<String> {
         Ok(match self {
             // The token never expires, so it needs no renewal.

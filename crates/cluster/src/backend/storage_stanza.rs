@@ -3,8 +3,8 @@
 use std::path::Path;
 use vaultquake_model::{Disk, ServerTuning, Storage};
 
-/// How often autopilot checks the cluster. This is not from the blueprint's document. It only lets joined nodes
-/// become voters sooner.
+/// How often autopilot checks the cluster. This is not from the blueprint's document. It only lets joined
+/// nodes become voters sooner.
 const AUTOPILOT_INTERVAL: &str = "200ms";
 
 /// The tables of PostgreSQL for the data and for the leader's lock. These are Vault's default names.

@@ -26,7 +26,8 @@ pub trait SharedStorage: Send + Sync {
     /// Returns when the fault took effect, and the evidence.
     async fn disturb(&self, fault: &StorageFault) -> Result<FaultEvidence, ClusterError>;
 
-    /// Returns when the fault was undone, and the evidence that the storage serves at the address of every node.
+    /// Returns when the fault was undone, and the evidence that the storage serves at the address of every
+    /// node.
     async fn heal(&self, fault: &StorageFault) -> Result<FaultEvidence, ClusterError>;
 
     /// Its own disk, if it is to lose power.

@@ -22,8 +22,8 @@ pub struct Contents {
 }
 
 impl DataDir {
-    /// Deletes the contents of the folder, and returns what it contained. The folder itself stays, because it may be
-    /// a disk of its own.
+    /// Deletes the contents of the folder, and returns what it contained. The folder itself stays, because it
+    /// may be a disk of its own.
     pub async fn wipe(&self) -> io::Result<Contents> {
         let data = self.data.clone();
         blocking(move || {
@@ -47,8 +47,8 @@ impl DataDir {
         blocking(move || held_below(&data)).await
     }
 
-    /// The server's own recovery file. At its next start, the node takes exactly the peers in this file for its
-    /// cluster.
+    /// The server's own recovery file. At its next start, the node takes exactly the peers in this file for
+    /// its cluster.
     pub fn recovery_file(&self) -> PathBuf {
         self.data.join("raft/peers.json")
     }

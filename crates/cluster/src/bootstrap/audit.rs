@@ -1,6 +1,6 @@
-//! Creates audit devices through the API, for servers that cannot declare them in their configuration. Vault silently
-//! ignores the `audit` stanza. OpenBao has created its devices from the configuration by then, and its API creates
-//! none.
+//! Creates audit devices through the API, for servers that cannot declare them in their configuration. Vault
+//! silently ignores the `audit` stanza. OpenBao has created its devices from the configuration by then, and
+//! its API creates none.
 
 use super::{BootstrapError, CreatedResource, Progress, ResourceLog};
 use crate::backend::node_config::audit_option;
@@ -12,8 +12,8 @@ use std::time::Instant;
 use vaultquake_client::{Client, ClientError};
 use vaultquake_model::Blueprint;
 
-/// Creates the blueprint's devices that do not exist yet. `collector` is the address to which socket devices send
-/// entries.
+/// Creates the blueprint's devices that do not exist yet. `collector` is the address to which socket devices
+/// send entries.
 pub async fn enable_audit(
     operator: &Client,
     blueprint: &Blueprint,
@@ -35,9 +35,9 @@ pub async fn enable_audit(
     Ok(())
 }
 
-/// Creates an audit device on an attached cluster for the duration of a run, and returns the file that it writes. It
-/// is a file device, because a socket device that nobody answers blocks every request. The file is named after the
-/// device, so the one can be found from the other when both are removed.
+/// Creates an audit device on an attached cluster for the duration of a run, and returns the file that it
+/// writes. It is a file device, because a socket device that nobody answers blocks every request. The file is
+/// named after the device, so the one can be found from the other when both are removed.
 pub async fn enable_temporary_audit(
     operator: &Client,
     folder: &Path,

@@ -8,8 +8,8 @@ use std::time::Instant;
 use vaultquake_client::Client;
 use vaultquake_model::{Blueprint, STATIC_ROLE, STATIC_ROTATION, Span};
 
-/// Connects the blueprint's database engine, if it has one, to `database`. `lease_ttl` replaces the documented time
-/// to live.
+/// Connects the blueprint's database engine, if it has one, to `database`. `lease_ttl` replaces the
+/// documented time to live.
 pub async fn set_up_database(
     operator: &Client,
     blueprint: &Blueprint,

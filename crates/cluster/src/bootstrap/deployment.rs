@@ -1,5 +1,5 @@
-//! Creates the engines, policies, AppRole roles and tenants of a blueprint. Every step checks what exists before it
-//! writes, so applying a blueprint twice changes nothing.
+//! Creates the engines, policies, AppRole roles and tenants of a blueprint. Every step checks what exists
+//! before it writes, so applying a blueprint twice changes nothing.
 
 use super::engines::seconds;
 use super::resource_log::record_before_create;
@@ -35,8 +35,8 @@ pub enum Logins {
     SharedIdentities,
 }
 
-/// On an attached cluster, `prefix` begins every name that we create, and `made` lists these names. On our own
-/// cluster the prefix is empty and there is no list.
+/// On an attached cluster, `prefix` begins every name that we create, and `made` lists these names. On our
+/// own cluster the prefix is empty and there is no list.
 pub async fn apply(
     operator: &Client,
     blueprint: &Blueprint,
@@ -142,8 +142,8 @@ pub async fn make_operator(root: &Client) -> Result<String, BootstrapError> {
     })
 }
 
-/// Replaces the root token and the tenants' tokens with equal ones whose ids are chosen: those of `like`, or random ones. Only
-/// such a token can be made again after the restore of another cluster.
+/// Replaces the root token and the tenants' tokens with equal ones whose ids are chosen: those of `like`, or
+/// random ones. Only such a token can be made again after the restore of another cluster.
 pub async fn choose_token_ids(
     root: &Client,
     access: &mut Credentials,

@@ -1,4 +1,5 @@
-//! Creates the secret engines of a blueprint, and the keys, roles and authorities in them, where they are missing.
+//! Creates the secret engines of a blueprint, and the keys, roles and authorities in them, where they are
+//! missing.
 
 use super::BootstrapError;
 use reqwest::Method;

@@ -1,9 +1,10 @@
-//! The identities that runs on an attached Vault share. Vault bills each entity that is used in a month as a client, even
-//! after it was deleted, and the first login of a role creates a new one. So each role of a run gets an alias of an
-//! entity that stays: `vq-client-1`, `vq-client-2` and so on.
+//! The identities that runs on an attached Vault share. Vault bills each entity that is used in a month as a
+//! client, even after it was deleted, and the first login of a role creates a new one. So each role of a run
+//! gets an alias of an entity that stays: `vq-client-1`, `vq-client-2` and so on.
 //!
 //! * **Tenants stay apart.** Each has its own entity, role, policies and token.
-//! * **What stays gives no access.** The entities have no policy, and their aliases are removed with the run's auth mount.
+//! * **What stays gives no access.** The entities have no policy, and their aliases are removed with the
+//!   run's auth mount.
 
 use super::BootstrapError;
 use reqwest::Method;

@@ -1,18 +1,19 @@
-//! Turns running processes into the documented deployment: initialised, unsealed, joined, with three healthy voters
-//! and with engines, policies and logins in place. Every step can be repeated, and is reported when it is done.
+//! Turns running processes into the documented deployment: initialised, unsealed, joined, with three healthy
+//! voters and with engines, policies and logins in place. Every step can be repeated, and is reported when it
+//! is done.
 //!
-//! **Saved storage (`--reuse`).** The storage of a newly initialised first node, and its keys, can be kept in the cache
-//! (modes 0700 and 0600). A later run with the same server, seal and audit devices starts from a copy. The node is
-//! alone in its Raft configuration and leads at once, and the others join as usual. The server's own recovery file
-//! gives the node its new address.
+//! **Saved storage (`--reuse`).** The storage of a newly initialised first node, and its keys, can be kept in
+//! the cache (modes 0700 and 0600). A later run with the same server, seal and audit devices starts from a
+//! copy. The node is alone in its Raft configuration and leads at once, and the others join as usual. The
+//! server's own recovery file gives the node its new address.
 //!
 //! * Three saved nodes would not be faster: a server that comes back waits three times as long for its first
 //!   election.
-//! * The journal says whether saved storage was used. `cluster.init` is then inconclusive, so a run that expects it
-//!   starts from nothing.
+//! * The journal says whether saved storage was used. `cluster.init` is then inconclusive, so a run that
+//!   expects it starts from nothing.
 //! * Storage with which a node does not start is removed.
-//! * Reuse is not the default: the other nodes then join by a snapshot instead of the log, and no document promises
-//!   anything about that.
+//! * Reuse is not the default: the other nodes then join by a snapshot instead of the log, and no document
+//!   promises anything about that.
 
 mod audit;
 mod database;

@@ -1,9 +1,9 @@
 //! The health of a cluster, by autopilot or by its nodes.
 //!
-//! Without autopilot, a node is healthy if it passes its health check, belongs to the cluster of the active node, and
-//! serves a request with a token.
-//! That request is needed because the active node lists a standby for 15 s after their last contact, and before
-//! Vault 1.19 a standby passes its health check without any contact. No node is healthy unless exactly one is active.
+//! Without autopilot, a node is healthy if it passes its health check, belongs to the cluster of the active
+//! node, and serves a request with a token. That request is needed because the active node lists a standby
+//! for 15 s after their last contact, and before Vault 1.19 a standby passes its health check without any
+//! contact. No node is healthy unless exactly one is active.
 
 use crate::backend::{Cluster, HealthSource, Node};
 use futures_util::future::join_all;
@@ -11,7 +11,8 @@ use serde_json::Value;
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
 
-/// Succeeds on every unsealed node. Without the second parameter, Enterprise's performance standbys respond with 473.
+/// Succeeds on every unsealed node. Without the second parameter, Enterprise's performance standbys respond
+/// with 473.
 pub const HEALTH_CHECK: &str = "sys/health?standbyok=true&perfstandbyok=true";
 const DEADLINE: Duration = Duration::from_secs(2);
 const EVERY: Duration = Duration::from_millis(200);
@@ -123,9 +124,9 @@ pub async fn wait_until_healthy(
     .await
 }
 
-/// Waits until autopilot reports every node as a healthy voter and the cluster as able to lose a minority. Autopilot
-/// lags behind the Raft configuration: if a node were killed before autopilot agrees, the cluster could lose its
-/// quorum.
+/// Waits until autopilot reports every node as a healthy voter and the cluster as able to lose a minority.
+/// Autopilot lags behind the Raft configuration: if a node were killed before autopilot agrees, the cluster
+/// could lose its quorum.
 pub async fn wait_for_redundancy(
     operator: &Client,
     nodes: usize,
@@ -151,8 +152,8 @@ mod tests {
     use vaultquake_client::testing::Scripted;
     use vaultquake_model::NodeId;
 
-    /// Whether it is a standby, its cluster, the statuses of its health check and of other requests, and how many nodes
-    /// it lists.
+    /// Whether it is a standby, its cluster, the statuses of its health check and of other requests, and how
+    /// many nodes it lists.
     type Script = (bool, &'static str, u16, u16, usize);
     const ACTIVE: Script = (false, "a", 200, 200, 2);
     const STANDBY: Script = (true, "a", 200, 200, 2);

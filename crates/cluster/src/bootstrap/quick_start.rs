@@ -1,7 +1,7 @@
 //! Spares a new cluster its first election timeout.
 //!
-//! A new Raft node waits for one in `sys/init`, but a lone voter that restarts leads at once. So the node is initialised with
-//! the shortest timeout, and restarted with its real configuration.
+//! A new Raft node waits for one in `sys/init`, but a lone voter that restarts leads at once. So the node is
+//! initialised with the shortest timeout, and restarted with its real configuration.
 
 use std::io;
 use std::path::{Path, PathBuf};

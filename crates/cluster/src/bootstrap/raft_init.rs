@@ -1,4 +1,5 @@
-//! Forms one cluster from running nodes: initialises the first, unseals all, and with Raft joins the others as voters.
+//! Forms one cluster from running nodes: initialises the first, unseals all, and with Raft joins the others
+//! as voters.
 
 use super::node_health::{wait_for_redundancy, wait_until_healthy};
 use super::{BootstrapError, Progress, QuickStart, SavedState, unseal};
@@ -28,8 +29,9 @@ const VOTERS_WITHIN: Duration = Duration::from_secs(90);
 const FILLED_WITHIN: Duration = Duration::from_secs(30 * 60);
 const EVERY: Duration = Duration::from_millis(50);
 
-/// Starts the nodes and forms the cluster. Joining nodes use `ca_file` to verify the first node. With `saved`, the
-/// first node starts from the storage saved there; if there is none yet, its new storage is saved for later runs.
+/// Starts the nodes and forms the cluster. Joining nodes use `ca_file` to verify the first node. With
+/// `saved`, the first node starts from the storage saved there; if there is none yet, its new storage is
+/// saved for later runs.
 pub async fn form(
     cluster: &dyn Cluster,
     seal: &Seal,
@@ -80,8 +82,8 @@ pub(crate) async fn form_from(
     }
 }
 
-/// Nodes that share their storage need not join. The others start once the first node leads, so that none of them wins
-/// the lock or creates tables at the same time.
+/// Nodes that share their storage need not join. The others start once the first node leads, so that none of
+/// them wins the lock or creates tables at the same time.
 async fn form_on_shared_storage(
     cluster: &dyn Cluster,
     seal: &Seal,
@@ -163,8 +165,8 @@ async fn save_storage(
     Ok(())
 }
 
-/// Forms a cluster of nodes that already listen. `first_addr` is the API address of the first node as the other nodes
-/// reach it, if it differs from the one that we use.
+/// Forms a cluster of nodes that already listen. `first_addr` is the API address of the first node as the
+/// other nodes reach it, if it differs from the one that we use.
 pub async fn form_running(
     nodes: &[Node],
     first_addr: Option<&str>,
@@ -187,7 +189,8 @@ async fn wait_until_active(client: &Client, within: Duration) -> Result<(), Clie
     .await
 }
 
-/// Takes a cluster from an initialised first node to the full number of voters. Each step may take `at_least`.
+/// Takes a cluster from an initialised first node to the full number of voters. Each step may take
+/// `at_least`.
 async fn join_all(
     nodes: &[Node],
     first_addr: Option<&str>,
@@ -306,8 +309,8 @@ async fn initialise(
     Ok(access)
 }
 
-/// Whether a node that has started without storage finds its cluster by `retry_join`. If so, nobody may remove it from the
-/// members, because it would never ask again.
+/// Whether a node that has started without storage finds its cluster by `retry_join`. If so, nobody may
+/// remove it from the members, because it would never ask again.
 pub async fn joins_by_itself(client: &Client) -> bool {
     /// Such a node tries every two seconds.
     const WITHIN: Duration = Duration::from_secs(10);
@@ -354,8 +357,8 @@ pub async fn join_within(
     wait_until(&format!("{} is a voter", node.id), within, EVERY, || async {
         let response = operator.get("sys/storage/raft/configuration").await?;
         let servers = response.body["data"]["config"]["servers"].as_array().cloned().unwrap_or_default();
-        // The leader hears from a new follower only after the follower has looked for the leader. By itself it does that
-        // every 2.5 s, and also when it is asked who leads.
+        // The leader hears from a new follower only after the follower has looked for the leader. By itself
+        // it does that every 2.5 s, and also when it is asked who leads.
         let _ = client.get("sys/leader").await;
         match servers.iter().find(|server| server["node_id"] == node.id.as_str()) {
             Some(server) if server["voter"] == true => Ok(()),

@@ -1,4 +1,5 @@
-//! What a run creates on an attached cluster. It is listed on disk before it is created, and removed by that list.
+//! What a run creates on an attached cluster. It is listed on disk before it is created, and removed by that
+//! list.
 
 use super::{BootstrapError, Identities};
 use futures_util::stream::{self, StreamExt};
@@ -11,8 +12,8 @@ use vaultquake_model::record::{DurableLines, RecordError};
 
 const REMOVED_AT_ONCE: usize = 32;
 
-/// An object that a run is about to create, under a name that only Vaultquake uses. Tokens, leases and roles are not
-/// listed: they are removed with their auth mount.
+/// An object that a run is about to create, under a name that only Vaultquake uses. Tokens, leases and roles
+/// are not listed: they are removed with their auth mount.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "made", rename_all = "snake_case")]
 pub enum CreatedResource {
@@ -25,7 +26,8 @@ pub enum CreatedResource {
     Policy {
         name: String,
     },
-    /// An audit device and the file that it writes, at a path that is the same on every node and on this machine.
+    /// An audit device and the file that it writes, at a path that is the same on every node and on this
+    /// machine.
     Audit {
         path: String,
         file: PathBuf,
@@ -55,8 +57,8 @@ pub fn prefix_of(run_id: &str) -> String {
     format!("vq-{run_id}-")
 }
 
-/// Whether a name has the form that only Vaultquake creates: `vq-`, six hexadecimal digits, `-`, and at least one
-/// more character.
+/// Whether a name has the form that only Vaultquake creates: `vq-`, six hexadecimal digits, `-`, and at least
+/// one more character.
 pub fn is_ours(name: &str) -> bool {
     let Some((id, rest)) = name.strip_prefix("vq-").and_then(|rest| rest.split_once('-')) else {
         return false;
@@ -84,8 +86,9 @@ pub async fn find_ours(operator: &Client) -> Result<Vec<CreatedResource>, Bootst
     Ok(found)
 }
 
-/// Removes the objects in `made` that still exist, in reverse order of their creation. Continues after a failure, unless
-/// the node did not respond. Returns what was removed, and messages that name what could not be removed.
+/// Removes the objects in `made` that still exist, in reverse order of their creation. Continues after a
+/// failure, unless the node did not respond. Returns what was removed, and messages that name what could not
+/// be removed.
 pub async fn remove(operator: &Client, made: &[CreatedResource]) -> (Vec<CreatedResource>, Vec<String>) {
     let mut removed = Vec::new();
     let mut errors = Vec::new();
@@ -151,8 +154,9 @@ async fn remove_one(operator: &Client, made: &CreatedResource) -> Result<bool, B
     Ok(true)
 }
 
-/// With its mount, the server deletes every version of every secret one after the other, which takes minutes after a long
-/// load. Several requests share the writes to the disk. What they leave goes with the mount. Other engines list no metadata.
+/// With its mount, the server deletes every version of every secret one after the other, which takes minutes
+/// after a long load. Several requests share the writes to the disk. What they leave goes with the mount.
+/// Other engines list no metadata.
 async fn remove_secrets(operator: &Client, mount: &str) {
     // Under a quota, the one request that removes the mount is quicker.
     let operator = &operator.without_quota_wait();
@@ -171,8 +175,9 @@ async fn remove_secrets(operator: &Client, mount: &str) {
     }
 }
 
-/// The first login of each role creates an identity entity, which outlives the auth mount. So the entities of our
-/// roles are removed first, while the mount still shows which ones they are. Shared identities only lose their alias.
+/// The first login of each role creates an identity entity, which outlives the auth mount. So the entities of
+/// our roles are removed first, while the mount still shows which ones they are. Shared identities only lose
+/// their alias.
 async fn remove_entities(operator: &Client, mount: &str) -> Result<(), BootstrapError> {
     let mounts = operator.get("sys/auth").await?;
     let about = &mounts.body["data"][format!("{mount}/")];

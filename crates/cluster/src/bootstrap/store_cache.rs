@@ -1,6 +1,6 @@
-//! Saves the storage of a newly initialised first node for later runs. Most of the time to a cluster of three voters
-//! is the first election, and a node that restarts alone becomes leader at once. A store that was filled is saved
-//! in the same way, until its leases expire.
+//! Saves the storage of a newly initialised first node for later runs. Most of the time to a cluster of three
+//! voters is the first election, and a node that restarts alone becomes leader at once. A store that was
+//! filled is saved in the same way, until its leases expire.
 //!
 //! The node has a new address in each run. The server reads it from its own recovery file, `raft/peers.json`.
 
@@ -16,8 +16,8 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use vaultquake_model::{Blueprint, Fill};
 
-/// The format of the saved storage. Increase it when the format changes, so that storage saved by earlier versions is
-/// ignored.
+/// The format of the saved storage. Increase it when the format changes, so that storage saved by earlier
+/// versions is ignored.
 const FORMAT: &str = "1";
 const STORE: &str = "store";
 const ACCESS: &str = "access.json";
@@ -32,8 +32,8 @@ pub struct SavedState {
 }
 
 impl SavedState {
-    /// The place below `root` for this server and this blueprint. Only the blueprint's seal and audit devices count,
-    /// because the storage depends on nothing else in it.
+    /// The place below `root` for this server and this blueprint. Only the blueprint's seal and audit devices
+    /// count, because the storage depends on nothing else in it.
     pub fn of(root: &Path, server: &str, blueprint: &Blueprint) -> Self {
         Self::at(root, server, &json!([blueprint.seal, blueprint.audit]), false)
     }
@@ -87,8 +87,8 @@ impl SavedState {
         restored.await.map_err(cannot("use the saved storage"))
     }
 
-    /// Saves the storage of a node that does not run. If another run has saved it meanwhile, that copy is kept: it is
-    /// equally good.
+    /// Saves the storage of a node that does not run. If another run has saved it meanwhile, that copy is
+    /// kept: it is equally good.
     pub async fn save(&self, place: &DataDir, access: &Credentials) -> Result<(), BootstrapError> {
         self.save_until(place, access, None).await
     }

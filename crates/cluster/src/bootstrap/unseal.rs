@@ -1,8 +1,8 @@
 //! Unseals a node once.
 //!
 //! Each key is posted until the first 200 and then never again: a second post while a join is pending starts
-//! two leadership loops in that node, and such a leader never steps down once it is cut off. Where a response is
-//! missing or unclear, the node's seal status decides whether the key is posted again.
+//! two leadership loops in that node, and such a leader never steps down once it is cut off. Where a response
+//! is missing or unclear, the node's seal status decides whether the key is posted again.
 
 use super::BootstrapError;
 use crate::backend::Credentials;
@@ -66,16 +66,16 @@ fn is_final(errors: &str) -> bool {
     OF_WRONG_KEYS.iter().any(|words| errors.contains(words))
 }
 
-/// Whether the node accepted the key that was posted when it already had `before` keys. An error says that the seal
-/// status does not show it.
+/// Whether the node accepted the key that was posted when it already had `before` keys. An error says that
+/// the seal status does not show it.
 async fn accepted_key(client: &Client, before: usize, threshold: usize) -> Result<bool, String> {
     let status = client.get("sys/seal-status").await?.body;
     let progress = status["progress"].as_u64().ok_or("its seal status contains no progress")? as usize;
     let is_last = before + 1 == threshold;
     match (status["sealed"] == false || progress > before, progress == before) {
         (true, _) => Ok(true),
-        // With a threshold of one, the progress does not show whether the key was accepted, so the key is not posted
-        // again.
+        // With a threshold of one, the progress does not show whether the key was accepted, so the key is not
+        // posted again.
         (false, true) if threshold == 1 => {
             Err("it is still sealed, but may have accepted the key".to_owned())
         }
@@ -94,7 +94,8 @@ mod tests {
     use serde_json::Value;
     use vaultquake_client::testing::{Scripted, ScriptedResponse};
 
-    /// A node that needs `threshold` keys, accepts all of them, and responds to the first post as `first` says.
+    /// A node that needs `threshold` keys, accepts all of them, and responds to the first post as `first`
+    /// says.
     async fn node(threshold: usize, takes_first: bool, first: ScriptedResponse) -> Scripted {
         let mut taken = 0;
         let mut posts = 0;

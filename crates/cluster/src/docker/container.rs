@@ -87,8 +87,8 @@ impl ContainerState {
 pub type LogStream = Box<dyn Stream<Item = Result<Bytes, DockerError>> + Send + Unpin>;
 
 impl Engine {
-    /// Creates a container without starting it. Its memory and processors are not limited. The engine never restarts
-    /// it or removes it on its own.
+    /// Creates a container without starting it. Its memory and processors are not limited. The engine never
+    /// restarts it or removes it on its own.
     pub async fn create_container(&self, owner: &Owner, plan: &ContainerPlan) -> Result<(), DockerError> {
         self.create_with(owner, plan, Extras::default()).await
     }
@@ -115,10 +115,11 @@ impl Engine {
             mounts: Some(binds.iter().map(Bind::mount).collect()),
             network_mode: Some(mode),
             tmpfs: Some(extras.emptied.iter().map(|folder| (folder.to_string(), empty.to_owned())).collect()),
-            // Vault's own images give the program the capability to lock memory. The kernel refuses to execute it in
-            // a container that lacks this capability.
+            // Vault's own images give the program the capability to lock memory. The kernel refuses to
+            // execute it in a container that lacks this capability.
             cap_add: Some(vec!["IPC_LOCK".to_owned()]),
-            // Whatever the engine's default is, the log must be readable through the engine and never be rotated.
+            // Whatever the engine's default is, the log must be readable through the engine and never be
+            // rotated.
             log_config: Some(HostConfigLogConfig { typ: Some("json-file".to_owned()), config: None }),
             ..HostConfig::default()
         };
@@ -150,8 +151,8 @@ impl Engine {
         started.map_err(DockerError::failed(format!("start {name}")))
     }
 
-    /// Sends a signal such as `SIGKILL` to the container's first process. After SIGKILL, the engine responds once the
-    /// process has ended.
+    /// Sends a signal such as `SIGKILL` to the container's first process. After SIGKILL, the engine responds
+    /// once the process has ended.
     pub async fn signal_container(&self, name: &str, signal: &str) -> Result<(), DockerError> {
         let options = KillContainerOptions { signal: signal.to_owned() };
         let sent = self.api.kill_container(name, Some(options)).await;
@@ -182,8 +183,8 @@ impl Engine {
         })
     }
 
-    /// Everything that the container has printed since it was created. With `follow`, also what it prints from now
-    /// on, until it ends.
+    /// Everything that the container has printed since it was created. With `follow`, also what it prints
+    /// from now on, until it ends.
     pub fn output(&self, name: &str, follow: bool) -> LogStream {
         let options = LogsOptions { follow, stdout: true, stderr: true, ..LogsOptions::default() };
         let doing = format!("read the output of {name}");

@@ -1,4 +1,5 @@
-//! Watches whether the engine keeps running: an engine that is stopped or restarted takes its containers with it.
+//! Watches whether the engine keeps running: an engine that is stopped or restarted takes its containers with
+//! it.
 
 use super::{Engine, Owner};
 use bollard::query_parameters::EventsOptions;

@@ -45,8 +45,8 @@ const ASKED_WITHIN: Duration = Duration::from_secs(60);
 const LOADED_WITHIN: Duration = Duration::from_secs(30 * 60);
 const CHUNK_LEN: usize = 1 << 20;
 
-/// For example `vaultquake/openbao:2.7.2-…`. The version is for people, and the hash of the content tells us whether
-/// the image is up to date.
+/// For example `vaultquake/openbao:2.7.2-…`. The version is for people, and the hash of the content tells us
+/// whether the image is up to date.
 pub fn image_name(source: &ImageSource) -> String {
     let content = Sha256::of(format!("{RECIPE} {} {}", source.program, source.sha256));
     // A tag must not contain a `+`, but a version may.

@@ -1,5 +1,6 @@
-//! Writes an image in the format that `docker load` reads. It contains one program, and its libraries if it has any.
-//! The same files always give the same bytes, so the image of a static program has the same id on every machine.
+//! Writes an image in the format that `docker load` reads. It contains one program, and its libraries if it
+//! has any. The same files always give the same bytes, so the image of a static program has the same id on
+//! every machine.
 
 use super::linked_files::LIBRARIES;
 use crate::machine::Sha256;

@@ -1,4 +1,5 @@
-//! Finds everything on the engine that has Vaultquake's label, and removes it. Nothing without the label is touched.
+//! Finds everything on the engine that has Vaultquake's label, and removes it. Nothing without the label is
+//! touched.
 
 use super::owner_labels::{OUTER_RUN, RUN, standing};
 use super::{DockerError, Engine, OwnerState};
@@ -33,8 +34,8 @@ impl LabelledObject {
 }
 
 impl Engine {
-    /// Everything with our label, from one run or from all. The order is the order of removal: containers first,
-    /// networks last.
+    /// Everything with our label, from one run or from all. The order is the order of removal: containers
+    /// first, networks last.
     pub async fn find_ours(&self, run_id: Option<&str>) -> Result<Vec<LabelledObject>, DockerError> {
         let filters = Some(HashMap::from([("label".to_owned(), vec![RUN.to_owned()])]));
         let ours = |kind, name: &str, id: &str, labels: HashMap<String, String>| LabelledObject {
@@ -77,8 +78,8 @@ impl Engine {
         Ok(containers.chain(volumes).chain(networks).filter(is_wanted).collect())
     }
 
-    /// Removes these objects, even if they are running. Continues after a failure. Returns the names of the removed
-    /// objects, and a sentence for each object that could not be removed.
+    /// Removes these objects, even if they are running. Continues after a failure. Returns the names of the
+    /// removed objects, and a sentence for each object that could not be removed.
     pub async fn remove_ours(&self, all: &[LabelledObject]) -> (Vec<String>, Vec<String>) {
         let mut removed = Vec::new();
         let mut errors = Vec::new();
@@ -130,7 +131,8 @@ impl Engine {
             match asked.map_err(DockerError::failed("remove it")) {
                 Ok(()) => Ok(()),
                 Err(error) if error.is_gone() => Ok(()),
-                // Another removal may be running, or the engine may not know yet that the container has ended.
+                // Another removal may be running, or the engine may not know yet that the container has
+                // ended.
                 Err(error) => Err(error.to_string()),
             }
         });

@@ -18,7 +18,8 @@ const NO_LIMIT_BYTES: i64 = 1 << 50;
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct CpuUse {
     pub used_s: f64,
-    /// The number of periods in which the container was throttled, out of the `periods` in which it wanted to run.
+    /// The number of periods in which the container was throttled, out of the `periods` in which it wanted to
+    /// run.
     pub held_back: u64,
     pub periods: u64,
 }
@@ -100,7 +101,8 @@ impl Engine {
 pub(super) fn endpoint(address: Ipv4Addr) -> EndpointSettings {
     let fixed =
         EndpointIpamConfig { ipv4_address: Some(address.to_string()), ..EndpointIpamConfig::default() };
-    // With a new hardware address after a restart, the neighbours would send to the old one for up to a minute.
+    // With a new hardware address after a restart, the neighbours would send to the old one for up to a
+    // minute.
     let mac_address = Some(format!("02:42:{}", address.octets().map(|part| format!("{part:02x}")).join(":")));
     EndpointSettings { ipam_config: Some(fixed), mac_address, ..EndpointSettings::default() }
 }

@@ -10,8 +10,8 @@ use std::process::Command;
 /// The folder of the libraries in an image.
 pub(super) const LIBRARIES: &str = "lib";
 
-/// Each file with its name in the image. A static program has none. Nor has a file that is not in the ELF format, which the
-/// engine refuses.
+/// Each file with its name in the image. A static program has none. Nor has a file that is not in the ELF
+/// format, which the engine refuses.
 pub(crate) fn linked_files(binary: &Path) -> Result<Vec<(String, PathBuf)>, DockerError> {
     let path = binary.display().to_string();
     let linker = linker(binary).map_err(|source| DockerError::Read { path: path.clone(), source })?;

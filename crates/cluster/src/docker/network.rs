@@ -56,8 +56,8 @@ impl Engine {
         Err(DockerError::NoSubnet { tried: candidates.len() })
     }
 
-    /// The subnets of all networks on the engine. Fails if a network has this name already, because the engine would
-    /// create a second one with the same name.
+    /// The subnets of all networks on the engine. Fails if a network has this name already, because the
+    /// engine would create a second one with the same name.
     async fn subnets_of(&self, name: &str) -> Result<Vec<Ipv4Net>, DockerError> {
         let networks = self.api.list_networks(None::<ListNetworksOptions>).await;
         let networks = networks.map_err(DockerError::failed("list its networks"))?;

@@ -41,8 +41,8 @@ impl MadeList {
         &self.path
     }
 
-    /// Marks the list as done, because everything in it has been removed. The file is kept, as a sign that there was
-    /// something.
+    /// Marks the list as done, because everything in it has been removed. The file is kept, as a sign that
+    /// there was something.
     pub fn all_removed(&self) -> Result<(), RecordError> {
         Self::close(&self.path)
     }

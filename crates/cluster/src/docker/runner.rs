@@ -1,8 +1,10 @@
 //! The runner container: this program beside the nodes, for an engine whose files and network are not ours.
 //!
-//! * **Its standard streams are a tunnel.** The first connection leads to the command outside, and all others lead through
-//!   that command to the engine. So the runner gets no socket or credential, and ends when the command is gone.
-//! * **It sees the processes of the engine's machine.** Otherwise the servers' CPU time would count as that of others.
+//! * **Its standard streams are a tunnel.** The first connection leads to the command outside, and all others
+//!   lead through that command to the engine. So the runner gets no socket or credential, and ends when the
+//!   command is gone.
+//! * **It sees the processes of the engine's machine.** Otherwise the servers' CPU time would count as that
+//!   of others.
 
 use super::runner_context::RunnerContext;
 use super::{Engine, MadeList, Owner};

@@ -19,7 +19,8 @@ const USERS: [(&str, &str); 2] = [
 pub struct RunnerFiles(BTreeMap<String, PathBuf>);
 
 impl RunnerFiles {
-    /// Adds a file, or all below a folder. What does not exist is left out, and so are the links to folders in a folder.
+    /// Adds a file, or all below a folder. What does not exist is left out, and so are the links to folders
+    /// in a folder.
     pub fn add(&mut self, path: impl AsRef<Path>) {
         let path = path.as_ref();
         if path.is_file() {

@@ -27,8 +27,8 @@ pub struct SidecarPlan {
     pub capabilities: Vec<String>,
 }
 
-/// The two ends of the connection to a sidecar. When `input` is closed, or when we die, the engine also closes it in
-/// the container. When the program then ends, the engine removes the container.
+/// The two ends of the connection to a sidecar. When `input` is closed, or when we die, the engine also
+/// closes it in the container. When the program then ends, the engine removes the container.
 pub struct Sidecar {
     pub input: Box<dyn AsyncWrite + Send + Unpin>,
     pub output: Box<dyn AsyncBufRead + Send + Unpin>,
@@ -38,8 +38,8 @@ impl Engine {
     /// Creates and starts a sidecar, in place of an earlier one with the same name.
     pub async fn start_sidecar(&self, owner: &Owner, plan: &SidecarPlan) -> Result<Sidecar, DockerError> {
         let SidecarPlan { name, image, command, binds, beside, capabilities } = plan;
-        // Usually there is none. If an earlier one has ended, the engine is removing it and keeps its name for a
-        // while. If the name stays taken, the error is reported below.
+        // Usually there is none. If an earlier one has ended, the engine is removing it and keeps its name
+        // for a while. If the name stays taken, the error is reported below.
         let _ = self.remove("container", name, GONE_WITHIN).await;
         let (entrypoint, arguments) = command.split_at(command.len().min(1));
         let host = HostConfig {

@@ -34,16 +34,16 @@ impl Subnet {
     }
 
     pub(super) fn is_free(&self, taken: &[Ipv4Net]) -> bool {
-        // A route to a very large range, such as that of a VPN, does no harm: the bridge's route is more specific and
-        // takes precedence.
+        // A route to a very large range, such as that of a VPN, does no harm: the bridge's route is more
+        // specific and takes precedence.
         !taken
             .iter()
             .any(|other| other.contains(&self.0) && other.prefix_len() > 12 || self.0.contains(other))
     }
 }
 
-/// The subnets to try, in this order. They are parts of the private ranges that are rarely used. `seed` decides where
-/// the list begins, so that two runs rarely try the same one.
+/// The subnets to try, in this order. They are parts of the private ranges that are rarely used. `seed`
+/// decides where the list begins, so that two runs rarely try the same one.
 pub fn candidates(seed: u8) -> Vec<Subnet> {
     let ranges = [[10, 222], [172, 30], [192, 168]];
     let thirds = (0..=255u8).map(|third| third.wrapping_add(seed));
@@ -55,9 +55,9 @@ pub fn candidates(seed: u8) -> Vec<Subnet> {
         .collect()
 }
 
-/// The destinations of this machine's routes, without the default route. The columns of the kernel's table are
-/// interface, destination, gateway, flags, reference count, use, metric and mask. Addresses are hexadecimal, in the
-/// byte order of the machine.
+/// The destinations of this machine's routes, without the default route. The columns of the kernel's table
+/// are interface, destination, gateway, flags, reference count, use, metric and mask. Addresses are
+/// hexadecimal, in the byte order of the machine.
 pub(super) fn routed(table: &str) -> Vec<Ipv4Net> {
     let address = |text: &str| {
         let bits = u32::from_str_radix(text, 16).ok()?;

@@ -1,4 +1,5 @@
-//! What a child does between fork and exec to run on a host. It makes only system calls and allocates nothing.
+//! What a child does between fork and exec to run on a host. It makes only system calls and allocates
+//! nothing.
 
 use super::keeper::Keeper;
 use rustix::fs::statvfs;

@@ -228,7 +228,8 @@ impl HostFiles {
     }
 }
 
-/// A link to a disk of the keeper resolves to the path at which the keeper has it. What is on that disk does not exist there for us.
+/// A link to a disk of the keeper resolves to the path at which the keeper has it. What is on that disk does
+/// not exist there for us.
 fn for_keeper(outside: &Path) -> io::Result<PathBuf> {
     outside.canonicalize().or_else(|error| {
         let (parent, name) = outside.parent().zip(outside.file_name()).ok_or(error)?;

@@ -1,7 +1,8 @@
 //! The child process that creates namespaces and opens sockets in them.
 //!
-//! A process with threads cannot enter a user namespace, so this one does it and passes file descriptors back. It is forked
-//! and executes no program, so it only makes system calls and allocates nothing. It ends when its channel closes.
+//! A process with threads cannot enter a user namespace, so this one does it and passes file descriptors
+//! back. It is forked and executes no program, so it only makes system calls and allocates nothing. It ends
+//! when its channel closes.
 
 use crate::machine::mount_small_disk;
 use crate::sandbox::loopback;
@@ -108,7 +109,8 @@ impl Drop for Child {
 }
 
 fn serve(channel: BorrowedFd, maps: &[(&CStr, String)]) -> ! {
-    // SAFETY: nothing else runs in this process, so nothing uses the parent's descriptors or signal handlers again.
+    // SAFETY: nothing else runs in this process, so nothing uses the parent's descriptors or signal handlers
+    // again.
     let channel = unsafe {
         let mut all = MaybeUninit::uninit();
         libc::sigfillset(all.as_mut_ptr());

@@ -74,7 +74,8 @@ impl Relay {
         })
     }
 
-    /// Connects to `to` as a client on `host` would. With `sends_proxy`, each connection begins with a PROXY header.
+    /// Connects to `to` as a client on `host` would. With `sends_proxy`, each connection begins with a PROXY
+    /// header.
     pub fn via(
         listener: TcpListener,
         host: Arc<Host>,

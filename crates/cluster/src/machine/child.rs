@@ -1,7 +1,8 @@
 //! A child process that ends when we end, and the thread that starts all child processes.
 //!
-//! The kernel's parent-death signal fires when the *thread* that spawned a child ends, so children are spawned
-//! by one thread that lives as long as the harness. Then a SIGKILL of the harness takes every one of them with it.
+//! The kernel's parent-death signal fires when the *thread* that spawned a child ends, so children are
+//! spawned by one thread that lives as long as the harness. Then a SIGKILL of the harness takes every one of
+//! them with it.
 
 use super::children::die_with_parent_by;
 use super::ptrace;
@@ -44,8 +45,8 @@ pub struct ChildProcess {
 }
 
 impl ChildProcess {
-    /// Starts the process in a group of its own. The kernel sends it the signal `at_our_death` when the harness is
-    /// gone.
+    /// Starts the process in a group of its own. The kernel sends it the signal `at_our_death` when the
+    /// harness is gone.
     pub fn spawn(command: Command, at_our_death: Posix) -> io::Result<Self> {
         Self::spawn_fed(command, Stdio::null(), at_our_death)
     }

@@ -14,8 +14,8 @@ use vaultquake_model::error::{Context, Result};
 const VICTIM_SECONDS: &str = "30";
 const SEEN_WITHIN: Duration = Duration::from_secs(5);
 
-/// Makes the kernel kill the child (SIGKILL) when the *thread* that started it ends, for whatever reason. So start it
-/// from a thread that lives as long as the child should.
+/// Makes the kernel kill the child (SIGKILL) when the *thread* that started it ends, for whatever reason. So
+/// start it from a thread that lives as long as the child should.
 #[cfg(target_os = "linux")]
 pub fn die_with_parent(command: &mut Command) {
     die_with_parent_by(command, Signal::KILL);
@@ -39,8 +39,8 @@ pub fn die_with_parent_by(command: &mut Command, signal: Signal) {
     }
 }
 
-/// Starts a child and checks that it dies with the thread that started it. If not, the error says what happened
-/// instead.
+/// Starts a child and checks that it dies with the thread that started it. If not, the error says what
+/// happened instead.
 #[cfg(target_os = "linux")]
 pub fn check_death_with_parent() -> Result<(), String> {
     let spawned = std::thread::spawn(|| {

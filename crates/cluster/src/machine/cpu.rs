@@ -1,5 +1,5 @@
-//! The CPU time that the machine, a process or this process has used so far, in seconds. To get the use in a period,
-//! read it at the beginning and at the end, and subtract.
+//! The CPU time that the machine, a process or this process has used so far, in seconds. To get the use in a
+//! period, read it at the beginning and at the end, and subtract.
 
 use std::{fs, io};
 
@@ -29,7 +29,8 @@ pub fn process(pid: u32) -> io::Result<f64> {
     parse_pid_stat(&fs::read_to_string(&path)?).ok_or_else(|| unexpected(&path))
 }
 
-/// How long the threads of a process were ready to run, and waited for a core. Threads that have ended do not count.
+/// How long the threads of a process were ready to run, and waited for a core. Threads that have ended do not
+/// count.
 pub fn waited(pid: u32) -> io::Result<f64> {
     let mut waited_ns = 0;
     for thread in fs::read_dir(format!("/proc/{pid}/task"))? {

@@ -3,8 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
-/// Set where the kernel knows this program by another name: started through a loader of its own, it would take the loader for
-/// itself.
+/// Set where the kernel knows this program by another name: started through a loader of its own, it would
+/// take the loader for itself.
 pub const OWN_PROGRAM: &str = "VAULTQUAKE_PROGRAM";
 
 pub fn own_program() -> io::Result<PathBuf> {

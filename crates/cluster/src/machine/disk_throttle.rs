@@ -1,5 +1,5 @@
-//! Limits how many writes per second a process can send to its disk. The kernel enforces the limit on the control
-//! group of the process, in version 1 or 2. Needs root.
+//! Limits how many writes per second a process can send to its disk. The kernel enforces the limit on the
+//! control group of the process, in version 1 or 2. Needs root.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -12,7 +12,8 @@ use vaultquake_model::error::{Context, Result};
 
 /// The standard mount point of the control groups.
 const GROUPS: &str = "/sys/fs/cgroup";
-/// Enough to tell a throttled disk from a busy one, and few enough to take a second at most on an unthrottled disk.
+/// Enough to tell a throttled disk from a busy one, and few enough to take a second at most on an unthrottled
+/// disk.
 const PROBE_WRITES: u32 = 8;
 const PROBED_WITHIN: Duration = Duration::from_secs(30);
 
@@ -45,8 +46,8 @@ impl DiskThrottle {
         self.group.join(if self.is_first_version { "blkio.throttle.write_iops_device" } else { "io.max" })
     }
 
-    /// Sets the number of writes per second; `None` lifts the limit. If the control group is gone, there is nothing
-    /// to lift.
+    /// Sets the number of writes per second; `None` lifts the limit. If the control group is gone, there is
+    /// nothing to lift.
     pub fn set(&self, writes_per_s: Option<u64>) -> io::Result<()> {
         let limit = match (self.is_first_version, writes_per_s) {
             (true, writes) => writes.unwrap_or(0).to_string(),
@@ -60,8 +61,8 @@ impl DiskThrottle {
         }
     }
 
-    /// Writes to the disk from the same control group, and waits until each write is on the disk. Returns the time
-    /// per write.
+    /// Writes to the disk from the same control group, and waits until each write is on the disk. Returns the
+    /// time per write.
     pub async fn try_out(&self, folder: &Path) -> Result<Duration, String> {
         let probe = folder.join("vaultquake-probe");
         // The shell enters the control group before it is replaced by `dd`.

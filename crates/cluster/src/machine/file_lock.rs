@@ -1,8 +1,8 @@
 //! An advisory lock (flock) on a file. It excludes other users, other processes and other threads.
 //!
-//! The lock ends with its holder, however the holder dies. The code never follows a symbolic link, never writes to a
-//! file with a second name, and never removes the file: two processes could then hold locks on two files with the
-//! same name.
+//! The lock ends with its holder, however the holder dies. The code never follows a symbolic link, never
+//! writes to a file with a second name, and never removes the file: two processes could then hold locks on
+//! two files with the same name.
 
 use rustix::fs::{FlockOperation, Mode, OFlags, fchmod, flock, open};
 use rustix::io::Errno;
@@ -38,7 +38,8 @@ pub struct FileLock {
 }
 
 impl FileLock {
-    /// Waits up to `wait_max` for the lock. `waiting` receives the holder's name at once and then every five seconds.
+    /// Waits up to `wait_max` for the lock. `waiting` receives the holder's name at once and then every five
+    /// seconds.
     pub fn acquire(
         path: &Path,
         wait_max: Duration,
@@ -82,8 +83,8 @@ impl FileLock {
                     write_holder(&file);
                     return Ok(Ok(Self { file }));
                 }
-                // A cleaner of temporary files has deleted our file. The next process would create and lock a new
-                // one, so we must lock that new file too.
+                // A cleaner of temporary files has deleted our file. The next process would create and lock a
+                // new one, so we must lock that new file too.
                 Ok(()) => {}
                 Err(Errno::WOULDBLOCK) => return Ok(Err(read_holder(file))),
                 Err(Errno::INTR) => {}
@@ -95,8 +96,8 @@ impl FileLock {
 
 impl Drop for FileLock {
     fn drop(&mut self) {
-        // The name is erased before the lock is released, so that nobody reads it once another process holds the
-        // lock.
+        // The name is erased before the lock is released, so that nobody reads it once another process holds
+        // the lock.
         let _ = self.file.set_len(0);
         let _ = flock(&self.file, FlockOperation::Unlock);
     }
@@ -150,8 +151,8 @@ fn is_still_at(file: &File, path: &Path) -> bool {
     }
 }
 
-/// Writes our name into the file. If that fails, the lock is still valid. The command line is no secret: every user
-/// of the machine can see it in the process table.
+/// Writes our name into the file. If that fails, the lock is still valid. The command line is no secret:
+/// every user of the machine can see it in the process table.
 fn write_holder(file: &File) {
     let command: Vec<_> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
     let text = printable(&format!("pid {} ({})", std::process::id(), command.join(" ")));

@@ -1,7 +1,7 @@
 //! A file system on which every write waits.
 //!
-//! A process that waits for it cannot be killed. So a process of its own freezes it, and thaws it as soon as its input closes,
-//! which happens even if Vaultquake is killed.
+//! A process that waits for it cannot be killed. So a process of its own freezes it, and thaws it as soon as
+//! its input closes, which happens even if Vaultquake is killed.
 
 use super::loop_disk::{open_our_disk, program};
 use std::io::{self, BufRead, BufReader};
@@ -11,7 +11,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-/// The test write is in a process of its own, because a waiting thread would keep a killed Vaultquake and its files open.
+/// The test write is in a process of its own, because a waiting thread would keep a killed Vaultquake and its
+/// files open.
 const GUARD: &str = r#"
     trap '' HUP INT TERM PIPE
     "$0" --freeze . || exit

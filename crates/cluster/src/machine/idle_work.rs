@@ -1,7 +1,9 @@
-//! The CPU time of processes that run only while a core has nothing else to do. They fill a machine without starving a run.
+//! The CPU time of processes that run only while a core has nothing else to do. They fill a machine without
+//! starving a run.
 //!
-//! Linux divides the cores among control groups and sessions before it looks at priorities. So a process at idle priority gives
-//! way only if it is in our control group, and in our session or one with the lowest share.
+//! Linux divides the cores among control groups and sessions before it looks at priorities. So a process at
+//! idle priority gives way only if it is in our control group, and in our session or one with the lowest
+//! share.
 
 use super::cpu::TICKS_PER_SECOND;
 use std::fs::{read_dir, read_to_string};
@@ -15,7 +17,8 @@ pub struct IdleWork {
 }
 
 impl IdleWork {
-    /// How much of the CPU time that others have used since the last call was such work. The first call returns 0.
+    /// How much of the CPU time that others have used since the last call was such work. The first call
+    /// returns 0.
     pub fn part_of(&mut self, others_s: f64) -> f64 {
         let before = self.total_s;
         let now = total_s();
@@ -43,7 +46,8 @@ fn total_s() -> Option<f64> {
     Some(pids.filter_map(|pid| idle_seconds(&read(&pid, "stat")).filter(|_| gives_way(&pid))).sum())
 }
 
-/// With the time of its ended children, so that the short processes of a build count. `None` at any other priority.
+/// With the time of its ended children, so that the short processes of a build count. `None` at any other
+/// priority.
 fn idle_seconds(stat: &str) -> Option<f64> {
     let fields: Vec<_> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     // As `proc_pid_stat(5)` numbers them.

@@ -8,7 +8,8 @@ use std::time::Duration;
 /// Not in `TMPDIR`, which differs between users and sessions: the lock is for the whole machine.
 const PATH: &str = "/tmp/vaultquake.lock";
 
-/// Names another lock file. A program that holds the machine sets it for the commands that it runs side by side.
+/// Names another lock file. A program that holds the machine sets it for the commands that it runs side by
+/// side.
 pub const PATH_VARIABLE: &str = "VAULTQUAKE_MACHINE_LOCK";
 
 /// Waiting for a queue of long scenarios is normal. A holder that takes longer than this hangs.
@@ -20,8 +21,8 @@ pub struct MachineLock {
     _lock: FileLock,
 }
 
-/// Waits until no other run uses the machine, for two hours at most. `waiting` receives the holder's name at once and
-/// then every five seconds. Blocks the calling thread.
+/// Waits until no other run uses the machine, for two hours at most. `waiting` receives the holder's name at
+/// once and then every five seconds. Blocks the calling thread.
 pub fn exclusive(waiting: &mut dyn FnMut(&str)) -> Result<MachineLock, LockError> {
     let path = path();
     tracing::info!("taking the machine-wide lock {}", path.display());

@@ -1,7 +1,8 @@
-//! An ext4 file system on a loop device, which can be cut off from its device. Whatever was only in the page cache is then lost.
+//! An ext4 file system on a loop device, which can be cut off from its device. Whatever was only in the page
+//! cache is then lost.
 //!
-//! The image has no name once it is mounted, and the kernel releases the loop device with the mount. So the mount is all that
-//! a killed run leaves.
+//! The image has no name once it is mounted, and the kernel releases the loop device with the mount. So the
+//! mount is all that a killed run leaves.
 
 use super::find_program;
 use rustix::fs::{SeekFrom, seek, syncfs};
@@ -15,7 +16,8 @@ use std::process::Command;
 use tempfile::NamedTempFile;
 
 const IMAGE_PREFIX: &str = "vaultquake-disk-";
-/// A file of our own that is overwritten without a sync. It must have its old content after the disk has failed.
+/// A file of our own that is overwritten without a sync. It must have its old content after the disk has
+/// failed.
 const PROOF: &str = "vaultquake-proof";
 const SYNCED: &[u8] = b"synced    ";
 const NOT_SYNCED: &[u8] = b"not synced";
@@ -50,7 +52,8 @@ impl LoopDisk {
     /// Overwrites in place, because ext4 writes a truncated file back when it is closed.
     pub fn write_proof(&self) -> io::Result<()> {
         let file = File::options().write(true).create(true).truncate(false).open(self.at.join(PROOF))?;
-        // The file is new if the store was wiped. Syncing it in any other case could save a write of the server.
+        // The file is new if the store was wiped. Syncing it in any other case could save a write of the
+        // server.
         if file.metadata()?.len() == 0 {
             file.write_all_at(SYNCED, 0)?;
             file.sync_all()?;
@@ -78,8 +81,8 @@ impl LoopDisk {
 
     /// Mounts what had reached the device, which replays the journal of ext4.
     ///
-    /// It mounts a copy: an open file or another mount namespace can keep the failed file system alive, and that would later
-    /// write old blocks to its image.
+    /// It mounts a copy: an open file or another mount namespace can keep the failed file system alive, and
+    /// that would later write old blocks to its image.
     pub fn remount(&mut self) -> io::Result<()> {
         let copy = empty_image(&self.at, self.image.metadata()?.len())?;
         copy_sparse(&self.image, copy.as_file())?;

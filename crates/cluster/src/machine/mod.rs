@@ -1,5 +1,5 @@
-//! This machine: facts about it, the locks and ports that runs share, its processes and its disks. Knows nothing of
-//! servers, scenarios or runs.
+//! This machine: facts about it, the locks and ports that runs share, its processes and its disks. Knows
+//! nothing of servers, scenarios or runs.
 //!
 //! * **Child processes end with the harness.** The kernel's parent-death signal fires when the *thread* that
 //!   started a child ends, so one long-lived thread starts them all.
@@ -10,9 +10,9 @@
 //! * **Threads that send requests have a higher priority** (nice -10) where the user may set it: their wait
 //!   for a core of this machine is not latency of the server. Servers start at the ordinary priority. The
 //!   control probe runs at the ordinary priority too, so that it feels what the servers feel.
-//! * **A disk that a fault disturbs is a file system of its own,** mounted on a node's folder for data or audit
-//!   files, for processes and containers alike. Its files are copied into the folder when it is unmounted. The
-//!   mounts carry the harness's name, so `clean` finds those of a killed run.
+//! * **A disk that a fault disturbs is a file system of its own,** mounted on a node's folder for data or
+//!   audit files, for processes and containers alike. Its files are copied into the folder when it is
+//!   unmounted. The mounts carry the harness's name, so `clean` finds those of a killed run.
 
 mod blocking;
 mod child;

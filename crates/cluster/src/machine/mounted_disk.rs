@@ -1,5 +1,5 @@
-//! Disks that can be disturbed without affecting anything else, each mounted on a folder. One that is only filled is in memory
-//! (tmpfs). One that may fail is on a loop device. Needs root.
+//! Disks that can be disturbed without affecting anything else, each mounted on a folder. One that is only
+//! filled is in memory (tmpfs). One that may fail is on a loop device. Needs root.
 
 use super::frozen_disk::{FrozenDisk, thaw_left};
 use super::loop_disk::{LoopDisk, is_our_device};
@@ -96,7 +96,8 @@ impl MountedDisk {
     /// The file cannot be written, or another write still succeeds afterwards.
     pub fn fill(&self) -> io::Result<String> {
         let mut ballast = OpenOptions::new().create(true).append(true).open(self.at.join(BALLAST))?;
-        // The server writes at the same time. The small pieces at the end fill the space that it frees or leaves.
+        // The server writes at the same time. The small pieces at the end fill the space that it frees or
+        // leaves.
         for size in [LARGE_BYTES, SMALL_BYTES] {
             let zeros = vec![0; size];
             loop {
@@ -164,7 +165,8 @@ impl Drop for MountedDisk {
     }
 }
 
-/// Runs `kill`, and then drops all that was not synced to the disks. Returns the result of `kill`, and the evidence of the loss.
+/// Runs `kill`, and then drops all that was not synced to the disks. Returns the result of `kill`, and the
+/// evidence of the loss.
 pub async fn cut_power<T, E: From<Error>>(
     disks: &[Arc<MountedDisk>],
     kill: impl Future<Output = Result<T, E>>,
@@ -207,8 +209,8 @@ pub fn unmount_left(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// The format of `mountinfo` is in proc(5): the third field is the device, the fifth the mount point, and the second field
-/// after the hyphen the source.
+/// The format of `mountinfo` is in proc(5): the third field is the device, the fifth the mount point, and the
+/// second field after the hyphen the source.
 fn left_below(mountinfo: &str, folder: &Path) -> Vec<PathBuf> {
     let ours = |line: &str| {
         let (before, after) = line.split_once(" - ")?;

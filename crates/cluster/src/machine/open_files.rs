@@ -2,8 +2,8 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Raises the soft limit to the hard limit, because a ramp needs a socket for each request in progress. If that
-/// fails, the limit stays as it is.
+/// Raises the soft limit to the hard limit, because a ramp needs a socket for each request in progress. If
+/// that fails, the limit stays as it is.
 pub fn raise_limit() {
     let limit = getrlimit(Resource::Nofile);
     let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum });

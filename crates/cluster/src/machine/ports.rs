@@ -1,7 +1,7 @@
 //! Loopback TCP ports that stay reserved for us while a node is down.
 //!
-//! The ports are below the range from which the kernel takes ports for outgoing connections, so no such connection
-//! can occupy them. A locked file for each port keeps other runs of Vaultquake away.
+//! The ports are below the range from which the kernel takes ports for outgoing connections, so no such
+//! connection can occupy them. A locked file for each port keeps other runs of Vaultquake away.
 
 use super::{FileLock, LockError};
 use rustix::fs::{Mode, mkdir};
@@ -66,8 +66,8 @@ pub fn reserve(count: usize) -> Result<Vec<ReservedPort>, PortError> {
 /// Reserves up to `count` of the candidates.
 fn reserve_among(folder: &Path, candidates: &[u16], count: usize) -> Result<Vec<ReservedPort>, PortError> {
     make_shared_folder(folder).map_err(|source| PortError::Folder { path: folder.to_owned(), source })?;
-    // The start is not taken from the run's seed: two runs with the same seed would search in the same place, and
-    // late clients of an earlier cluster would reach the next one.
+    // The start is not taken from the run's seed: two runs with the same seed would search in the same place,
+    // and late clients of an earlier cluster would reach the next one.
     let start = if candidates.is_empty() { 0 } else { rand::random_range(0..candidates.len()) };
     let mut reserved = Vec::with_capacity(count);
     for &port in candidates[start..].iter().chain(&candidates[..start]) {
@@ -82,8 +82,8 @@ fn reserve_among(folder: &Path, candidates: &[u16], count: usize) -> Result<Vec<
     Ok(reserved)
 }
 
-/// Binds the port without listening on it. A child that another thread forks meanwhile holds the socket until it executes its
-/// program, and a listening socket would block the port for that long.
+/// Binds the port without listening on it. A child that another thread forks meanwhile holds the socket until
+/// it executes its program, and a listening socket would block the port for that long.
 fn probe(port: u16) -> io::Result<TcpSocket> {
     let socket = TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;
@@ -91,7 +91,8 @@ fn probe(port: u16) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// Every user of the machine reserves ports in this folder. So everybody may write to it, as in the temporary folder.
+/// Every user of the machine reserves ports in this folder. So everybody may write to it, as in the temporary
+/// folder.
 fn make_shared_folder(folder: &Path) -> io::Result<()> {
     match mkdir(folder, Mode::from_raw_mode(0o777)) {
         Ok(()) => fs::set_permissions(folder, Permissions::from_mode(0o1777)),

@@ -1,11 +1,11 @@
 //! Gives one process a wall clock of its own. The machine's clock is never touched.
 //!
-//! Go reads the time through the vDSO, so `libfaketime` has no effect on a server, and time namespaces leave the wall clock
-//! alone. But a process gets a private copy of the vDSO when a debugger writes to it. There, `clock_gettime` is redirected to
-//! a system call that is followed by an addition.
+//! Go reads the time through the vDSO, so `libfaketime` has no effect on a server, and time namespaces leave
+//! the wall clock alone. But a process gets a private copy of the vDSO when a debugger writes to it. There,
+//! `clock_gettime` is redirected to a system call that is followed by an addition.
 //!
-//! The monotonic clock stays right, as it does on a host whose clock is set. A program that the process starts, such as an
-//! external plugin, has the machine's time.
+//! The monotonic clock stays right, as it does on a host whose clock is set. A program that the process
+//! starts, such as an external plugin, has the machine's time.
 
 use super::child::ChildProcess;
 use super::process_tree::{is_alive, is_paused};
@@ -22,7 +22,8 @@ use std::{io, thread};
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
 
-/// Replaces `clock_gettime`. The offset follows it in memory, so the code never changes under a thread that is inside it.
+/// Replaces `clock_gettime`. The offset follows it in memory, so the code never changes under a thread that
+/// is inside it.
 #[rustfmt::skip]
 const SHIFTED_CLOCK: [u8; 32] = [
     0xb8, 228, 0, 0, 0,             // mov eax, SYS_clock_gettime
@@ -40,10 +41,11 @@ const JUMP_BYTES: u64 = 5;
 const VALID_TIMES_S: Range<i64> = 0..i64::MAX / 1_000_000_000;
 const ATTEMPTS: usize = 5000;
 
-/// Sets the wall clock of a process to the machine's plus `by_s` seconds, whatever it was before. 0 sets it right.
+/// Sets the wall clock of a process to the machine's plus `by_s` seconds, whatever it was before. 0 sets it
+/// right.
 ///
-/// Blocks for the moment in which the threads of the process are stopped. A paused process stays paused. A child of ours must
-/// be a [`ChildProcess`], because `Child::try_wait` would take that stop for an exit.
+/// Blocks for the moment in which the threads of the process are stopped. A paused process stays paused. A
+/// child of ours must be a [`ChildProcess`], because `Child::try_wait` would take that stop for an exit.
 pub fn shift(pid: u32, by_s: i64) -> Result<()> {
     if !VALID_TIMES_S.contains(&jiff::Timestamp::now().as_second().saturating_add(by_s)) {
         bail!("a clock that is {by_s} s off is outside the years 1970 to 2262; use a smaller offset");
@@ -177,7 +179,8 @@ impl Layout {
     }
 }
 
-/// The jump replaces several instructions. No thread may continue between them, now or when its signal handler returns.
+/// The jump replaces several instructions. No thread may continue between them, now or when its signal
+/// handler returns.
 fn move_out_of(code: &Range<u64>, thread: &mut StoppedThread, memory: &File) -> Result<()> {
     for _ in 0..ATTEMPTS {
         // The address at which a signal interrupted the thread lies just above the frames of the handler.

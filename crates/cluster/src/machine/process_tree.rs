@@ -1,4 +1,5 @@
-//! A process together with its children. PostgreSQL has one for each connection, and none is in its process group.
+//! A process together with its children. PostgreSQL has one for each connection, and none is in its process
+//! group.
 
 use rustix::process::{Pid, Signal, kill_process};
 use std::{fs, io};

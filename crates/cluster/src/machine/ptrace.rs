@@ -24,13 +24,15 @@ pub fn stop_after_exec() -> io::Result<()> {
     request(libc::PTRACE_TRACEME as _, 0, 0, 0)
 }
 
-/// Turns the stop of [`stop_after_exec`] into an ordinary pause. Only the thread that started the child can do that.
+/// Turns the stop of [`stop_after_exec`] into an ordinary pause. Only the thread that started the child can
+/// do that.
 pub fn leave_paused(child: u32) -> io::Result<()> {
     wait_for_stop(child)?;
     request(libc::PTRACE_DETACH as _, child, 0, libc::SIGSTOP as u64)
 }
 
-/// Returns the signal that the thread was about to receive, or 0. Never reaps: the exit status belongs to the parent.
+/// Returns the signal that the thread was about to receive, or 0. Never reaps: the exit status belongs to the
+/// parent.
 fn wait_for_stop(thread: u32) -> io::Result<c_int> {
     let began = Instant::now();
     while began.elapsed() < STOPS_WITHIN {
@@ -113,7 +115,8 @@ impl StoppedThread {
         }
     }
 
-    /// Writes to the memory of the process, even where that is read-only. The process gets a private copy of the page.
+    /// Writes to the memory of the process, even where that is read-only. The process gets a private copy of
+    /// the page.
     pub fn write(&self, address: u64, word: [u8; 8]) -> io::Result<()> {
         request(libc::PTRACE_POKETEXT as _, self.id, address, u64::from_ne_bytes(word))
     }

@@ -1,4 +1,5 @@
-//! Runs an external program once, with a time limit and an output limit, and leaves none of its processes behind.
+//! Runs an external program once, with a time limit and an output limit, and leaves none of its processes
+//! behind.
 
 use super::blocking;
 use super::child::{ChildProcess, poll_until};
@@ -36,8 +37,8 @@ impl Drop for Group {
     }
 }
 
-/// Runs a program with `input` on its standard input, for `within` at most. Keeps the first `keep` bytes of its
-/// output. However the program ends, no process of its group is left.
+/// Runs a program with `input` on its standard input, for `within` at most. Keeps the first `keep` bytes of
+/// its output. However the program ends, no process of its group is left.
 ///
 /// # Errors
 /// The program could not be started.

@@ -1,5 +1,5 @@
-//! SHA-256 for large files such as programs and images. It is written in assembly, so it is fast in unoptimised
-//! builds too.
+//! SHA-256 for large files such as programs and images. It is written in assembly, so it is fast in
+//! unoptimised builds too.
 
 use ring::digest::{Context, SHA256};
 use std::io::{self, Write};

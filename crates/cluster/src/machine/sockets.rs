@@ -1,12 +1,12 @@
-//! Finds the process that holds the other end of a TCP connection on this machine, in the kernel's tables. Also
-//! limits how much such an end may send at once.
+//! Finds the process that holds the other end of a TCP connection on this machine, in the kernel's tables.
+//! Also limits how much such an end may send at once.
 
 use std::net::SocketAddrV4;
 use std::os::fd::{AsFd, AsRawFd};
 use std::{fs, io};
 
-/// The process in `pids` that holds the socket bound to `local` and connected to `remote`; `None` if none of them
-/// does.
+/// The process in `pids` that holds the socket bound to `local` and connected to `remote`; `None` if none of
+/// them does.
 ///
 /// # Errors
 /// The kernel's tables cannot be read, or we may not see the open files of a running process.
@@ -28,8 +28,9 @@ pub fn holder(local: SocketAddrV4, remote: SocketAddrV4, pids: &[u32]) -> io::Re
     Ok(None)
 }
 
-/// Limits the segment size of connections to a socket, which must not listen yet. The kernel sizes the sender's
-/// buffer in segments, and the segments of the loopback interface are so large that the buffer holds megabytes.
+/// Limits the segment size of connections to a socket, which must not listen yet. The kernel sizes the
+/// sender's buffer in segments, and the segments of the loopback interface are so large that the buffer holds
+/// megabytes.
 ///
 /// # Errors
 /// The kernel rejects the size.
@@ -50,14 +51,15 @@ fn inode_of(table: &str, local: SocketAddrV4, remote: SocketAddrV4) -> Option<u6
     table.lines().skip(1).find_map(|line| {
         let mut fields = line.split_ascii_whitespace().skip(1);
         let is_it = fields.next()? == local && fields.next()? == remote;
-        // State, queues, timer, retransmits, user and timeout come between. A socket that no process holds has inode
-        // 0.
+        // State, queues, timer, retransmits, user and timeout come between. A socket that no process holds
+        // has inode 0.
         let inode = fields.nth(6)?.parse().ok()?;
         (is_it && inode != 0).then_some(inode)
     })
 }
 
-/// For example `0100007F:1F90`: the address in the byte order of the machine, and the port in plain hexadecimal.
+/// For example `0100007F:1F90`: the address in the byte order of the machine, and the port in plain
+/// hexadecimal.
 fn in_table(address: SocketAddrV4) -> String {
     format!("{:08X}:{:04X}", u32::from_ne_bytes(address.ip().octets()), address.port())
 }

@@ -1,4 +1,5 @@
-//! Describes this machine, for the record of a run. Facts that cannot be read are reported as unknown, never guessed.
+//! Describes this machine, for the record of a run. Facts that cannot be read are reported as unknown, never
+//! guessed.
 
 use std::path::Path;
 use std::{fs, io};
@@ -18,8 +19,8 @@ pub fn facts() -> Machine {
     }
 }
 
-/// The free space in MiB that our user can fill, on the file system of `path`. If `path` does not exist, its nearest
-/// existing parent counts.
+/// The free space in MiB that our user can fill, on the file system of `path`. If `path` does not exist, its
+/// nearest existing parent counts.
 pub fn free_disk_mib(path: &Path) -> io::Result<u64> {
     let path = std::path::absolute(path)?;
     let there = path.ancestors().find(|ancestor| ancestor.exists()).unwrap_or(Path::new("/"));

@@ -1,7 +1,8 @@
-//! The link agent as a process. It runs in the network namespace of one node and carries out the requests of its
-//! controller.
+//! The link agent as a process. It runs in the network namespace of one node and carries out the requests of
+//! its controller.
 //!
-//! The agent removes its rules when it ends: at the end of its input, at SIGTERM, or when nobody reads its responses.
+//! The agent removes its rules when it ends: at the end of its input, at SIGTERM, or when nobody reads its
+//! responses.
 
 use super::agent_protocol::{Request, RequestMessage, Response, ResponseMessage};
 use super::monotonic_clock::now_ns;
@@ -70,8 +71,8 @@ async fn serve() -> Result<()> {
     Ok(())
 }
 
-/// The lines of standard input, until it ends. A separate thread waits for them, so that the agent can end at any
-/// time.
+/// The lines of standard input, until it ends. A separate thread waits for them, so that the agent can end at
+/// any time.
 fn input() -> mpsc::UnboundedReceiver<String> {
     let (lines, received) = mpsc::unbounded_channel();
     std::thread::spawn(move || {
@@ -105,8 +106,8 @@ impl Agent {
     }
 
     async fn set(&self, part: &Part) -> Result<Response> {
-        // The packet queue changes first, so that no packet is treated by the old map. Waiting packets are judged
-        // again by the new one.
+        // The packet queue changes first, so that no packet is treated by the old map. Waiting packets are
+        // judged again by the new one.
         match &self.queue {
             Ok(queue) => queue.set(part)?,
             Err(why) if nft_rules::needs_hold(part) => bail!("{why}"),

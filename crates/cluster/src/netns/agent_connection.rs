@@ -8,7 +8,8 @@ use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, Lines}
 use tokio::sync::Mutex;
 use vaultquake_model::error::{Error, Result};
 
-/// An agent responds within milliseconds. One that must be started in a container is ready within tenths of a second.
+/// An agent responds within milliseconds. One that must be started in a container is ready within tenths of a
+/// second.
 const WITHIN: Duration = Duration::from_secs(20);
 
 /// The input and output of a started agent. Dropping this ends the agent.

@@ -22,8 +22,8 @@ fn libraries(printed: &str) -> Result<BTreeSet<PathBuf>> {
     if let Some(line) = printed.lines().find(|line| line.contains("not found")) {
         bail!("a library is missing: {}", line.trim());
     }
-    // Lines with a library are indented. They contain a name, usually `=>` and a path, and the address at which it is
-    // loaded.
+    // Lines with a library are indented. They contain a name, usually `=>` and a path, and the address at
+    // which it is loaded.
     let lines = printed.lines().filter(|line| line.starts_with(char::is_whitespace));
     Ok(lines
         .flat_map(str::split_whitespace)

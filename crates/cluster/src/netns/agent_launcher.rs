@@ -1,4 +1,5 @@
-//! Starts a link agent in an existing network namespace of this machine. Needs root. The agent is our child process.
+//! Starts a link agent in an existing network namespace of this machine. Needs root. The agent is our child
+//! process.
 //!
 //! It can also start an agent in a temporary namespace, to find out what agents can do on this machine.
 
@@ -23,8 +24,8 @@ pub struct NamespaceOf {
 }
 
 impl NamespaceOf {
-    /// `exe` is the path of this program. Our own namespace is refused, because it belongs to the machine and not to
-    /// a node.
+    /// `exe` is the path of this program. Our own namespace is refused, because it belongs to the machine and
+    /// not to a node.
     pub fn process(pid: u32, exe: &Path) -> Result<Self, String> {
         let path = format!("/proc/{pid}/ns/net");
         let open = || -> io::Result<(File, bool)> {
@@ -62,8 +63,9 @@ impl AgentLauncher for Fresh<'_> {
     }
 }
 
-/// Starts an agent in a temporary namespace, to check whether this machine can disturb links by packet. The inner
-/// result is the means by which packets are held back, or the reason why they cannot be. Leaves nothing behind.
+/// Starts an agent in a temporary namespace, to check whether this machine can disturb links by packet. The
+/// inner result is the means by which packets are held back, or the reason why they cannot be. Leaves nothing
+/// behind.
 pub async fn try_agent(exe: &Path) -> Result<Result<String, String>, String> {
     let (connection, abilities) = Connection::open(&Fresh(exe)).await?;
     connection.close().await;

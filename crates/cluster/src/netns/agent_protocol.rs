@@ -1,4 +1,5 @@
-//! The messages between the controller and an agent: one JSON value on each line, and one response to each request.
+//! The messages between the controller and an agent: one JSON value on each line, and one response to each
+//! request.
 
 use super::node_impairments::Part;
 use serde::{Deserialize, Serialize};
@@ -6,8 +7,8 @@ use std::net::SocketAddr;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RequestMessage {
-    /// Increases with each request. The response has the same number, so that a late response is not taken for the next
-    /// one.
+    /// Increases with each request. The response has the same number, so that a late response is not taken
+    /// for the next one.
     pub number: u64,
     pub request: Request,
 }
@@ -37,8 +38,8 @@ pub struct ResponseMessage {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Response {
-    /// The table exists and is empty. `holds` is the means by which packets can be held back, or the reason why they
-    /// cannot be.
+    /// The table exists and is empty. `holds` is the means by which packets can be held back, or the reason
+    /// why they cannot be.
     Ready {
         probe_port: u16,
         holds: Result<String, String>,

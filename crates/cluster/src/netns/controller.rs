@@ -85,9 +85,9 @@ impl Controller {
         }
     }
 
-    /// Starts an agent in the node's namespace, in place of an earlier one, and applies the current map there. Must
-    /// be called again after each restart of the node, because the node then has a new namespace. Returns the moment
-    /// from which the map was in force.
+    /// Starts an agent in the node's namespace, in place of an earlier one, and applies the current map
+    /// there. Must be called again after each restart of the node, because the node then has a new namespace.
+    /// Returns the moment from which the map was in force.
     pub async fn attend(
         &self,
         node: &NodeId,
@@ -103,7 +103,8 @@ impl Controller {
         Ok(instant_of(at_ns))
     }
 
-    /// Makes the network of all nodes match `map` at the same time. If one node fails, the others still get the map.
+    /// Makes the network of all nodes match `map` at the same time. If one node fails, the others still get
+    /// the map.
     pub async fn set(&self, map: &LinkMap) -> Result<Effect, NetnsError> {
         let began = Instant::now();
         let mut state = self.state.lock().await;

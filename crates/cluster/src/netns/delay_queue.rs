@@ -30,8 +30,8 @@ pub struct DelayQueue {
 }
 
 impl DelayQueue {
-    /// Changes the network to `part`. Returns the decisions on waiting packets: those in a direction that is now cut
-    /// are dropped, and those in a direction that is no longer slowed pass at once.
+    /// Changes the network to `part`. Returns the decisions on waiting packets: those in a direction that is
+    /// now cut are dropped, and those in a direction that is no longer slowed pass at once.
     pub fn set(&mut self, part: &Part) -> Vec<(u32, Verdict)> {
         self.peers = part.peers.iter().map(|peer| peer.address).collect();
         let Directions { incoming, outgoing } = &part.clients;

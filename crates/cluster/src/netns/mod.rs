@@ -7,10 +7,10 @@
 //!
 //! Knows nodes, addresses and links; nothing of servers, clusters or runs.
 //!
-//! * **Packets are lost or delayed at the receiver.** When a packet is dropped at its sender, the kernel tells the
-//!   sender, who sends it again at once. No cable does that. Only a refusal (`reject`) is made at the sender, because
-//!   the sender is meant to notice it. Clients have no agent, so packets from a node to its clients are dropped by
-//!   the packet queue.
+//! * **Packets are lost or delayed at the receiver.** When a packet is dropped at its sender, the kernel
+//!   tells the sender, who sends it again at once. No cable does that. Only a refusal (`reject`) is made at
+//!   the sender, because the sender is meant to notice it. Clients have no agent, so packets from a node to
+//!   its clients are dropped by the packet queue.
 //! * **Peers and clients are distinguished by address alone.** Open connections are disturbed like new ones.
 //! * **Delay and bandwidth use a packet queue (NFQUEUE), not netem.** Many kernels have no netem, and netem
 //!   delays what leaves a host, not one direction of one link. Packets reach the queue by an nftables rule

@@ -9,7 +9,8 @@ pub fn now_ns() -> u64 {
     u64::try_from(now.tv_sec).unwrap_or(0) * 1_000_000_000 + u64::try_from(now.tv_nsec).unwrap_or(0)
 }
 
-/// Converts a time of the shared clock to an `Instant` of this process. A time in the future becomes the present.
+/// Converts a time of the shared clock to an `Instant` of this process. A time in the future becomes the
+/// present.
 pub fn instant_of(moment_ns: u64) -> Instant {
     let ago = Duration::from_nanos(now_ns().saturating_sub(moment_ns));
     let now = Instant::now();

@@ -1,8 +1,9 @@
-//! The part of the netlink protocol that is needed to hold packets back and to create interfaces: messages, their
-//! attributes, and the responses.
+//! The part of the netlink protocol that is needed to hold packets back and to create interfaces: messages,
+//! their attributes, and the responses.
 //!
-//! This is our own code for two reasons. No crate can wait for packets and for a timeout at once and also respond to
-//! packets in any order. And none can write the one rule that some kernels need (see `nfqueue_rule`).
+//! This is our own code for two reasons. No crate can wait for packets and for a timeout at once and also
+//! respond to packets in any order. And none can write the one rule that some kernels need (see
+//! `nfqueue_rule`).
 
 use rustix::io::Errno;
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType, netlink};
@@ -15,7 +16,8 @@ pub const CREATE: u16 = 0x400;
 pub const APPEND: u16 = 0x800;
 
 const HEADER: usize = 16;
-/// The length of what follows the header: family, version, and a number whose meaning depends on the subsystem.
+/// The length of what follows the header: family, version, and a number whose meaning depends on the
+/// subsystem.
 const GENERIC: usize = 4;
 const ERROR: u16 = 2;
 const NESTED: u16 = 0x8000;
@@ -111,7 +113,8 @@ impl Socket {
         Ok(())
     }
 
-    /// Sends messages, of which exactly one requests a response, and waits for that response. Netlink responds at once.
+    /// Sends messages, of which exactly one requests a response, and waits for that response. Netlink
+    /// responds at once.
     pub fn ask(&self, messages: &Messages) -> io::Result<()> {
         self.send(messages)?;
         let mut buffer = vec![0; 8192];

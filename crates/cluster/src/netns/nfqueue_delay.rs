@@ -1,7 +1,7 @@
 //! Holds back packets that the kernel hands to us, until they are due.
 //!
-//! The packets stay in the kernel. We see their addresses and decide on each one. If we die, the kernel lets new
-//! packets pass and drops those that wait.
+//! The packets stay in the kernel. We see their addresses and decide on each one. If we die, the kernel lets
+//! new packets pass and drops those that wait.
 
 use super::delay_queue::{DelayQueue, Verdict};
 use super::monotonic_clock::now_ns;
@@ -22,8 +22,8 @@ const VERDICT: u16 = SUBSYSTEM | 1;
 const CONFIG: u16 = SUBSYSTEM | 2;
 /// Enough for the IP and TCP headers of both address families, without any content.
 const COPIED_BYTES: u32 = 60;
-/// Holding more than a second of traffic at 1 Gbit/s would need memory that a machine should not spend during a
-/// measurement.
+/// Holding more than a second of traffic at 1 Gbit/s would need memory that a machine should not spend during
+/// a measurement.
 const PACKETS_AT_ONCE: u32 = 16_384;
 const SOCKET_BYTES: usize = 8 << 20;
 const ARRIVING: u8 = 1;
@@ -41,8 +41,8 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// Starts to listen in the namespace of the calling thread. All packets pass at once until [`Queue::set`] is
-    /// called.
+    /// Starts to listen in the namespace of the calling thread. All packets pass at once until [`Queue::set`]
+    /// is called.
     pub fn start() -> io::Result<Self> {
         let socket = Socket::open()?;
         socket.enlarge(SOCKET_BYTES);

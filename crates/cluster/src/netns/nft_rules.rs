@@ -1,4 +1,5 @@
-//! Turns a node's part of the map into nftables rules: text for `nft -f`, which applies it as one transaction.
+//! Turns a node's part of the map into nftables rules: text for `nft -f`, which applies it as one
+//! transaction.
 
 use super::node_impairments::{Part, Peer};
 use std::fmt::Write;
@@ -7,8 +8,8 @@ use vaultquake_model::{Cut, Impairment};
 
 /// Our own table. No other table is read or changed.
 pub const TABLE: &str = "inet vaultquake";
-/// The chain for packets that are to be held back. It is a regular chain, so its rule stays when the other rules are
-/// replaced.
+/// The chain for packets that are to be held back. It is a regular chain, so its rule stays when the other
+/// rules are replaced.
 pub const HOLD: &str = "hold";
 
 /// The unit of the probability with which packets are dropped.
@@ -30,8 +31,8 @@ pub fn remove() -> String {
     format!("add table {TABLE}\ndelete table {TABLE}\n")
 }
 
-/// The rules for this part of the map, in place of all earlier ones. `can_hold` says whether the chain `hold` works.
-/// If it does not, the caller must not request a part that needs it (see [`needs_hold`]).
+/// The rules for this part of the map, in place of all earlier ones. `can_hold` says whether the chain `hold`
+/// works. If it does not, the caller must not request a part that needs it (see [`needs_hold`]).
 pub fn set(part: &Part, can_hold: bool) -> String {
     let mut input = Vec::new();
     let mut output = Vec::new();
@@ -64,8 +65,8 @@ pub fn set(part: &Part, can_hold: bool) -> String {
             output.push("tcp flags & rst == rst accept".to_owned());
             output.extend(refused(""));
         }
-        // A drop here would be reported to the sender, who would soon send again. So the packet queue drops these
-        // packets.
+        // A drop here would be reported to the sender, who would soon send again. So the packet queue drops
+        // these packets.
         _ if can_hold && !clients.outgoing.is_none() => output.push(format!("counter goto {HOLD}")),
         Some(Cut::BlackHole) => output.push("counter drop".to_owned()),
         None => output.extend(slowed("", &clients.outgoing)),

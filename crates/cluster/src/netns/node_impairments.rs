@@ -1,8 +1,9 @@
 //! One node's part of the map: what the agent of this node has to do.
 //!
-//! Packets from another node are disturbed where they arrive. The sender's kernel then notices nothing, as with a
-//! real cable, whereas it reports a packet that is dropped on its way out. Only refusals are made at the sender,
-//! because the sender is meant to notice them. Clients have no agent, so both directions are disturbed at the node.
+//! Packets from another node are disturbed where they arrive. The sender's kernel then notices nothing, as
+//! with a real cable, whereas it reports a packet that is dropped on its way out. Only refusals are made at
+//! the sender, because the sender is meant to notice them. Clients have no agent, so both directions are
+//! disturbed at the node.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,5 +1,5 @@
-//! Probe packets that are sent and received inside the namespaces. The rules treat them like the packets of the
-//! servers.
+//! Probe packets that are sent and received inside the namespaces. The rules treat them like the packets of
+//! the servers.
 
 use super::monotonic_clock::now_ns;
 use std::collections::BTreeMap;
@@ -48,8 +48,8 @@ impl Probes {
         lock(&self.seen).get(&probe).cloned().unwrap_or_default()
     }
 
-    /// Sends packets in a thread of its own. A packet that the kernel refuses to send also counts as sent, because
-    /// that is how a cut link behaves.
+    /// Sends packets in a thread of its own. A packet that the kernel refuses to send also counts as sent,
+    /// because that is how a cut link behaves.
     pub fn send(&self, probe: u64, to: SocketAddr, packets: u32, every: Duration) -> io::Result<()> {
         let from: SocketAddr =
             if to.is_ipv4() { (Ipv4Addr::UNSPECIFIED, 0).into() } else { (Ipv6Addr::UNSPECIFIED, 0).into() };

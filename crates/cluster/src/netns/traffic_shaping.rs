@@ -1,9 +1,10 @@
-//! Decides when a packet in one direction of a link may pass: by the bandwidth, then by the delay and its spread.
+//! Decides when a packet in one direction of a link may pass: by the bandwidth, then by the delay and its
+//! spread.
 
 use vaultquake_model::Impairment;
 
-/// A direction with limited bandwidth holds this much time's worth of packets, like the buffer of a router. Further
-/// packets are dropped.
+/// A direction with limited bandwidth holds this much time's worth of packets, like the buffer of a router.
+/// Further packets are dropped.
 const BUFFER_NS: u64 = 250_000_000;
 
 /// The decision on one packet.
@@ -14,7 +15,8 @@ pub enum PacketDecision {
     Lost,
 }
 
-/// One direction of a link. Packets keep their order: a packet with a short delay waits for the one before it.
+/// One direction of a link. Packets keep their order: a packet with a short delay waits for the one before
+/// it.
 #[derive(Clone, Debug)]
 pub struct Shape {
     impairment: Impairment,

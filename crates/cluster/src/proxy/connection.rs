@@ -14,8 +14,8 @@ pub struct Line {
     pub from: Party,
     pub to: Party,
     pub behind: SocketAddr,
-    /// Whether this is a probe connection. It behaves like packets in one direction: it has no handshake and no
-    /// acknowledgements.
+    /// Whether this is a probe connection. It behaves like packets in one direction: it has no handshake and
+    /// no acknowledgements.
     pub is_probe: bool,
 }
 
@@ -52,8 +52,8 @@ pub async fn carry(line: Line, mut accepted: TcpStream) {
     }
 }
 
-/// Waits until a handshake would have succeeded: until both directions have been open for one round trip. Returns
-/// false if the connection was rejected, or if the dialler gave up.
+/// Waits until a handshake would have succeeded: until both directions have been open for one round trip.
+/// Returns false if the connection was rejected, or if the dialler gave up.
 async fn shake_hands(mut way: Direction, there: &mut Pump, accepted: &mut TcpStream) -> bool {
     let (source, _) = accepted.split();
     let mut shaken_at = None;
@@ -114,7 +114,8 @@ async fn exchange(way: Direction, mut there: Pump, accepted: &mut TcpStream, dia
     }
 }
 
-/// Makes the connections end with a reset instead of a normal close when they are dropped. Unsent data is discarded.
+/// Makes the connections end with a reset instead of a normal close when they are dropped. Unsent data is
+/// discarded.
 fn reset(streams: &[&TcpStream]) {
     for stream in streams {
         let _ = stream.set_zero_linger();

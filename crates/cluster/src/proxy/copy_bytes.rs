@@ -8,11 +8,11 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::time::{Instant, sleep_until};
 
-/// The largest number of bytes that may wait in one direction of a connection. So a direction with a delay carries at
-/// most one mebibyte per delay.
+/// The largest number of bytes that may wait in one direction of a connection. So a direction with a delay
+/// carries at most one mebibyte per delay.
 pub const QUEUE_MAX: usize = 1 << 20;
-/// The bytes that may be sent while no acknowledgement comes back. This is the window that a receiver offers at
-/// first.
+/// The bytes that may be sent while no acknowledgement comes back. This is the window that a receiver offers
+/// at first.
 pub const WINDOW: usize = 64 << 10;
 const READ_MAX: usize = 16 << 10;
 /// Bytes that arrive within this time are sent on together.
@@ -94,7 +94,8 @@ impl Pump {
             }
             let wait = self.release(target)?;
             if matches!(wait, Wait::End) {
-                // This fails if the target has already closed the connection. Then there is nobody left to inform.
+                // This fails if the target has already closed the connection. Then there is nobody left to
+                // inform.
                 let _ = target.shutdown().await;
                 return Ok(());
             }
@@ -118,7 +119,8 @@ impl Pump {
         }
     }
 
-    /// Queues the bytes that were read. Bytes of a stream never overtake each other, however much the delay varies.
+    /// Queues the bytes that were read. Bytes of a stream never overtake each other, however much the delay
+    /// varies.
     fn hold(&mut self, length: usize) {
         let now = Instant::now();
         let there = &self.way.there;

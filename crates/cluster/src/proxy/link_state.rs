@@ -17,8 +17,8 @@ pub struct Network {
     open: Mutex<BTreeMap<Link, usize>>,
     /// The probe connections, by local port. Each acts as a connection of a node.
     pub probes: Mutex<HashMap<u16, Registration>>,
-    /// The reason why a dialler could not be determined. Such a connection cannot be cut, so no cut may be reported
-    /// then.
+    /// The reason why a dialler could not be determined. Such a connection cannot be cut, so no cut may be
+    /// reported then.
     pub failure: Mutex<Option<String>>,
 }
 
@@ -69,7 +69,8 @@ impl Drop for Counted {
     }
 }
 
-/// The disturbance of a connection from one party to the other. It is a copy, which [`Direction::refresh`] updates.
+/// The disturbance of a connection from one party to the other. It is a copy, which [`Direction::refresh`]
+/// updates.
 #[derive(Clone)]
 pub struct Direction {
     network: Arc<Network>,

@@ -20,8 +20,8 @@ pub struct Front {
     pub dialers: Dialers,
 }
 
-/// The wait after a failed accept, because no file descriptor was left or a dialler gave up. The next attempt may
-/// succeed, but not at once.
+/// The wait after a failed accept, because no file descriptor was left or a dialler gave up. The next attempt
+/// may succeed, but not at once.
 const AFTER_ERROR: Duration = Duration::from_millis(5);
 
 /// Stops listening when it is dropped, even if a child that was just forked still holds the socket.

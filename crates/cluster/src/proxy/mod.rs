@@ -3,9 +3,10 @@
 //!
 //! A proxy sees bytes and not packets, so it imitates what TCP makes of packets:
 //!
-//! * A black hole keeps what was read, in order, and delivers it after the heal, as retransmission would. Connections
-//!   that one end closed during the cut are closed after the heal. The kernel accepts new connections into its
-//!   backlog, which we cannot prevent. But no data moves on them until a handshake would have succeeded.
+//! * A black hole keeps what was read, in order, and delivers it after the heal, as retransmission would.
+//!   Connections that one end closed during the cut are closed after the heal. The kernel accepts new
+//!   connections into its backlog, which we cannot prevent. But no data moves on them until a handshake would
+//!   have succeeded.
 //! * When one direction is cut, the other carries [`WINDOW`] more bytes per connection, because no
 //!   acknowledgement comes back. A new connection hangs, because a handshake needs both directions.
 //! * A delay holds for the handshake too: the first bytes arrive one round trip and one way after the dial.

@@ -20,8 +20,8 @@ pub enum Dialers {
     Nodes(NodePids),
 }
 
-/// The socket of the dialler exists before its connection does. Only our list of processes may be out of date for a
-/// moment.
+/// The socket of the dialler exists before its connection does. Only our list of processes may be out of date
+/// for a moment.
 const TRIES: u32 = 4;
 const FIRST_WAIT: Duration = Duration::from_millis(1);
 

@@ -51,8 +51,8 @@ pub async fn probe(
     network.probes.lock().unwrap().insert(port, registration);
     let _registered = Registered { network: network.clone(), port };
     let stream = match socket.connect(listen).await {
-        // The connection was rejected before it was established. So the attempt itself counts as the record that was
-        // sent.
+        // The connection was rejected before it was established. So the attempt itself counts as the record
+        // that was sent.
         Err(error) if error.kind() == io::ErrorKind::ConnectionReset => {
             return Ok(ProbeResult { sent: 1, delays_ms: Vec::new() });
         }
@@ -72,8 +72,8 @@ pub async fn probe(
     Ok(ProbeResult { sent, delays_ms })
 }
 
-/// Returns the number of records sent. The connection stays open until the receiver is done, because closing it is
-/// not part of the probe.
+/// Returns the number of records sent. The connection stays open until the receiver is done, because closing
+/// it is not part of the probe.
 async fn send(mut stream: TcpStream, began: Instant, until: Instant) -> u32 {
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -84,8 +84,8 @@ async fn send(mut stream: TcpStream, began: Instant, until: Instant) -> u32 {
         let _ = stream.write_all(&(began.elapsed().as_nanos() as u64).to_le_bytes()).await;
         sent += 1;
     }
-    // The receiver closes the connection when all records have arrived. If the link is cut, this waits until the time
-    // is up.
+    // The receiver closes the connection when all records have arrived. If the link is cut, this waits until
+    // the time is up.
     let _ = timeout_at(until, stream.read_u8()).await;
     sent
 }

@@ -226,7 +226,8 @@ async fn memory_is_bounded_while_nothing_flows() {
     assert!(taken >= QUEUE_MAX, "{taken}");
 }
 
-/// A busy machine can only add time. So no attempt may take less than expected, and one of them must take no more.
+/// A busy machine can only add time. So no attempt may take less than expected, and one of them must take no
+/// more.
 async fn assert_fastest_in(expected_ms: Range<f64>, attempt_ms: impl AsyncFn() -> f64) {
     let mut too_slow = Vec::new();
     while too_slow.len() < 50 {
@@ -362,8 +363,8 @@ fn network() -> impl Strategy<Value = (Impairment, Impairment)> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
 
-    /// However the network changes, as long as it is healed in the end, every byte arrives once and in order, in both
-    /// directions.
+    /// However the network changes, as long as it is healed in the end, every byte arrives once and in order,
+    /// in both directions.
     #[test]
     fn nothing_is_lost_doubled_or_reordered(
         networks in proptest::collection::vec((network(), 0u64..15), 1..8),

@@ -1,5 +1,6 @@
-//! A stand-in for the operator's KMS inside the sandbox. It has the two requests of a transit seal, which every server knows.
-//! Its key exists only in memory, so what it has wrapped is worthless when the command ends.
+//! A stand-in for the operator's KMS inside the sandbox. It has the two requests of a transit seal, which
+//! every server knows. Its key exists only in memory, so what it has wrapped is worthless when the command
+//! ends.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
@@ -25,7 +26,8 @@ pub struct LocalKms {
     token: String,
 }
 
-/// AES-256-GCM, with which the servers' wrapping library encrypts under a data key. `None` if the key is another one.
+/// AES-256-GCM, with which the servers' wrapping library encrypts under a data key. `None` if the key is
+/// another one.
 pub fn open_envelope(key: &[u8], nonce: &[u8], ciphertext: &[u8]) -> Option<Vec<u8>> {
     let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, key).ok()?);
     let nonce = Nonce::try_assume_unique_for_key(nonce).ok()?;
@@ -53,8 +55,8 @@ impl LocalKms {
         open_envelope(&self.key, nonce, text)
     }
 
-    /// Serves until the process ends, and returns the options of a transit stanza. It has a thread of its own, because the
-    /// sandbox has one runtime after the other.
+    /// Serves until the process ends, and returns the options of a transit stanza. It has a thread of its
+    /// own, because the sandbox has one runtime after the other.
     pub(super) fn serve(self) -> io::Result<Vec<(String, String)>> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;

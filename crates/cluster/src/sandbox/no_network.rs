@@ -10,7 +10,8 @@ use std::process::Command;
 
 /// Leaves the child nothing but its own `lo`. If the kernel does not allow that, the child does not start.
 pub(crate) fn without_network(command: &mut Command) {
-    // The C library could pass a name to a daemon of the machine, through a socket that namespaces do not hide.
+    // The C library could pass a name to a daemon of the machine, through a socket that namespaces do not
+    // hide.
     command.env("GODEBUG", "netdns=go");
     // SAFETY: after the fork there is one thread. The closure makes only system calls and allocates nothing.
     unsafe {

@@ -12,8 +12,8 @@ use std::io;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
-/// What exists in the sandbox besides the machine's programs and libraries. All paths are absolute, and the same
-/// inside as outside.
+/// What exists in the sandbox besides the machine's programs and libraries. All paths are absolute, and the
+/// same inside as outside.
 pub struct SandboxSpec {
     /// An empty folder, where the new file system is put together.
     pub at: PathBuf,
@@ -22,22 +22,23 @@ pub struct SandboxSpec {
     pub readable: Vec<PathBuf>,
 }
 
-/// Programs, libraries and settings of the machine. Most are links to one another today. The rest of `nix` has the socket of a
-/// service that can reach the network.
+/// Programs, libraries and settings of the machine. Most are links to one another today. The rest of `nix`
+/// has the socket of a service that can reach the network.
 const OF_THE_MACHINE: [&str; 9] =
     ["usr", "bin", "sbin", "lib", "lib32", "lib64", "libx32", "etc", "nix/store"];
 /// Empty folders that programs expect.
 const EMPTY: [&str; 8] = ["run", "tmp", "root", "home", "var/log", "var/tmp", "var/lib", "dev/shm"];
 const DEVICES: [&str; 6] = ["null", "zero", "full", "random", "urandom", "tty"];
 
-/// Exchanges the file system for a new one, and switches the loopback interface on. To be called by the process that
-/// [`super::enter`] started, before it reads or starts anything else. What was not named is out of reach afterwards.
+/// Exchanges the file system for a new one, and switches the loopback interface on. To be called by the
+/// process that [`super::enter`] started, before it reads or starts anything else. What was not named is out
+/// of reach afterwards.
 pub fn set_up_rootfs(spec: &SandboxSpec) -> Result<(), SandboxError> {
     set_up_rootfs_with(spec, &[])
 }
 
-/// The same with further files and folders that can be read, each at another path than outside. So a server that uses their
-/// own path, for example for its audit file, does not find them.
+/// The same with further files and folders that can be read, each at another path than outside. So a server
+/// that uses their own path, for example for its audit file, does not find them.
 pub fn set_up_rootfs_with(spec: &SandboxSpec, moved: &[(PathBuf, PathBuf)]) -> Result<(), SandboxError> {
     let root = spec.at.as_path();
     // Nothing that is mounted here appears outside.

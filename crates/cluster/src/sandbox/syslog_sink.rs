@@ -1,5 +1,5 @@
-//! The system's log in the sandbox. It accepts every message and keeps none: an audit device of production that
-//! writes there would otherwise keep the copy from being unsealed.
+//! The system's log in the sandbox. It accepts every message and keeps none: an audit device of production
+//! that writes there would otherwise keep the copy from being unsealed.
 
 use std::io;
 use std::os::unix::net::UnixDatagram;

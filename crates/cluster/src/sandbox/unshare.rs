@@ -1,4 +1,5 @@
-//! The first of the two starts: leaves the machine's namespaces and starts the program again inside the new ones.
+//! The first of the two starts: leaves the machine's namespaces and starts the program again inside the new
+//! ones.
 
 use super::SandboxError;
 use rustix::process::{Signal, getegid, geteuid};
@@ -7,8 +8,8 @@ use std::fs;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitStatus};
 
-/// Moves this process into new namespaces, and returns whether that took a user namespace. An ordinary user needs one, and so
-/// does root in a container without CAP_SYS_ADMIN. Makes only system calls.
+/// Moves this process into new namespaces, and returns whether that took a user namespace. An ordinary user
+/// needs one, and so does root in a container without CAP_SYS_ADMIN. Makes only system calls.
 ///
 /// # Safety
 ///
@@ -22,8 +23,8 @@ pub(super) unsafe fn leave(apart: UnshareFlags) -> rustix::io::Result<bool> {
     unsafe { unshare_unsafe(apart | UnshareFlags::NEWUSER) }.map(|()| true)
 }
 
-/// Moves this process into new namespaces, starts `inside` as their first process, and waits for its end. To be called
-/// by a process with a single thread, whose only purpose this is.
+/// Moves this process into new namespaces, starts `inside` as their first process, and waits for its end. To
+/// be called by a process with a single thread, whose only purpose this is.
 pub fn enter(mut inside: Command) -> Result<ExitStatus, SandboxError> {
     let user = geteuid();
     let group = getegid();

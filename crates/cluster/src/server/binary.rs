@@ -8,7 +8,8 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerBinary {
     pub product: Product,
-    /// For example `2.7.2`. The user's own binary reports its version itself. All others are checked by their hash.
+    /// For example `2.7.2`. The user's own binary reports its version itself. All others are checked by their
+    /// hash.
     pub version: String,
     /// Absolute.
     pub path: PathBuf,

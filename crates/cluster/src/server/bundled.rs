@@ -1,6 +1,7 @@
 //! Servers that a release brings along, so that the first run needs neither pip nor a network.
 //!
-//! They are in `libexec/vaultquake` beside the program's folder. It has the layout of the cache, and is never written to.
+//! They are in `libexec/vaultquake` beside the program's folder. It has the layout of the cache, and is never
+//! written to.
 
 use super::Product;
 use super::cache::{Slot, sha256_of};

@@ -1,6 +1,7 @@
 //! The cache of downloaded servers, and the check that a cached server is unchanged.
 //!
-//! Servers are in `<root>/servers/<product>/<version>/<binary>`. Downloads in progress are in `<root>/downloads/`.
+//! Servers are in `<root>/servers/<product>/<version>/<binary>`. Downloads in progress are in
+//! `<root>/downloads/`.
 
 use super::{Product, ServerError};
 use crate::machine::Sha256;
@@ -80,9 +81,9 @@ pub(super) fn product_folder(root: &Path, product: Product) -> PathBuf {
     root.join("servers").join(product.name())
 }
 
-/// The SHA-256 as 64 lower-case hexadecimal digits. It takes 0.2 to 0.5 s for 180 MB, which is little compared with
-/// the start of a cluster. So it is computed each time: a record of the last check would need more trust than the
-/// file itself.
+/// The SHA-256 as 64 lower-case hexadecimal digits. It takes 0.2 to 0.5 s for 180 MB, which is little
+/// compared with the start of a cluster. So it is computed each time: a record of the last check would need
+/// more trust than the file itself.
 pub fn sha256_of(path: &Path) -> io::Result<String> {
     let mut hasher = Sha256::default();
     io::copy(&mut BufReader::with_capacity(1 << 18, File::open(path)?), &mut hasher)?;

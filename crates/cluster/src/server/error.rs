@@ -126,8 +126,8 @@ fn on_path(version: &Option<String>) -> String {
 }
 
 impl ServerError {
-    /// Whether this machine lacks something that is needed, now or permanently. Otherwise something is wrong or
-    /// broken.
+    /// Whether this machine lacks something that is needed, now or permanently. Otherwise something is wrong
+    /// or broken.
     pub fn is_missing(&self) -> bool {
         match self {
             Self::PipMissing { .. }

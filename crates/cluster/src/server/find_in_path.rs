@@ -1,5 +1,5 @@
-//! Finds the user's own programs, on PATH or at a given path. They are trusted, so they may be run to learn their
-//! version.
+//! Finds the user's own programs, on PATH or at a given path. They are trusted, so they may be run to learn
+//! their version.
 
 use super::subprocess::run;
 use super::{Product, ServerError};
@@ -9,8 +9,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-/// The environment that every start of a server's program needs. It would otherwise ask its maker for new versions and
-/// the metadata address of AWS for credentials, and Vault Enterprise would report the test's clients under the user's licence.
+/// The environment that every start of a server's program needs. It would otherwise ask its maker for new
+/// versions and the metadata address of AWS for credentials, and Vault Enterprise would report the test's
+/// clients under the user's licence.
 pub const NO_CALLS_OUT: [(&str, &str); 3] = [
     ("CHECKPOINT_DISABLE", "1"),
     ("AWS_EC2_METADATA_DISABLED", "true"),

@@ -1,4 +1,5 @@
-//! Installs a version in the cache. Only one run at a time downloads it, and nothing unchecked is put in place.
+//! Installs a version in the cache. Only one run at a time downloads it, and nothing unchecked is put in
+//! place.
 
 use super::cache::{Slot, remove_leftovers, sha256_of};
 use super::unpack::PART_PREFIX;
@@ -22,8 +23,8 @@ const SIGNED: &str = "signed";
 enum Expected {
     /// It has this hash.
     Pinned(&'static str),
-    /// It has the hash that it had when it was downloaded. With `signed`, that hash must come from a list whose
-    /// signature was verified.
+    /// It has the hash that it had when it was downloaded. With `signed`, that hash must come from a list
+    /// whose signature was verified.
     AsFetched { signed: bool },
 }
 
@@ -155,7 +156,8 @@ enum Kept {
         expected: String,
         got: String,
     },
-    /// The binary is unchanged, but no signature was verified when it was downloaded, and now one is required.
+    /// The binary is unchanged, but no signature was verified when it was downloaded, and now one is
+    /// required.
     Unsigned,
 }
 

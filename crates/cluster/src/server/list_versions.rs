@@ -18,8 +18,8 @@ pub struct Listed {
     pub cached: Option<PathBuf>,
 }
 
-/// All versions with a pin for this platform, and all others in the cache. Sorted by product name, then by version
-/// from the oldest.
+/// All versions with a pin for this platform, and all others in the cache. Sorted by product name, then by
+/// version from the oldest.
 pub fn list(cache: &Path, pins: &[Pin]) -> Vec<Listed> {
     let platform = platform();
     let mut all: BTreeSet<(Product, Option<Version>, String)> = BTreeSet::new();

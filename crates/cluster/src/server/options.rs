@@ -41,8 +41,8 @@ impl ProvisionOptions {
 pub struct VaultReleases {
     /// The part of the address before `/VERSION/`.
     pub address: String,
-    /// A file with the public key that must have signed the lists of hashes. Without a key, signatures are not
-    /// checked.
+    /// A file with the public key that must have signed the lists of hashes. Without a key, signatures are
+    /// not checked.
     pub key: Option<PathBuf>,
     /// A download is aborted if the server sends nothing for this long.
     pub silence_max: Duration,

@@ -1,5 +1,5 @@
-//! Parses the name of a server: `product`, `product@version`, `product=/path/to/binary` or `image:REF`. Whether such
-//! a server exists is checked later, when it is provisioned.
+//! Parses the name of a server: `product`, `product@version`, `product=/path/to/binary` or `image:REF`.
+//! Whether such a server exists is checked later, when it is provisioned.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -112,8 +112,8 @@ fn nearest_product(name: &str) -> Option<Product> {
         .map(|(_, product)| product)
 }
 
-/// The version becomes part of file names and of command-line arguments. So separators and a leading dash are not
-/// allowed.
+/// The version becomes part of file names and of command-line arguments. So separators and a leading dash are
+/// not allowed.
 fn check_version(text: &str, product: Product, version: &str) -> Result<(), SpecError> {
     let sound = |version: &str| {
         version.starts_with(|c: char| c.is_ascii_digit())

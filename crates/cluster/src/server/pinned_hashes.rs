@@ -1,7 +1,7 @@
 //! The SHA-256 of the official server binaries, for each version and platform.
 //!
-//! The hashes are of the binary itself, not of its package, so that a binary from another source can be compared.
-//! Each was computed from the published wheel. This module contains only data.
+//! The hashes are of the binary itself, not of its package, so that a binary from another source can be
+//! compared. Each was computed from the published wheel. This module contains only data.
 
 use super::Product;
 
@@ -50,8 +50,8 @@ pub const OFFICIAL: &[Pin] = &[
     pin("2.7.2", "macos-aarch64", "3e274a55364efb3f1f6af98f560b8b44e2b75a7d7c88527f564f827ae80c7e5a"),
 ];
 
-/// The free space that a download needs, for the package and the program. For OpenBao, pip also keeps a copy of the
-/// package.
+/// The free space that a download needs, for the package and the program. For OpenBao, pip also keeps a copy
+/// of the package.
 pub fn needed_mib(product: Product) -> u64 {
     match product {
         Product::OpenBao => 400,

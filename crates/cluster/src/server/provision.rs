@@ -1,5 +1,5 @@
-//! Finds or downloads the requested server binary. It looks at an explicit path, on PATH, among the servers of the
-//! release and in the cache, in this order, and downloads the binary otherwise.
+//! Finds or downloads the requested server binary. It looks at an explicit path, on PATH, among the servers
+//! of the release and in the cache, in this order, and downloads the binary otherwise.
 
 use super::binary::{Origin, ServerBinary};
 use super::cache::sha256_of;
@@ -12,8 +12,8 @@ use crate::machine::is_program;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-/// Finds or downloads the server, and reports to `progress`. Blocks, for minutes if it downloads, so async code must
-/// call it in a separate thread.
+/// Finds or downloads the server, and reports to `progress`. Blocks, for minutes if it downloads, so async
+/// code must call it in a separate thread.
 pub fn provision(
     spec: &ServerSpec,
     options: &ProvisionOptions,
@@ -79,8 +79,8 @@ fn explicit(spec: &ServerSpec, product: Product, path: &Path) -> Result<ServerBi
     Ok(ServerBinary { product, version, path, sha256, origin: Origin::ExplicitPath })
 }
 
-/// The product's program on PATH and the version that it reports. A program that does not respond like this product is
-/// ignored.
+/// The product's program on PATH and the version that it reports. A program that does not respond like this
+/// product is ignored.
 pub fn on_path(product: Product, search_path: &OsStr) -> Option<(PathBuf, String)> {
     let path = find_in_path(product.binary(), search_path)?;
     let (found, version) = query_version(product.name(), &path).ok()?;

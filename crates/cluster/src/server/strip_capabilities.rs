@@ -1,7 +1,8 @@
 //! Copies a program that has file capabilities. Packages give them to Vault so that it can lock memory.
 //!
-//! For a program with file capabilities, the kernel ignores the request to end it with its parent, and hides its open
-//! files from other processes. So nodes would outlive a killed harness. The copy has no capabilities.
+//! For a program with file capabilities, the kernel ignores the request to end it with its parent, and hides
+//! its open files from other processes. So nodes would outlive a killed harness. The copy has no
+//! capabilities.
 
 use super::cache::sha256_of;
 use super::{ServerBinary, ServerError};
@@ -10,8 +11,8 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-/// Returns the program itself if it has no file capabilities, otherwise its copy in the cache, which is created if it
-/// does not exist.
+/// Returns the program itself if it has no file capabilities, otherwise its copy in the cache, which is
+/// created if it does not exist.
 pub(super) fn unmarked(
     binary: ServerBinary,
     cache: &Path,

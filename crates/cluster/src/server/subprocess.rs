@@ -1,4 +1,5 @@
-//! Runs a short-lived program to its end, with a time limit, and captures its output. The program dies when we die.
+//! Runs a short-lived program to its end, with a time limit, and captures its output. The program dies when
+//! we die.
 
 use crate::machine::children;
 use std::fs::File;
@@ -19,14 +20,15 @@ pub(super) struct Finished {
     pub output: String,
 }
 
-/// Runs the program and calls `tick` every five seconds with the time passed. After `limit`, the program is killed
-/// and the error is `TimedOut`.
+/// Runs the program and calls `tick` every five seconds with the time passed. After `limit`, the program is
+/// killed and the error is `TimedOut`.
 pub(super) fn run(
     command: &mut Command,
     limit: Duration,
     tick: &mut dyn FnMut(Duration),
 ) -> io::Result<Finished> {
-    // The output goes to a file. A pipe would have to be emptied, and a forgotten grandchild would keep it open.
+    // The output goes to a file. A pipe would have to be emptied, and a forgotten grandchild would keep it
+    // open.
     let mut output = tempfile::tempfile()?;
     command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output.try_clone()?);
     #[cfg(target_os = "linux")]

@@ -1,5 +1,5 @@
-//! Extracts the server binary from a package, which is a zip file, and computes its hash at the same time. Executes
-//! nothing.
+//! Extracts the server binary from a package, which is a zip file, and computes its hash at the same time.
+//! Executes nothing.
 
 use crate::machine::Sha256;
 use std::fs::File;
@@ -28,8 +28,8 @@ pub(super) enum ExtractError {
     Write(io::Error),
 }
 
-/// Extracts `wanted` into a temporary file in `folder`. It may be at the top of the package or below one of its
-/// folders.
+/// Extracts `wanted` into a temporary file in `folder`. It may be at the top of the package or below one of
+/// its folders.
 pub(super) fn extract(package: &Path, wanted: &str, folder: &Path) -> Result<Extracted, ExtractError> {
     let broken = |why: &dyn std::fmt::Display| {
         let name = package.file_name().unwrap_or_default().to_string_lossy().into_owned();

@@ -1,8 +1,9 @@
-//! A collector of audit entries, to which the socket audit device of a server sends them. The collector can hang: it
-//! then accepts connections but reads nothing more. It can also be gone: it then refuses connections.
+//! A collector of audit entries, to which the socket audit device of a server sends them. The collector can
+//! hang: it then accepts connections but reads nothing more. It can also be gone: it then refuses
+//! connections.
 //!
-//! Entries contain hashed values, but are secret all the same. So the collector only counts them, and keeps the
-//! request id of the newest ones in memory.
+//! Entries contain hashed values, but are secret all the same. So the collector only counts them, and keeps
+//! the request id of the newest ones in memory.
 
 use crate::machine::ports::{self, ReservedPort};
 use crate::machine::{poll_until, sockets};
@@ -62,8 +63,8 @@ enum Mode {
 
 /// So small that it fills up within seconds under a modest load, and the server's own buffer after it.
 const RECEIVE_BUFFER: u32 = 16 << 10;
-/// While the collector hangs, a connection with fewer unread bytes than this is not full. How much fits into the
-/// buffer depends on how the kernel counts.
+/// While the collector hangs, a connection with fewer unread bytes than this is not full. How much fits into
+/// the buffer depends on how the kernel counts.
 const FULL_MIN: u64 = 4 << 10;
 /// A buffer that has not grown for this long is full.
 const STILL_FOR: Duration = Duration::from_millis(500);
@@ -76,8 +77,8 @@ const ENTRY_MAX: usize = 8 << 20;
 /// The number of request ids that are kept, the newest ones.
 const IDS_MAX: usize = 16_384;
 const EVERY: Duration = Duration::from_millis(20);
-/// The wait after a failed accept, for example when no file descriptor was left. The next attempt may succeed, but
-/// not at once.
+/// The wait after a failed accept, for example when no file descriptor was left. The next attempt may
+/// succeed, but not at once.
 const AFTER_ERROR: Duration = Duration::from_millis(5);
 const REACTS_WITHIN: Duration = Duration::from_secs(5);
 

@@ -1,5 +1,6 @@
-//! `moto_server`, a program that implements the API of AWS KMS. It is found on PATH or in a virtual environment in
-//! the cache. It keeps its keys in memory only, so it must run as long as any cluster is sealed with them.
+//! `moto_server`, a program that implements the API of AWS KMS. It is found on PATH or in a virtual
+//! environment in the cache. It keeps its keys in memory only, so it must run as long as any cluster is
+//! sealed with them.
 
 use crate::machine::ports::{self, ReservedPort};
 use crate::machine::{ChildProcess, describe};
@@ -91,7 +92,8 @@ impl AwsKms {
         self.process.state()
     }
 
-    /// Encrypts something as a node would that reaches the program at `at`. Returns the status of the response.
+    /// Encrypts something as a node would that reaches the program at `at`. Returns the status of the
+    /// response.
     pub(super) async fn use_key(&self, at: SocketAddr) -> Result<u16> {
         let body = json!({ "KeyId": AWS_KEY, "Plaintext": "dmF1bHRxdWFrZQ==" });
         Ok(self.send(at, "Encrypt", &body).await?.status().as_u16())

@@ -1,4 +1,5 @@
-//! Deletes the key of a transit seal, and tries each way to open the store or its snapshot with the recovery keys.
+//! Deletes the key of a transit seal, and tries each way to open the store or its snapshot with the recovery
+//! keys.
 //!
 //! At the end the key is put back. The store must open then, or the failures before have shown nothing.
 

@@ -1,5 +1,5 @@
-//! Prometheus scrapes the nodes of a cluster and reports which alerts fire. It is found on PATH, where Debian's
-//! package installs it.
+//! Prometheus scrapes the nodes of a cluster and reports which alerts fire. It is found on PATH, where
+//! Debian's package installs it.
 
 use crate::hosts::{Host, Relay, WORKING_FOLDER};
 use crate::machine::ports::{self, ReservedPort};
@@ -112,7 +112,8 @@ impl Scraping {
             "job_name": JOB,
             "metrics_path": "/v1/sys/metrics",
             "params": { "format": ["prometheus"] },
-            // Prometheus' default. Vault's standbys redirect a scrape with a token, so they show the leader's metrics.
+            // Prometheus' default. Vault's standbys redirect a scrape with a token, so they show the leader's
+            // metrics.
             "follow_redirects": true,
             "file_sd_configs": [watched_file(JOINED)],
         });

@@ -1,6 +1,6 @@
-//! The KMS that keeps the key of a cluster's seal: another server with a transit engine, or a program that implements
-//! the API of AWS KMS. Nodes reach it through a proxy, so that it can refuse connections, be slow or hang without
-//! changing its address.
+//! The KMS that keeps the key of a cluster's seal: another server with a transit engine, or a program that
+//! implements the API of AWS KMS. Nodes reach it through a proxy, so that it can refuse connections, be slow
+//! or hang without changing its address.
 
 use super::aws_kms::{AWS_KEY, AwsKms};
 use super::kms_front::{KmsFront, ShortToken};
@@ -143,8 +143,8 @@ impl SealKms {
         self.available_for()
     }
 
-    /// Makes the KMS refuse connections. A server is killed with SIGKILL. For the program, which would lose its keys,
-    /// only the proxy is closed. Returns the moment, and the evidence.
+    /// Makes the KMS refuse connections. A server is killed with SIGKILL. For the program, which would lose
+    /// its keys, only the proxy is closed. Returns the moment, and the evidence.
     pub async fn kill(&self) -> Done<(Instant, String)> {
         let at = Instant::now();
         self.mark_unusable();

@@ -83,8 +83,8 @@ impl Signer {
         self.0.sign(&json!(claims))
     }
 
-    /// The claims of a token, if this key signed it, its time has begun and not ended, and this cluster is its
-    /// audience.
+    /// The claims of a token, if this key signed it, its time has begun and not ended, and this cluster is
+    /// its audience.
     pub fn verify(&self, token: &str, now_s: i64) -> Result<Claims> {
         let malformed = || "[invalid bearer token, malformed]".to_owned();
         let (signed, signature) = token.rsplit_once('.').ok_or_else(malformed)?;

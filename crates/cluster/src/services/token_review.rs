@@ -1,6 +1,6 @@
-//! The two parts of a Kubernetes cluster that a login with a service account needs: the signed tokens of service
-//! accounts, and the API that reviews them, over TLS. The API checks what a real cluster checks: the caller, the
-//! signature, the time, and whether the account exists.
+//! The two parts of a Kubernetes cluster that a login with a service account needs: the signed tokens of
+//! service accounts, and the API that reviews them, over TLS. The API checks what a real cluster checks: the
+//! caller, the signature, the time, and whether the account exists.
 
 use super::service_account_token::{AUDIENCE, Claims, Signer};
 use http_body_util::{BodyExt, Full, Limited};
@@ -44,8 +44,8 @@ struct Cluster {
 }
 
 impl Kubernetes {
-    /// Starts the API on a free port. `gateway` is the address at which containers reach this machine. Without it,
-    /// the API listens on loopback.
+    /// Starts the API on a free port. `gateway` is the address at which containers reach this machine.
+    /// Without it, the API listens on loopback.
     ///
     /// # Errors
     /// There is no free port, or the certificate cannot be created.
@@ -96,8 +96,8 @@ impl Kubernetes {
         self.cluster.accounts.lock().unwrap().remove(&(namespace.to_owned(), name.to_owned()));
     }
 
-    /// A token like those that are mounted into pods. It expires in `ends_in_s` seconds, or has expired already if
-    /// the number is negative.
+    /// A token like those that are mounted into pods. It expires in `ends_in_s` seconds, or has expired
+    /// already if the number is negative.
     ///
     /// # Errors
     /// The random number generator failed.

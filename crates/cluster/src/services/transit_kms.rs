@@ -126,7 +126,8 @@ impl TransitServer {
         Ok(Client::new(&Endpoint::new(&format!("http://{at}"), None)?)?.with_token(&self.token))
     }
 
-    /// Encrypts something as a node would that reaches the server at `at`. Returns the status of the response.
+    /// Encrypts something as a node would that reaches the server at `at`. Returns the status of the
+    /// response.
     pub async fn use_key(&self, at: SocketAddr) -> Result<u16> {
         let client = self.client_at(at)?;
         let body = json!({ "plaintext": "dmF1bHRxdWFrZQ==" });

@@ -122,7 +122,8 @@ impl Prometheus {
         Ok(all)
     }
 
-    /// Both times are rounded down to the step, as Thanos and VictoriaMetrics do. A long series comes in parts.
+    /// Both times are rounded down to the step, as Thanos and VictoriaMetrics do. A long series comes in
+    /// parts.
     pub async fn range(&self, query: &str, from: i64, until: i64, step: i64) -> Result<Vec<Series>> {
         let mut all = Vec::new();
         for [start, end] in windows(from, until, step) {

@@ -1,7 +1,8 @@
 //! Turns the states of the nodes into incidents.
 //!
-//! A node that is not scraped may lead. So a time without a visible leader is an outage only if it is as short as an election,
-//! if every node says that it does not lead, or if so many have stopped that no quorum is left.
+//! A node that is not scraped may lead. So a time without a visible leader is an outage only if it is as
+//! short as an election, if every node says that it does not lead, or if so many have stopped that no quorum
+//! is left.
 
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -121,7 +122,8 @@ fn periods(changes: &[Change], until: i64) -> Vec<Period> {
     periods
 }
 
-/// `changes` are sorted by time. It covers the time from the first leader to the last, and is `None` without any.
+/// `changes` are sorted by time. It covers the time from the first leader to the last, and is `None` without
+/// any.
 pub fn history(changes: &[Change], until: i64, step: i64, voters: Voters) -> Option<History> {
     let periods = periods(changes, until);
     let is_led = |period: &Period| period.with_role(Role::Leader).next().is_some();
@@ -270,7 +272,8 @@ mod tests {
     use super::*;
     use Event::*;
 
-    /// A letter is a scrape every 30 s: leader, standby, sealed (`x`), failed (`-`) or none. A capital begins a new process.
+    /// A letter is a scrape every 30 s: leader, standby, sealed (`x`), failed (`-`) or none. A capital begins
+    /// a new process.
     fn read(nodes: &[&str]) -> Option<History> {
         let mut changes = Vec::new();
         for (node, letters) in nodes.iter().enumerate() {

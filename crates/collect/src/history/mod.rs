@@ -1,7 +1,7 @@
 //! Reads the past of a cluster from the team's Prometheus.
 //!
-//! Months of samples are too many to fetch. So one query packs the state of a node into a number, and Prometheus returns only
-//! the moments at which that number has changed.
+//! Months of samples are too many to fetch. So one query packs the state of a node into a number, and
+//! Prometheus returns only the moments at which that number has changed.
 
 mod api;
 mod incidents;
@@ -174,7 +174,8 @@ fn scrape_interval(series: &[Series]) -> Option<i64> {
     Some(median(pauses.collect())? as i64)
 }
 
-/// The median slope between points that are half the time apart. So neither a failover nor a weekend moves it.
+/// The median slope between points that are half the time apart. So neither a failover nor a weekend moves
+/// it.
 fn growth(points: &[(i64, f64)]) -> Option<LeaseGrowth> {
     let points: Vec<_> = std::collections::BTreeMap::from_iter(points.iter().copied()).into_iter().collect();
     let (early, late) = points.split_at(points.len() / 2);

@@ -1,7 +1,8 @@
 //! Finds the series of one cluster in a store that may have several, and writes the queries for them.
 //!
-//! The label `cluster` has two meanings. A server puts its cluster's name on some gauges, and a team may put its site's name
-//! on every series. A target label moves the server's to `exported_cluster`, while an external label yields to it.
+//! The label `cluster` has two meanings. A server puts its cluster's name on some gauges, and a team may put
+//! its site's name on every series. A target label moves the server's to `exported_cluster`, while an
+//! external label yields to it.
 
 use super::api::{Labels, Prometheus, Series};
 use super::incidents::{Change, START_WAVERS_S, Scrape};

@@ -112,7 +112,8 @@ fn fitted(word: &Word, pieces: Vec<Piece>) -> Vec<Piece> {
     }
 }
 
-/// A pattern may match a part of a value that the file sets, or several that it joins. Their stand-ins do not.
+/// A pattern may match a part of a value that the file sets, or several that it joins. Their stand-ins do
+/// not.
 fn mark_partial_matches(text: &str, pieces: &mut [Piece]) {
     let values = pieces.iter().filter(|piece| piece.effect == Effect::Request);
     let values: BTreeSet<_> = values.map(|piece| &text[piece.span.clone()]).collect();

@@ -1,7 +1,8 @@
 //! Replaces the secrets in a file before it is stored or run, because a program may log what it reads.
 //!
-//! Keys, types and the values that are known to be public stay, so that a mistake in them still fails. All other values
-//! get the same stand-in, because a server compares none with another, and the sandbox's services accept only that one.
+//! Keys, types and the values that are known to be public stay, so that a mistake in them still fails. All
+//! other values get the same stand-in, because a server compares none with another, and the sandbox's
+//! services accept only that one.
 
 mod names;
 #[cfg(test)]

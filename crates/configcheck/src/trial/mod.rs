@@ -1,7 +1,8 @@
 //! Lets the server itself judge a configuration, and finds the line of its refusal.
 //!
-//! A server's message rarely names a line. So settings are replaced by neutral values, and a bisection finds the first one
-//! with which the same refusal comes back. That also shows that the cause is the user's setting, and not the sandbox.
+//! A server's message rarely names a line. So settings are replaced by neutral values, and a bisection finds
+//! the first one with which the same refusal comes back. That also shows that the cause is the user's
+//! setting, and not the sandbox.
 
 pub mod host;
 mod plan;

@@ -176,7 +176,8 @@ fn append<'c>(stanza: &Stanza<'c>, in_hcl: &str, in_json: &str) -> Option<Splice
     Some(Splice { path: stanza.at.path, span: last.value_span.end..last.value_span.end, text })
 }
 
-/// The sandbox may not lock memory, and what the files leave out may be in the environment of the real server.
+/// The sandbox may not lock memory, and what the files leave out may be in the environment of the real
+/// server.
 fn variables(config: &Config) -> Vec<(String, String)> {
     let raft = config.raft();
     let variables = [

@@ -15,7 +15,8 @@ pub const CLUSTER_ADDR: &str = "https://127.0.1.1:8201";
 pub const STORE: &str = "/var/lib";
 const HA_STORE: &str = "/var/tmp";
 
-/// Options that are left out, because they make the server contact something. A name that ends with `_` is a beginning.
+/// Options that are left out, because they make the server contact something. A name that ends with `_` is a
+/// beginning.
 const OF_SERVICES: &str = "kms entropy cloud initialize reporting kms_library enable_multiseal auto_join \
                            circonus_ stackdriver_ tls_acme_";
 const OF_THE_MACHINE: &str = "socket_user socket_group license_path observations";

@@ -5,17 +5,18 @@
 //! command. Cases that need the service's Redis, its cluster or the permission to stop that cluster are not
 //! judged without it, and the result names what is missing.
 //!
-//! * **The cases check both sides:** the responses of the service, and behind it the secret in the cluster and the
-//!   commands that Redis receives.
-//! * **Cases share outages.** The whole cluster is killed and restarted once, and its leader is killed once under
-//!   load. The cases check the records of these outages, so many cases take no longer than one, and an edited
-//!   record can make each of them fail separately. This is possible only for a service that Vaultquake starts in
-//!   front of its own cluster, because it stops no other cluster.
-//! * **Values contain the number of their write,** so a record shows which value is old (`concurrent_clients`). Three things
-//!   can bring back an old value after an acknowledged write: a slow read that fills the cache after the write
-//!   emptied it, a standby or a former leader that is behind, and a write whose response was lost.
-//! * **If the document contradicts itself, both sentences are cases.** A service that follows one of them differs
-//!   from the other, which is a known difference.
+//! * **The cases check both sides:** the responses of the service, and behind it the secret in the cluster
+//!   and the commands that Redis receives.
+//! * **Cases share outages.** The whole cluster is killed and restarted once, and its leader is killed once
+//!   under load. The cases check the records of these outages, so many cases take no longer than one, and an
+//!   edited record can make each of them fail separately. This is possible only for a service that Vaultquake
+//!   starts in front of its own cluster, because it stops no other cluster.
+//! * **Values contain the number of their write,** so a record shows which value is old
+//!   (`concurrent_clients`). Three things can bring back an old value after an acknowledged write: a slow
+//!   read that fills the cache after the write emptied it, a standby or a former leader that is behind, and a
+//!   write whose response was lost.
+//! * **If the document contradicts itself, both sentences are cases.** A service that follows one of them
+//!   differs from the other, which is a known difference.
 
 mod cache;
 mod cluster_control;

@@ -170,7 +170,8 @@ pub fn found(value: &str, bytes: &[u8]) -> Checked<bool> {
     Ok(!search.text(bytes).is_empty())
 }
 
-/// Expects one of these texts anywhere in the response, because the document gives the words but not the field.
+/// Expects one of these texts anywhere in the response, because the document gives the words but not the
+/// field.
 pub fn says<'a>(response: &'a Response, one_of: &[&str]) -> Checked<&'a Response> {
     let words = one_of.join("` or `");
     response.that("", &format!("contains `{words}`"), |body| {

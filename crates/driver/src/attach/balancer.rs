@@ -1,4 +1,5 @@
-//! The load balancer in front of an attached cluster: recognises it, and sends a part of every scenario's load through it.
+//! The load balancer in front of an attached cluster: recognises it, and sends a part of every scenario's
+//! load through it.
 
 use super::connection::Connection;
 use super::discover::DiscoveredNode;
@@ -7,7 +8,8 @@ use vaultquake_model::{AttachFile, Load, Rate, RatePlan, Route, Scenario, Worklo
 /// The most that is added for reads, and for writes. It decides a 99th percentile in 10 s.
 const ADDED_RATE_MAX: f64 = 50.0;
 
-/// The address that the user gave, if it is not that of a node. Another name for a node's address is no balancer.
+/// The address that the user gave, if it is not that of a node. Another name for a node's address is no
+/// balancer.
 pub(super) fn balancer(connection: &Connection, nodes: &[DiscoveredNode]) -> Option<String> {
     let given = &connection.endpoint;
     let is_given = |node: &DiscoveredNode| {
@@ -17,8 +19,9 @@ pub(super) fn balancer(connection: &Connection, nodes: &[DiscoveredNode]) -> Opt
     (!nodes.iter().any(is_given)).then(|| given.url.clone())
 }
 
-/// Adds the scenario's reads and writes through the service `balancer`, if the file has one, and says what was added. A
-/// scenario that names a service has chosen its routes, and a ramp must have the cluster to itself.
+/// Adds the scenario's reads and writes through the service `balancer`, if the file has one, and says what
+/// was added. A scenario that names a service has chosen its routes, and a ramp must have the cluster to
+/// itself.
 pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<String> {
     file.services.iter().find(|service| service.id == Route::BALANCER)?;
     if scenario.load.iter().any(|load| load.route.is_service() || load.rate.ramp_length().is_some()) {

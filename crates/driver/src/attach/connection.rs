@@ -1,5 +1,6 @@
-//! How to reach a cluster: by the options of `attach init`, or by the environment variables of the Vault and OpenBao
-//! clients. Messages never repeat a value, because it may be a secret that was put in the wrong place.
+//! How to reach a cluster: by the options of `attach init`, or by the environment variables of the Vault and
+//! OpenBao clients. Messages never repeat a value, because it may be a secret that was put in the wrong
+//! place.
 
 use crate::error::{CommandError, usage};
 use reqwest::Url;
@@ -15,7 +16,8 @@ const SYSTEM_CAS: [&str; 4] = [
     "/etc/ssl/cert.pem",
 ];
 
-/// Reads a variable by the last part of its name. The second argument is the option that would replace it, if any.
+/// Reads a variable by the last part of its name. The second argument is the option that would replace it, if
+/// any.
 type Take<'t> = &'t mut dyn FnMut(&str, &str) -> Option<String>;
 
 /// The options of a command. The environment says the rest.
@@ -130,7 +132,8 @@ impl Connection {
         Ok(Self { endpoint, tls, proxies, namespace, token })
     }
 
-    /// For `assess --cluster`, which reads the root namespace. The address has responded. Also returns the token.
+    /// For `assess --cluster`, which reads the root namespace. The address has responded. Also returns the
+    /// token.
     pub async fn for_reading(
         addr: Option<&str>,
         [ca_cert, token_file]: [Option<&Path>; 2],
@@ -224,7 +227,8 @@ impl TlsSettings {
     }
 }
 
-/// The full name of a variable and its value. The variables of OpenBao count first, as they do for its client.
+/// The full name of a variable and its value. The variables of OpenBao count first, as they do for its
+/// client.
 fn first_set(variable: &dyn Fn(&str) -> Option<String>, name: &str) -> Option<(String, String)> {
     let names = ["BAO", "VAULT"].map(|product| format!("{product}_{name}"));
     names.into_iter().find_map(|name| variable(&name).map(|value| (name, value)))
@@ -260,8 +264,8 @@ pub(crate) fn variable_of_this_process(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.trim().is_empty())
 }
 
-/// Scheme, host and port, as attach files accept them. `None` for anything else, and for an address that may contain a
-/// secret.
+/// Scheme, host and port, as attach files accept them. `None` for anything else, and for an address that may
+/// contain a secret.
 pub(super) fn api_address(text: &str) -> Option<String> {
     let url = Url::parse(text.trim()).ok()?;
     let fine = matches!(url.scheme(), "http" | "https")

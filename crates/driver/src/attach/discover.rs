@@ -1,8 +1,9 @@
-//! Finds the nodes of a cluster with read requests only. The token is sent to the node that the user named, and to no other.
+//! Finds the nodes of a cluster with read requests only. The token is sent to the node that the user named,
+//! and to no other.
 //!
-//! Raft knows the cluster address of every member. `sys/ha-status` adds the API address of the members that are up. For the
-//! others the API address is a guess, and the written file says so. Without Raft, or without the right to read
-//! its configuration, `sys/ha-status` is the only list.
+//! Raft knows the cluster address of every member. `sys/ha-status` adds the API address of the members that
+//! are up. For the others the API address is a guess, and the written file says so. Without Raft, or without
+//! the right to read its configuration, `sys/ha-status` is the only list.
 
 use super::connection::{Connection, api_address};
 use crate::error::CommandError;
@@ -133,8 +134,8 @@ async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, Cl
     Ok(found.collect())
 }
 
-/// The nodes in `sys/ha-status`. A name or an address that several of them report, such as that of a load balancer, is
-/// not used.
+/// The nodes in `sys/ha-status`. A name or an address that several of them report, such as that of a load
+/// balancer, is not used.
 fn running_nodes(nodes: &Value, asked: &str) -> Option<Vec<DiscoveredNode>> {
     let nodes = nodes.as_array().filter(|nodes| !nodes.is_empty())?;
     let own = |node: &Value, field: &str| {
@@ -194,7 +195,8 @@ async fn named_without_a_token(client: &Client, asked: &str) -> Result<Vec<Disco
     Ok(nodes)
 }
 
-/// If the queried address leads to the leader but is not its own, it may be a load balancer's. The own one is preferred.
+/// If the queried address leads to the leader but is not its own, it may be a load balancer's. The own one is
+/// preferred.
 fn keep_one_leader(nodes: &mut Vec<DiscoveredNode>) {
     if let [asked, leader] = &mut nodes[..]
         && asked.remarks.iter().any(|remark| remark == "leads")

@@ -1,7 +1,7 @@
 //! The text of the attach file that `attach init` writes, for users to read and edit.
 //!
-//! Parts of it come from a server. Inside a comment such text must not contain a line break: the next line would be
-//! read as keys, and hooks are shell commands. Values are quoted.
+//! Parts of it come from a server. Inside a comment such text must not contain a line break: the next line
+//! would be read as keys, and hooks are shell commands. Values are quoted.
 
 use super::balancer::balancer;
 use super::connection::{Connection, TlsSettings};

@@ -1,5 +1,5 @@
-//! A cluster described by environment variables instead of an attach file. It is measured and never disturbed, because no
-//! variable names it as disposable.
+//! A cluster described by environment variables instead of an attach file. It is measured and never
+//! disturbed, because no variable names it as disposable.
 
 use super::balancer::balancer;
 use super::connection::{Connection, Options, variable_of_this_process};

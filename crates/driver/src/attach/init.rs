@@ -1,5 +1,5 @@
-//! `vaultquake attach init`: queries a cluster for its nodes and writes a file that describes it. Changes nothing on the
-//! cluster and overwrites no file.
+//! `vaultquake attach init`: queries a cluster for its nodes and writes a file that describes it. Changes
+//! nothing on the cluster and overwrites no file.
 
 use super::connection::{Connection, Options, variable_of_this_process};
 use super::discover::discover;

@@ -1,5 +1,5 @@
-//! The policy that a token needs for runs on an attached cluster. Its rules follow the requests of `bootstrap`,
-//! `runner`, `fault` and `watchdog`. If you add a request there, add its path here.
+//! The policy that a token needs for runs on an attached cluster. Its rules follow the requests of
+//! `bootstrap`, `runner`, `fault` and `watchdog`. If you add a request there, add its path here.
 
 pub const POLICY: &str = include_str!("policy.hcl");
 

@@ -1,4 +1,5 @@
-//! `vaultquake check`: reads a server's configuration, applies the rules, lets the server judge it, and prints the findings.
+//! `vaultquake check`: reads a server's configuration, applies the rules, lets the server judge it, and
+//! prints the findings.
 
 mod report;
 mod sandboxed_server;

@@ -1,4 +1,5 @@
-//! Starts a server with a configuration in a sandbox of its own, which ends with that start and leaves nothing on disk.
+//! Starts a server with a configuration in a sandbox of its own, which ends with that start and leaves
+//! nothing on disk.
 
 use super::server_output::refusal;
 use crate::exit::Exit;

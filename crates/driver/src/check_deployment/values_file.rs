@@ -33,8 +33,8 @@ impl ValuesFile {
     }
 }
 
-/// Whether the file has a key such as `server.ha.replicas`, how many of its parts it has, and the line of the last of them.
-/// A mapping in braces counts as one line.
+/// Whether the file has a key such as `server.ha.replicas`, how many of its parts it has, and the line of the
+/// last of them. A mapping in braces counts as one line.
 fn locate(text: &str, key: &str) -> (bool, usize, usize) {
     let wanted: Vec<&str> = key.split('.').collect();
     let mut open: Vec<(usize, &str)> = Vec::new();

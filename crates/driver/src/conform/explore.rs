@@ -1,4 +1,5 @@
-//! `vaultquake conform --explore`. Drawn requests can name any address or file, so the servers run in a sandbox.
+//! `vaultquake conform --explore`. Drawn requests can name any address or file, so the servers run in a
+//! sandbox.
 
 use crate::accept_file::AcceptFile;
 use crate::error::{CommandError, usage};

@@ -12,7 +12,8 @@ use vaultquake_model::{Application, ClientRole, ConfigFile, InvariantId, Program
 
 #[derive(Args, Clone, Serialize)]
 pub struct ApplicationOptions {
-    /// Your application, as a line for the shell or as image:REF. It runs unchanged in place of the scenario's, and is judged by its requests
+    /// Your application, as a line for the shell or as image:REF. It runs unchanged in place of the
+    /// scenario's, and is judged by its requests
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     #[serde(serialize_with = "secret")]
     pub app: Option<String>,
@@ -86,7 +87,8 @@ fn read(path: &Path) -> Result<ConfigFile> {
     Ok(ConfigFile { path: path.to_owned(), text })
 }
 
-/// That of a file in the working folder, and rather a script than its interpreter. Any other word may be a secret.
+/// That of a file in the working folder, and rather a script than its interpreter. Any other word may be a
+/// secret.
 fn name_of(line: &str) -> String {
     let files = line.split_whitespace().map(Path::new).filter(|path| path.is_relative() && path.is_file());
     let stem = files

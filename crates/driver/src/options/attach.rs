@@ -12,10 +12,12 @@ pub struct AttachInitOptions {
     /// CA certificate that signed the nodes' certificates [default: VAULT_CACERT]
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub ca_cert: Option<PathBuf>,
-    /// File with a token; with a token, the cluster lists its nodes [default: VAULT_TOKEN, which is written to no file]
+    /// File with a token; with a token, the cluster lists its nodes [default: VAULT_TOKEN, which is written
+    /// to no file]
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
-    /// File with the unseal keys, such as the saved output of `operator init`; they unseal nodes that a fault restarts
+    /// File with the unseal keys, such as the saved output of `operator init`; they unseal nodes that a fault
+    /// restarts
     #[arg(value_parser = path_parser(), long = "keys", alias = "unseal-keys-file", value_name = "FILE")]
     pub unseal_keys_file: Option<PathBuf>,
     /// Add hooks that log in to the nodes' hosts as this user with SSH and use systemd

@@ -44,7 +44,8 @@ pub struct CheckOptions {
 pub struct KubeCheckOptions {
     #[command(flatten)]
     pub place: KubeLocation,
-    /// Read the objects from this file instead: `kubectl get -o yaml` or `helm template`; `-` is standard input
+    /// Read the objects from this file instead: `kubectl get -o yaml` or `helm template`; `-` is standard
+    /// input
     #[arg(value_parser = path_parser(), long, value_name = "FILE", conflicts_with = "context")]
     pub file: Option<PathBuf>,
     /// The chart's values that the objects were made from; findings in JSON and SARIF then name its lines

@@ -1,7 +1,8 @@
 //! Writes options as the command line that gives them: to repeat a run, or to start it in a pod.
 //!
-//! Clap knows the flag and the default of each field, and serde its value. So a new field needs nothing here. Reports show the
-//! command, so mark a field that may hold a secret with `#[serde(serialize_with = "secret")]`. `#[serde(skip)]` leaves one out.
+//! Clap knows the flag and the default of each field, and serde its value. So a new field needs nothing here.
+//! Reports show the command, so mark a field that may hold a secret with
+//! `#[serde(serialize_with = "secret")]`. `#[serde(skip)]` leaves one out.
 
 use crate::shell::shell_quote;
 use clap::{Arg, Args, Command};

@@ -56,8 +56,8 @@ pub struct ConformOptions {
     #[arg(value_parser = path_parser(), long, default_value = "reports", value_name = "DIR")]
     #[serde(skip)]
     pub out: PathBuf,
-    /// Test the cases themselves: each run changes one answer that a case reads. A case that still passes checks
-    /// nothing
+    /// Test the cases themselves: each run changes one answer that a case reads. A case that still passes
+    /// checks nothing
     #[arg(long)]
     pub prove: bool,
     /// A YAML file of findings that do not count, each with a reason
@@ -71,8 +71,8 @@ pub struct ConformOptions {
 
 #[derive(Args, Serialize)]
 pub struct ExploreOptions {
-    /// Instead of the cases, draw requests from the server's API description and judge them by general laws, in a sandbox. With
-    /// two servers, also list how they differ
+    /// Instead of the cases, draw requests from the server's API description and judge them by general laws,
+    /// in a sandbox. With two servers, also list how they differ
     #[arg(long, conflicts_with_all = ["addr", "token_file", "backend", "prove", "config_service", "config_service_command"])]
     pub explore: bool,
     /// How long to explore, from 20s to 24h; by default 10m for each server

@@ -64,8 +64,8 @@ pub struct KubeOptions {
     /// Let a drain evict pods of others that have emptyDir volumes, whose data is then lost
     #[arg(long, requires = "drain")]
     pub delete_emptydir_data: bool,
-    /// Shell command on this machine that ends the node {node} of Kubernetes, for `lose-host`; reports show it, so it must
-    /// contain no secret
+    /// Shell command on this machine that ends the node {node} of Kubernetes, for `lose-host`; reports show
+    /// it, so it must contain no secret
     #[arg(long, value_name = "COMMAND", requires = "restore_node")]
     pub lose_node: Option<String>,
     /// Shell command on this machine that starts that node again
@@ -85,7 +85,8 @@ pub struct KubeOptions {
     /// Image of the runner pod, which needs a shell [default: that of the servers]
     #[arg(long, value_name = "REF")]
     pub runner_image: Option<String>,
-    /// Part of a Pod that is merged into the runner pod, as `kubectl patch` does it; its container is named `runner`
+    /// Part of a Pod that is merged into the runner pod, as `kubectl patch` does it; its container is named
+    /// `runner`
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub runner_patch: Option<PathBuf>,
     /// A sentence for the report; given to the run in the runner pod

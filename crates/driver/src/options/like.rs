@@ -7,7 +7,8 @@ use std::path::PathBuf;
 
 #[derive(Args, Clone, Default, Serialize)]
 pub struct LikeOptions {
-    /// Start a twin of your cluster, from its folder, its vaultquake.yaml, the file of `assess --collect` or a blueprint. May be repeated
+    /// Start a twin of your cluster, from its folder, its vaultquake.yaml, the file of `assess --collect` or
+    /// a blueprint. May be repeated
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub like: Vec<PathBuf>,
     /// For --like: name of the deployment, if the files have several

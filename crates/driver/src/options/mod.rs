@@ -1,4 +1,5 @@
-//! The options of each command. A field is a flag, and its comment is the help. [`command_line`] writes them back.
+//! The options of each command. A field is a flag, and its comment is the help. [`command_line`] writes them
+//! back.
 
 mod application;
 mod attach;

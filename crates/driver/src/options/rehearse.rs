@@ -18,7 +18,8 @@ pub struct SnapshotOptions {
     /// File with the unseal or recovery keys of your cluster, such as the saved output of `operator init`
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub keys: PathBuf,
-    /// File with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your KMS
+    /// File with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your
+    /// KMS
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub seal: Option<PathBuf>,
     #[command(flatten)]
@@ -31,7 +32,8 @@ pub struct SnapshotOptions {
 /// What opens a snapshot beside `--keys` and `--seal`.
 #[derive(Args, Clone, Default, Serialize)]
 pub struct MoreKeyOptions {
-    /// Open a snapshot of any auto-unseal seal with this shell command, which decrypts its input with the key of your KMS
+    /// Open a snapshot of any auto-unseal seal with this shell command, which decrypts its input with the key
+    /// of your KMS
     #[arg(long, value_name = "COMMAND", conflicts_with = "seal")]
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     #[serde(serialize_with = "secret")]
@@ -47,11 +49,12 @@ pub struct CopyOptions {
     /// Run on a copy of this Raft snapshot of your cluster, in a sandbox without a network
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
-    /// For --snapshot, and for `run` on Kubernetes: file with the unseal or recovery keys, such as the saved output of `operator init`
+    /// For --snapshot, and for `run` on Kubernetes: file with the unseal or recovery keys, such as the saved
+    /// output of `operator init`
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub keys: Option<PathBuf>,
-    /// For --snapshot: file with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your
-    /// KMS
+    /// For --snapshot: file with the `seal` stanza of a cluster that unseals itself. Allows the copy to use
+    /// that key of your KMS
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub seal: Option<PathBuf>,
     #[command(flatten)]
@@ -92,10 +95,12 @@ pub struct RehearseOptions {
     pub like: LikeOptions,
     #[command(flatten)]
     pub copy: CopyOptions,
-    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or PRODUCT=/path/to/binary
+    /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or
+    /// PRODUCT=/path/to/binary
     #[arg(long, value_name = "SERVER", alias = "server", required_unless_present_any = ["like", "ready"])]
     pub from: Option<String>,
-    /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
+    /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`.
+    /// May be repeated
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
     /// Server to upgrade to, or OpenBao in place of Vault
@@ -107,7 +112,8 @@ pub struct RehearseOptions {
     /// For --to: the folder of plugins that comes with the new version
     #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "to")]
     pub to_plugins: Option<PathBuf>,
-    /// Check that the cluster at VAULT_ADDR is still the one of this rehearsal, and fit to begin. Only reads it
+    /// Check that the cluster at VAULT_ADDR is still the one of this rehearsal, and fit to begin. Only reads
+    /// it
     #[arg(value_parser = path_parser(), long, value_name = "RUN")]
     #[arg(conflicts_with_all = ["like", "from", "to", "to_files", "to_plugins", "config", "snapshot", "keys", "cluster"])]
     #[arg(conflicts_with_all = ["change", "ahead", "restore", "migrate", "check", "audit_log", "hide_paths"])]
@@ -116,17 +122,20 @@ pub struct RehearseOptions {
     #[arg(long, value_name = "COMMAND", conflicts_with = "to", value_parser = NonEmptyStringValueParser::new())]
     #[serde(serialize_with = "secret")]
     pub change: Option<String>,
-    /// For --change: the lists that fail the job. With breaks, so does a doubt whether somebody breaks [default: all three]
+    /// For --change: the lists that fail the job. With breaks, so does a doubt whether somebody breaks
+    /// [default: all three]
     #[arg(long, value_name = "LISTS", value_delimiter = ',', requires = "change")]
     #[arg(conflicts_with_all = ["to", "ahead", "restore"])]
     pub fail_on: Vec<ChangeList>,
     /// Make a calendar of what ends within this time if nobody acts, such as 30d, 12w or 1y
     #[arg(long, value_name = "TIME", conflicts_with_all = ["to", "change", "check", "hide_paths"])]
     pub ahead: Option<Days>,
-    /// Test a backup: whether every entry can be read, how fast it restores, and what would be lost. --snapshot may be a folder
+    /// Test a backup: whether every entry can be read, how fast it restores, and what would be lost.
+    /// --snapshot may be a folder
     #[arg(long, conflicts_with_all = ["to", "change", "ahead", "check", "accept", "hide_paths"])]
     pub restore: bool,
-    /// Rehearse `operator migrate` to Raft. --snapshot is the folder of a file storage, a `consul kv export` or a `pg_dump`
+    /// Rehearse `operator migrate` to Raft. --snapshot is the folder of a file storage, a `consul kv export`
+    /// or a `pg_dump`
     #[arg(long, conflicts_with_all = ["change", "ahead", "restore", "rto", "rpo"])]
     #[arg(conflicts_with_all = ["audit_log", "check", "accept", "hide_paths"])]
     pub migrate: bool,
@@ -136,8 +145,8 @@ pub struct RehearseOptions {
     /// For --restore: fail if the snapshot is older than this, such as 6h
     #[arg(long, value_name = "TIME", requires = "restore", conflicts_with_all = ["to", "change", "ahead"])]
     pub rpo: Option<Span>,
-    /// Audit logs of your cluster, or folders of them. Their requests are replayed; for --ahead they show what is used and renewed,
-    /// and for --restore the rate of writes
+    /// Audit logs of your cluster, or folders of them. Their requests are replayed; for --ahead they show
+    /// what is used and renewed, and for --restore the rate of writes
     #[arg(value_parser = path_parser(), long, num_args = 1.., value_name = "FILE")]
     pub audit_log: Vec<PathBuf>,
     /// Shell command that must exit with 0 before and after. It gets VAULT_ADDR and VAULT_TOKEN of the copy

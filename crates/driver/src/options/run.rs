@@ -21,7 +21,8 @@ pub struct RunOptions {
     /// Backend that runs the nodes
     #[arg(long, value_enum, default_value_t = Backend::Process)]
     pub backend: Backend,
-    /// Attach file that describes the cluster [default: VAULT_ADDR, VAULT_TOKEN and so on, for runs without faults]
+    /// Attach file that describes the cluster [default: VAULT_ADDR, VAULT_TOKEN and so on, for runs without
+    /// faults]
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
     #[command(flatten)]
@@ -29,11 +30,13 @@ pub struct RunOptions {
     /// For --like: show what the twin is made of, and which scenarios fit it; start nothing
     #[arg(long, requires = "like")]
     pub plan: bool,
-    /// For a suite with --like: the files before a change. Their twin takes turns with yours in the suite's first group
+    /// For a suite with --like: the files before a change. Their twin takes turns with yours in the suite's
+    /// first group
     #[arg(value_parser = path_parser(), long, value_name = "PATH", requires = "like", conflicts_with = "shard")]
     #[serde(skip)]
     pub against: Vec<PathBuf>,
-    /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
+    /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`.
+    /// May be repeated
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
     #[command(flatten)]
@@ -45,7 +48,8 @@ pub struct RunOptions {
     pub server: ServerChoice,
     #[command(flatten)]
     pub copy: CopyOptions,
-    /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the scenario's load
+    /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the
+    /// scenario's load
     #[arg(value_parser = path_parser(), long = "audit-log", alias = "traffic", value_name = "LOG")]
     pub traffic: Vec<PathBuf>,
     /// For --audit-log: 2 sends the requests of a minute in 30 s [default: 1]
@@ -75,21 +79,24 @@ pub struct RunOptions {
     #[arg(long)]
     #[serde(skip)]
     pub tag: Option<String>,
-    /// Stretch a steady or random scenario to this time, such as 90m or 8h; at most 3d. For a suite, its time limit
+    /// Stretch a steady or random scenario to this time, such as 90m or 8h; at most 3d. For a suite, its time
+    /// limit
     #[arg(long = "for", value_name = "TIME")]
     pub length: Option<Span>,
     /// Run each scenario this many times; each run increases the seed by one
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub repeat: u16,
-    /// Number of parallel runs; runs that judge latency still run alone, after the others [default: 1, or what fits for a
-    /// suite with `parallel`]
+    /// Number of parallel runs; runs that judge latency still run alone, after the others [default: 1, or
+    /// what fits for a suite with `parallel`]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=64))]
     #[serde(skip)]
     pub jobs: Option<u16>,
-    /// Start the first node with storage that an earlier `--reuse` run saved, so that the cluster is ready sooner
+    /// Start the first node with storage that an earlier `--reuse` run saved, so that the cluster is ready
+    /// sooner
     #[arg(long)]
     pub reuse: bool,
-    /// Let a Prometheus evaluate your alerting rules during the run; a file with `groups`, or a PrometheusRule
+    /// Let a Prometheus evaluate your alerting rules during the run; a file with `groups`, or a
+    /// PrometheusRule
     #[arg(long, value_name = "FILE")]
     pub rules: Vec<PathBuf>,
     /// A YAML file of findings that do not count, each with a reason

@@ -44,8 +44,8 @@ impl fmt::Display for Shard {
 }
 
 impl Shard {
-    /// The number of the shard for each estimated duration. The longest goes first, to the shard with the least work, so
-    /// every job comes to the same result.
+    /// The number of the shard for each estimated duration. The longest goes first, to the shard with the
+    /// least work, so every job comes to the same result.
     pub(crate) fn assign(self, estimates: &[Duration]) -> Result<Vec<u16>, ShardError> {
         if estimates.len() < usize::from(self.count) {
             return Err(ShardError::TooMany(estimates.len()));

@@ -9,7 +9,8 @@ use vaultquake_input::at_home;
 /// The default of `--server`.
 pub const DEFAULT_SERVER: &str = "openbao@2.7.2";
 
-/// A path. With `--out=~/x` the program receives the `~`, because most shells expand it only at the start of a word.
+/// A path. With `--out=~/x` the program receives the `~`, because most shells expand it only at the start of
+/// a word.
 pub fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
     PathBufValueParser::new().try_map(at_home)
 }

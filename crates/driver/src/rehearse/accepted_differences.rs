@@ -8,7 +8,8 @@ pub const ACCEPT: &str = "to-accept.yaml";
 /// Keeps the proposal below the size of a file that can be read.
 const PROPOSED_MAX: usize = 2_000;
 
-/// An entry without a reason for each finding that can be accepted. `None` if there is none, or names are hidden.
+/// An entry without a reason for each finding that can be accepted. `None` if there is none, or names are
+/// hidden.
 pub fn proposal(report: &RehearsalReport) -> Option<String> {
     let entry = |(what, about): &(Accepted, String)| {
         let fields = match what {

@@ -1,7 +1,7 @@
 //! Work on a copy of somebody's own cluster: `rehearse`, `run --snapshot` and `blueprint from-snapshot`.
 //!
-//! The command checks everything that can be checked without a server. Then it starts itself again in a sandbox
-//! without a network, where the copy is restored and used. The keys go there through a pipe. When the
+//! The command checks everything that can be checked without a server. Then it starts itself again in a
+//! sandbox without a network, where the copy is restored and used. The keys go there through a pipe. When the
 //! pipe closes, the sandbox ends and its copy is removed, so nothing is left after this command was killed.
 //!
 //! This module has their options, output and exit codes. The steps are in [`vaultquake_rehearsal`].

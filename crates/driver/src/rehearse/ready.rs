@@ -1,4 +1,5 @@
-//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin. It sends only GET.
+//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin. It
+//! sends only GET.
 
 use super::obstacles::{Obstacle, is_other_version, obstacle, obstacles};
 use crate::attach::Connection;

@@ -23,7 +23,8 @@ use vaultquake_run::runner::{Stop, StopReason};
 const ABANDONED: i32 = 129;
 const NO_JOB: &str = "`sandbox` is started by `vaultquake rehearse` and `run --snapshot`, not by people";
 
-/// The hidden subcommand `sandbox`. Without `inside` it only leaves the machine's namespaces and starts itself again.
+/// The hidden subcommand `sandbox`. Without `inside` it only leaves the machine's namespaces and starts
+/// itself again.
 pub fn sandbox(inside: bool, sweep: Option<&Path>) -> Exit {
     let ended = if inside { run_job() } else { enter_and_wait(sweep) };
     ended.unwrap_or_else(|why| CommandError::setup(why).report())

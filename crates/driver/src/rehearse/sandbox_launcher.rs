@@ -1,5 +1,5 @@
-//! What every command that restores a snapshot does outside the sandbox: checks, the start of the sandbox, and the
-//! removal of the copy.
+//! What every command that restores a snapshot does outside the sandbox: checks, the start of the sandbox,
+//! and the removal of the copy.
 
 use super::seal::{self, AutoSeal, no_relay};
 use crate::error::{CommandError, usage};

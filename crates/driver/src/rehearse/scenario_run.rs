@@ -1,4 +1,5 @@
-//! `vaultquake run --snapshot`: one run in the sandbox. Its folder is judged outside, like that of any other run.
+//! `vaultquake run --snapshot`: one run in the sandbox. Its folder is judged outside, like that of any other
+//! run.
 
 use super::sandbox_launcher::CheckedSnapshot;
 use crate::exit::Exit;
@@ -51,7 +52,8 @@ impl CheckedSnapshot {
         }
     }
 
-    /// Runs the request on a copy, and removes the copy. Its scenario must have been [fitted](crate::twin::Twin::fit).
+    /// Runs the request on a copy, and removes the copy. Its scenario must have been
+    /// [fitted](crate::twin::Twin::fit).
     pub fn run_scenario(
         &self,
         mut request: RunRequest,

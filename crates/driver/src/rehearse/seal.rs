@@ -1,4 +1,5 @@
-//! `--seal` and `--unwrap`: decides from the snapshot whether the sandbox needs its one opening, and checks the KMS before anything starts.
+//! `--seal` and `--unwrap`: decides from the snapshot whether the sandbox needs its one opening, and checks
+//! the KMS before anything starts.
 
 use crate::error::{CommandError, usage};
 use crate::options::SnapshotOptions;
@@ -67,7 +68,8 @@ fn unwrap_example(kind: &str) -> String {
     format!("--unwrap and a command like '{command}'")
 }
 
-/// The keys of the snapshot as the KMS of the sandbox opens them. `None` without `--unwrap`. Unseal keys wrap nothing.
+/// The keys of the snapshot as the KMS of the sandbox opens them. `None` without `--unwrap`. Unseal keys wrap
+/// nothing.
 pub fn unwrap(
     kind: &str,
     wrapped: Option<&WrappedKeys>,

@@ -1,4 +1,5 @@
-//! Rehearses inside the sandbox: the requests of the clients on two single nodes, the upgrade of all, and the sheet.
+//! Rehearses inside the sandbox: the requests of the clients on two single nodes, the upgrade of all, and the
+//! sheet.
 
 use super::accepted_differences::{self, ACCEPT};
 use super::scenario_run::request;
@@ -53,7 +54,8 @@ pub(super) fn begins_again(scenario: &Scenario, folder: &RunFolder) -> bool {
     scenario.deployment.hosts.are_used() && FileRecords::read(folder).fallback(scenario).is_some()
 }
 
-/// Judges the facts, and writes the sheet. `assemble` gets the reason for an early end that is no server's fault.
+/// Judges the facts, and writes the sheet. `assemble` gets the reason for an early end that is no server's
+/// fault.
 pub(super) fn conclude(
     (scenario, rehearsal): (&Scenario, &Rehearsal),
     folder: &RunFolder,

@@ -1,4 +1,5 @@
-//! Makes the run of a rehearsal from its twin: the steps that fit the team's way, and what comes with the new version.
+//! Makes the run of a rehearsal from its twin: the steps that fit the team's way, and what comes with the new
+//! version.
 
 use super::obstacles::{downgrade, lacking_mlock, obstacles};
 use crate::client_programs::{SearchPath, find_programs};
@@ -176,7 +177,8 @@ pub(super) fn planned(
         // The copy brings its own audit devices.
         scenario.blueprint.audit.clear();
     }
-    // The inventories compare what the copy holds, and `node-agreement` would query every node for every path of it.
+    // The inventories compare what the copy holds, and `node-agreement` would query every node for every path
+    // of it.
     scenario.expect.retain(|id| id != InvariantId::NodeAgreement.name());
     if twin.spec.promised_failover.is_none() {
         // The promise behind it is that of another cluster.
@@ -188,8 +190,9 @@ pub(super) fn planned(
     Ok(planned)
 }
 
-/// How long the cluster may take to recover from a step. A node reads its whole store when it starts, and with many leases
-/// or certificates it serves only minutes later. Nobody waits for a copy, so a busy machine gets time, too.
+/// How long the cluster may take to recover from a step. A node reads its whole store when it starts, and
+/// with many leases or certificates it serves only minutes later. Nobody waits for a copy, so a busy machine
+/// gets time, too.
 fn patience(bytes: u64) -> Span {
     let mib = bytes >> 20;
     Span::from_secs((3 * 60 + mib).min(30 * 60))

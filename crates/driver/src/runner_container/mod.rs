@@ -1,4 +1,5 @@
-//! Moves the live half of a run into a container beside its nodes. The run folder comes back, and is judged here.
+//! Moves the live half of a run into a container beside its nodes. The run folder comes back, and is judged
+//! here.
 
 mod inside;
 mod messages;

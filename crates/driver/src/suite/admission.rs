@@ -1,8 +1,8 @@
 //! Whether the machine has room for one more parallel run.
 //!
-//! A server that falls behind its load gets ever more connections, and does not catch up. So each run reserves the cores that
-//! it needs while all its nodes serve, although it takes less during setup and outages. What a request costs on this machine
-//! and server is learnt from the runs that have passed.
+//! A server that falls behind its load gets ever more connections, and does not catch up. So each run
+//! reserves the cores that it needs while all its nodes serve, although it takes less during setup and
+//! outages. What a request costs on this machine and server is learnt from the runs that have passed.
 
 use crate::schedule::{BusyShare, Places};
 use vaultquake_cluster::machine;
@@ -51,8 +51,8 @@ pub struct Admission {
     busy_cores: f64,
     /// What other programs and the hypervisor took during the last runs. Work at idle priority gives way.
     foreign_cores: f64,
-    /// The CPU time of the runs that have passed, and their work in reads. Older runs weigh less, because the speed of a
-    /// virtual core can halve within a night.
+    /// The CPU time of the runs that have passed, and their work in reads. Older runs weigh less, because the
+    /// speed of a virtual core can halve within a night.
     spent_s: f64,
     reads: f64,
 }

@@ -1,4 +1,5 @@
-//! The twin that takes turns with tonight's in the benchmark: that of `--against`, or of the files of an earlier night.
+//! The twin that takes turns with tonight's in the benchmark: that of `--against`, or of the files of an
+//! earlier night.
 //!
 //! The user's files can hold secrets, so the history has only their commit, and Git supplies their content.
 
@@ -120,7 +121,8 @@ impl TrackedFiles {
             .filter(|head| self.edits_since(head).is_ok_and(|edits| edits.is_empty()))
     }
 
-    /// Each changed file with its first changed line. A file counts with its folder, because it can name its neighbours.
+    /// Each changed file with its first changed line. A file counts with its folder, because it can name its
+    /// neighbours.
     fn edits_since(&self, commit: &str) -> Result<Vec<String>> {
         let diff = |options: &[&str], paths: &[PathBuf]| {
             output(

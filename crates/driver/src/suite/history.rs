@@ -1,4 +1,5 @@
-//! `nights.json`, the one file that a night needs of the earlier ones. It has a history for each suite and cluster.
+//! `nights.json`, the one file that a night needs of the earlier ones. It has a history for each suite and
+//! cluster.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -43,7 +44,8 @@ impl HistoryFile {
         self.histories.get(&self.key).cloned().unwrap_or_default()
     }
 
-    /// For the page of a first night, because a cluster that was renamed would otherwise lose its findings unnoticed.
+    /// For the page of a first night, because a cluster that was renamed would otherwise lose its findings
+    /// unnoticed.
     pub fn other_names(&self) -> impl Iterator<Item = String> {
         let others = self
             .histories

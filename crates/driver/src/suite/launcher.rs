@@ -1,4 +1,5 @@
-//! Runs one entry of a suite on one twin: finds its server and programs, and reads what the night needs of its folder.
+//! Runs one entry of a suite on one twin: finds its server and programs, and reads what the night needs of
+//! its folder.
 
 use super::plan::SuiteEntry;
 use crate::client_programs::{SearchPath, find_programs};
@@ -23,7 +24,8 @@ use vaultquake_report as report;
 use vaultquake_run::runner::{ParallelRuns, Stop};
 use vaultquake_scenario::estimated_duration;
 
-/// What an entry runs against: the backend, the version, or the pair of versions, and whether the scenario needs a pair.
+/// What an entry runs against: the backend, the version, or the pair of versions, and whether the scenario
+/// needs a pair.
 type ServerKey = (SuiteBackend, Option<String>, Option<UpgradePair>, bool);
 /// Found once for all entries that share it, or the reason why it is missing.
 type Servers = BTreeMap<ServerKey, Result<ServerUnderTest, SkipReason>>;

@@ -2,8 +2,9 @@
 //!
 //! * A run that would end too late does not start. The estimates grow with the pace of the night so far.
 //! * The date decides the rotation, so every scenario gets its turn. Shards share all scenarios instead.
-//! * Everything that did not run is listed with the reason. By estimate, every night of the included suite fits its
-//!   time, and a rotation leaves out only the scenarios that need HashiCorp Vault. A test checks both.
+//! * Everything that did not run is listed with the reason. By estimate, every night of the included suite
+//!   fits its time, and a rotation leaves out only the scenarios that need HashiCorp Vault. A test checks
+//!   both.
 
 mod admission;
 mod baseline;

@@ -55,14 +55,15 @@ pub struct SuiteEntry {
 pub struct Plan {
     pub suite: Suite,
     pub policy: SuitePolicy,
-    /// The first scenario of the suite, even if it does not run tonight. Its blueprint has the promises of the night.
+    /// The first scenario of the suite, even if it does not run tonight. Its blueprint has the promises of
+    /// the night.
     pub first: Option<LoadedScenario>,
     pub night: Night,
     pub tonight: Vec<SuiteEntry>,
     /// Runs that are scheduled for another night.
     pub left_out: Vec<LeftOut>,
-    /// Those of them that may run if time is left: each scenario before any gets a second backend or version, and first those
-    /// whose turn is furthest away.
+    /// Those of them that may run if time is left: each scenario before any gets a second backend or version,
+    /// and first those whose turn is furthest away.
     pub spare: Vec<SuiteEntry>,
     /// Number of nights in a full rotation.
     pub nights: u64,
@@ -71,8 +72,9 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Runs that take turns change places, so that those come first that have not run for the longest time. Otherwise a night
-    /// that is too short would always leave out the same ones. Upgrades keep their places, because every night is to have one.
+    /// Runs that take turns change places, so that those come first that have not run for the longest time.
+    /// Otherwise a night that is too short would always leave out the same ones. Upgrades keep their places,
+    /// because every night is to have one.
     pub fn prefer_overdue(&mut self, history: &NightHistory) {
         if !self.policy.uses_spare_time {
             return;
@@ -119,7 +121,8 @@ impl LoadedSuite {
         self.groups.iter().flatten().any(|(_, planned)| planned.scenario.replaces_versions())
     }
 
-    /// Makes every upgrade one of the server under test: to `to`, or else to the newest known release of its product.
+    /// Makes every upgrade one of the server under test: to `to`, or else to the newest known release of its
+    /// product.
     pub fn upgrade_from(&mut self, server: &str, product: Product, to: Option<String>) {
         self.has_guessed_upgrade = to.is_none();
         let pair =
@@ -201,7 +204,8 @@ impl LoadedSuite {
     fn in_shard(mut self, night: Night, shard: Shard) -> Result<Plan> {
         self.suite.groups.iter_mut().for_each(|group| group.a_night = None);
         let mut plan = self.in_night(night);
-        // Runs that could get the same folder name stay together, so that the shards' folders can be copied into one.
+        // Runs that could get the same folder name stay together, so that the shards' folders can be copied
+        // into one.
         let name = |entry: &SuiteEntry| (entry.item.scenario.clone(), entry.seed);
         let mut work = BTreeMap::<_, Duration>::new();
         plan.tonight.iter().for_each(|entry| *work.entry(name(entry)).or_default() += entry.estimate);
@@ -217,7 +221,8 @@ impl LoadedSuite {
     }
 }
 
-/// If two groups contain the same run, it runs once a night with the same seed. Runs of tonight are not listed as left out.
+/// If two groups contain the same run, it runs once a night with the same seed. Runs of tonight are not
+/// listed as left out.
 fn each_once(tonight: Vec<SuiteEntry>, left_out: Vec<LeftOut>) -> (Vec<SuiteEntry>, Vec<LeftOut>) {
     let of =
         |item: &SuiteItem| (item.scenario.clone(), item.backend, item.server.clone(), item.upgrade.clone());
@@ -320,7 +325,8 @@ pub(super) mod tests {
         }
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
         // Not every machine can get HashiCorp Vault, or has a Kubernetes.
-        // `many-leases` and `agent-locked-out` show failures. `applications` is for `--app`, and judges no server.
+        // `many-leases` and `agent-locked-out` show failures. `applications` is for `--app`, and judges no
+        // server.
         let elsewhere = [
             "migration",
             "storage",

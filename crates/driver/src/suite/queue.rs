@@ -1,6 +1,7 @@
 //! Which run of a night comes next, and whether it may share the machine. Starts nothing.
 //!
-//! Emptying the machine for a single run wastes time. So what must run alone is deferred, and its time is reserved.
+//! Emptying the machine for a single run wastes time. So what must run alone is deferred, and its time is
+//! reserved.
 
 use super::plan::{Plan, SuiteEntry};
 use super::rounded;
@@ -83,7 +84,8 @@ impl Queue {
         !self.is_parallel || entry.item.group == self.benchmark
     }
 
-    /// It grows if the runs of tonight took longer than estimated, or the last run on a busy machine would end too late.
+    /// It grows if the runs of tonight took longer than estimated, or the last run on a busy machine would
+    /// end too late.
     pub fn time_for(&self, entry: &SuiteEntry) -> Duration {
         let pace = if self.took > self.estimated { self.took.div_duration_f64(self.estimated) } else { 1.0 };
         entry.estimate.mul_f64(pace) * if self.takes_turns(entry) { 2 } else { 1 }
@@ -139,7 +141,8 @@ impl Queue {
 const ESTIMATED_PARALLEL_RUNS: usize = 3;
 
 impl Plan {
-    /// The expected course of the night: the runs with their start times, those that do not fit, and the total duration.
+    /// The expected course of the night: the runs with their start times, those that do not fit, and the
+    /// total duration.
     pub fn estimated_schedule(&self) -> (Vec<(Duration, SuiteEntry)>, Vec<SuiteEntry>, Duration) {
         let mut queue = Queue::new(self);
         let mut ends = BinaryHeap::new();

@@ -1,4 +1,5 @@
-//! What a night is held to, before anything runs: its promises, its benchmark, and what the team has accepted.
+//! What a night is held to, before anything runs: its promises, its benchmark, and what the team has
+//! accepted.
 
 use super::plan::Plan;
 use crate::accept_file::AcceptFile;
@@ -8,8 +9,8 @@ use vaultquake_judge::night::NightEvidence;
 use vaultquake_model::{AcceptedCheck, Objective, ObjectiveId, ServiceLevel};
 use vaultquake_scenario::shipped_name;
 
-/// The promises are those of the first scenario, and all that the user has written. Other built-in scenarios have the
-/// blueprints of other deployments.
+/// The promises are those of the first scenario, and all that the user has written. Other built-in scenarios
+/// have the blueprints of other deployments.
 pub fn terms(
     plan: &Plan,
     cluster: &TwinOfRun,

@@ -1,5 +1,5 @@
-//! Whether logins keep making entities. Only the server's own `entity_created` counts, because an entity that a log shows
-//! for the first time may be years old.
+//! Whether logins keep making entities. Only the server's own `entity_created` counts, because an entity that
+//! a log shows for the first time may be years old.
 
 use std::collections::BTreeMap;
 use vaultquake_auditlog::{Operation, Outcome, Request, Traffic};

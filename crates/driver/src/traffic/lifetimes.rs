@@ -1,4 +1,5 @@
-//! How long the tokens of a log live. With the rate of the logins, this decides how many leases a cluster holds.
+//! How long the tokens of a log live. With the rate of the logins, this decides how many leases a cluster
+//! holds.
 
 use vaultquake_auditlog::{IssuedTokens, Request, Traffic};
 use vaultquake_model::{counted, thousands};

@@ -1,5 +1,5 @@
-//! Writes the mix of an audit log as a scenario for a fresh cluster. Each kind of request becomes the workload that does
-//! the same there, so the text names no secret, role or client of the log.
+//! Writes the mix of an audit log as a scenario for a fresh cluster. Each kind of request becomes the
+//! workload that does the same there, so the text names no secret, role or client of the log.
 
 use super::lifetimes::Lifetimes;
 use super::log_account;

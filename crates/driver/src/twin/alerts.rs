@@ -7,14 +7,14 @@ use vaultquake_model::{
 };
 use vaultquake_scenario::RuleSet;
 
-/// The rules are sped up until the fastest waits this long. The team's `prometheus_retention_time` is not shortened, and with its
-/// usual value a node reports for so long after the setup that it is sealed.
+/// The rules are sped up until the fastest waits this long. The team's `prometheus_retention_time` is not
+/// shortened, and with its usual value a node reports for so long after the setup that it is sealed.
 const WAIT: Span = Span::from_secs(30);
 /// The run does not wait for a rule that is slower than this even then.
 const WAIT_MAX: Span = Span::from_secs(300);
 
-/// Puts the team's rules in the place of a built-in blueprint's, which say nothing about the team's monitoring. Their names are not
-/// known, so any of them may page for a lost node.
+/// Puts the team's rules in the place of a built-in blueprint's, which say nothing about the team's
+/// monitoring. Their names are not known, so any of them may page for a lost node.
 ///
 /// # Errors
 /// Why the scenario cannot test them.

@@ -1,5 +1,6 @@
-//! Settles each part of a twin. A flag counts first, then the cluster's record, a statement in `vaultquake.yaml`, the snapshot,
-//! the other files, and last a blueprint. Only the seal is always that of the snapshot, because no other opens its data.
+//! Settles each part of a twin. A flag counts first, then the cluster's record, a statement in
+//! `vaultquake.yaml`, the snapshot, the other files, and last a blueprint. Only the seal is always that of
+//! the snapshot, because no other opens its data.
 
 use super::entrance::Entrance;
 use super::equipment::Equipment;
@@ -84,7 +85,8 @@ impl Sources {
         Ok(Twin { spec, origins: Some(origins), untested_route, alert_rules })
     }
 
-    /// For the drills of an assessment. Their files contain the cluster, so this twin only knows where its parts come from.
+    /// For the drills of an assessment. Their files contain the cluster, so this twin only knows where its
+    /// parts come from.
     pub fn describe_drills(deployment: &Deployment, equipment: &Equipment) -> Twin {
         let mut deployment = deployment.clone();
         // Drills run the clients, and the assessment names the files that it could not use.
@@ -150,7 +152,8 @@ impl<'d> Description<'d> {
         twin
     }
 
-    /// What the record or a statement says, the snapshot, and what the files say, in the order in which they count.
+    /// What the record or a statement says, the snapshot, and what the files say, in the order in which they
+    /// count.
     fn claims<T: Clone>(&self, fact: &Fact<T>, of_snapshot: Option<T>) -> [Option<Claim<T>>; 2] {
         let of_snapshot = of_snapshot.map(|value| Claim::new(value, SNAPSHOT));
         let short = |place: &Place| format!("{}:{}", file_name(&place.file), place.line);

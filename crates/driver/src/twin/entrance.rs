@@ -1,4 +1,5 @@
-//! What clients connect to in a twin or a drill: the user's balancer, or a stand-in for one that cannot run here.
+//! What clients connect to in a twin or a drill: the user's balancer, or a stand-in for one that cannot run
+//! here.
 
 use super::equipment::Equipment;
 use super::hosts::{GivenFile, Owner};

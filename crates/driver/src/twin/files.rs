@@ -34,8 +34,8 @@ pub fn read_record(path: &Path) -> Option<Result<Record>> {
     Some(Record::parse(path, &text).map_err(Into::into))
 }
 
-/// The records, and the paths that are left. A record that a sheet has `named`, or that merely lies in a folder, counts only if
-/// nothing else says what to compare the files with.
+/// The records, and the paths that are left. A record that a sheet has `named`, or that merely lies in a
+/// folder, counts only if nothing else says what to compare the files with.
 pub fn saved_records(
     typed: &[PathBuf],
     named: &[PathBuf],

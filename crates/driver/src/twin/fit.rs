@@ -85,7 +85,8 @@ impl Twin {
         self.check_start(scenario, backend)
     }
 
-    /// Refuses at once what the run on a whole twin would refuse. Other runs keep their own exit code for that.
+    /// Refuses at once what the run on a whole twin would refuse. Other runs keep their own exit code for
+    /// that.
     pub(crate) fn check_start(&self, scenario: &Scenario, backend: SuiteBackend) -> Result<()> {
         if !self.is_whole() {
             return Ok(());
@@ -118,8 +119,8 @@ impl Twin {
         Server { product: product.name().into(), version: version.unwrap_or("of --server").into() }
     }
 
-    /// Chooses how the user's files run, and records what is the user's. `has_processes` tells whether the nodes are new child
-    /// processes.
+    /// Chooses how the user's files run, and records what is the user's. `has_processes` tells whether the
+    /// nodes are new child processes.
     pub fn place(&self, scenario: &mut Scenario, has_processes: bool, server: &Server) {
         let has_listed_hosts = !scenario.deployment.hosts.listed.is_empty();
         choose_placement(scenario, has_processes);
@@ -149,7 +150,8 @@ impl Twin {
         self
     }
 
-    /// For a rehearsal that starts nodes of its own, and sends no load: the version, the options and the data.
+    /// For a rehearsal that starts nodes of its own, and sends no load: the version, the options and the
+    /// data.
     pub fn without_surroundings(self) -> Self {
         let ClusterSpec { server, config, data, .. } = self.spec;
         let origins = self.origins.map(|origins| Origins {

@@ -1,4 +1,5 @@
-//! The user's files as the hosts of a twin or a drill get them: line for line, but without secrets and placeholders.
+//! The user's files as the hosts of a twin or a drill get them: line for line, but without secrets and
+//! placeholders.
 
 use super::placeholders::StandIns;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +34,8 @@ impl GivenFile {
         Self { owner, name, source: source.clone(), edited }
     }
 
-    /// Under the path of the user's file. A text inside another file has lines of its own, so its path says where it begins.
+    /// Under the path of the user's file. A text inside another file has lines of its own, so its path says
+    /// where it begins.
     pub(super) fn config_file(&self) -> ConfigFile {
         let is_whole =
             (1..=self.source.text.lines().count()).all(|line| self.source.place(line).line == line);

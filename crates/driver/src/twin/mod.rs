@@ -5,8 +5,8 @@
 //! 3. [`Twin::load`] reads a scenario for that cluster, and [`Twin::fit`] refuses what cannot run there.
 //! 4. [`Twin::place`] chooses how the user's files run, and records what was the user's.
 //!
-//! Without any source a twin is empty, and a scenario runs on the cluster of its blueprint. `assess` writes the hosts and the
-//! entrance of the same twin into its drills.
+//! Without any source a twin is empty, and a scenario runs on the cluster of its blueprint. `assess` writes
+//! the hosts and the entrance of the same twin into its drills.
 
 pub mod alerts;
 mod copy_limits;

@@ -37,7 +37,8 @@ pub struct Origins {
     /// Whether the audit devices are those of the scenario. Each makes every request slower.
     pub has_guessed_audit: bool,
     pub dead_voters: Vec<String>,
-    /// Drills have the balancer and the clients of the user in their own files, and their limits decide nothing.
+    /// Drills have the balancer and the clients of the user in their own files, and their limits decide
+    /// nothing.
     pub is_of_drills: bool,
 }
 

@@ -70,7 +70,8 @@ impl Sources {
         Ok(())
     }
 
-    /// Adds the snapshot that the sources name, and what belongs to it. One that merely lies in a folder is never opened.
+    /// Adds the snapshot that the sources name, and what belongs to it. One that merely lies in a folder is
+    /// never opened.
     pub fn with_named_data(mut self) -> Result<Self, CommandError> {
         self.add_named_data().map_err(usage)?;
         self.flags.copy.check().map_err(usage)?;
@@ -132,7 +133,8 @@ impl Sources {
         nodes
     }
 
-    /// All that the files of `--like` say about the nodes. Pods have no lasting address, so theirs are made up.
+    /// All that the files of `--like` say about the nodes. Pods have no lasting address, so theirs are made
+    /// up.
     fn text_of_hosts(&self) -> Option<String> {
         let deployment = self.deployment.as_ref().filter(|_| self.config.is_none())?;
         let has_files = deployment.facts.configuration.value() != Some(&Configuration::Defaults);

@@ -27,8 +27,8 @@ pub fn following_the_leader(nodes: u8) -> String {
     )
 }
 
-/// A node that says that it does not lead gets no new connection. One that says nothing keeps its state until its
-/// readiness probe has failed.
+/// A node that says that it does not lead gets no new connection. One that says nothing keeps its state until
+/// its readiness probe has failed.
 pub fn leader_service(nodes: u8, service: &LeaderService) -> String {
     let states = ["standby", "performancestandby", "sealed", "uninit", "haunhealthy", "removed"];
     let query = states.map(|state| format!("{state}code=404")).join("&");

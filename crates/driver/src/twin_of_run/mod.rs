@@ -105,7 +105,8 @@ fn check_data_options(options: &RunOptions) -> Result<(), CommandError> {
     }
 }
 
-/// For `--plan`. Each scenario comes with whether its nodes are processes. Those with the same twin are listed together.
+/// For `--plan`. Each scenario comes with whether its nodes are processes. Those with the same twin are
+/// listed together.
 pub(crate) fn show_plan<'s>(scenarios: impl Iterator<Item = (&'s LoadedScenario, bool)>) -> Exit {
     let mut groups = Vec::<(_, Vec<&str>)>::new();
     for (LoadedScenario { scenario, twin, .. }, has_processes) in scenarios {

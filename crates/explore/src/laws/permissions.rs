@@ -49,7 +49,8 @@ pub fn check_permission(session: &mut Session, capabilities: &Exchange, exchange
     }
 }
 
-/// If a name in capitals or with a slash reads the same object, a policy that denies the object denies that name too.
+/// If a name in capitals or with a slash reads the same object, a policy that denies the object denies that
+/// name too.
 pub fn check_other_names(session: &mut Session, read: &Exchange) -> Option<()> {
     let Request { operation, arguments, .. } = &read.request;
     let parameter = operation

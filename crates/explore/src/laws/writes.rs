@@ -8,7 +8,8 @@ use crate::session::{Exchange, SETTLE, Session};
 use crate::vocabulary::VOCABULARY;
 use serde_json::{Value, json};
 
-/// `reads` are pairs from before and after the write. The first GET is that of the written object, if it has one.
+/// `reads` are pairs from before and after the write. The first GET is that of the written object, if it has
+/// one.
 pub fn check(session: &mut Session, write: &Exchange, reads: &[(Exchange, Exchange)]) -> Option<()> {
     let operation = &write.request.operation;
     if write.response.is_refusal() {
@@ -127,8 +128,8 @@ fn reads_back(session: &mut Session, write: &Exchange, before: &Exchange, after:
     Some(())
 }
 
-/// Servers convert, round and complete values, and take an empty one to mean the default. So a value counts as ignored only
-/// if the field has not moved at all, and does not mean the same.
+/// Servers convert, round and complete values, and take an empty one to mean the default. So a value counts
+/// as ignored only if the field has not moved at all, and does not mean the same.
 fn is_ignored(written: &Value, before: &Value, read: &Value) -> bool {
     let is_unset =
         |value: &Value| normal(value).is_null() || seconds(value).is_some_and(|number| number <= 0.0);
@@ -146,7 +147,8 @@ fn is_part_of(written: &Value, read: &Value) -> bool {
         (_, Some((written, read))) => written == read,
         (Value::Array(items), _) => items.iter().all(|item| is_part_of(item, read)),
         (Value::Object(entries), _) => entries.iter().all(|(key, item)| is_part_of(item, &read[key])),
-        // A name can read back as an id or in full. It is certain only that a text is absent, or is the other of two words.
+        // A name can read back as an id or in full. It is certain only that a text is absent, or is the other
+        // of two words.
         (Value::String(text), _) => {
             let other = [("alpha", "beta"), ("beta", "alpha")].into_iter().find(|(word, _)| word == text);
             !normal(read).is_null()

@@ -1,5 +1,5 @@
-//! A case as a scenario. Its events are faults and actions of the timeline. Its requests are steps of the script, because an
-//! action cannot take a value from an earlier response.
+//! A case as a scenario. Its events are faults and actions of the timeline. Its requests are steps of the
+//! script, because an action cannot take a value from an earlier response.
 
 use crate::case::Case;
 use crate::cluster::{SHORT_LOG, Topology};

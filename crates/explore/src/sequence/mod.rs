@@ -33,7 +33,8 @@ pub enum Theme {
     Move,
     /// A standby misses writes, and catches up from a snapshot.
     Absence,
-    /// A namespace is sealed, unsealed and deleted. Standbys fetch its key only now and then, so there are none.
+    /// A namespace is sealed, unsealed and deleted. Standbys fetch its key only now and then, so there are
+    /// none.
     Namespace,
     /// With a standby, one request of each pair goes there.
     Race(Topology),
@@ -142,8 +143,8 @@ impl Sequence<'_, '_> {
         self.session.send_all(self.mounts().iter().map(|mount| mount.request(Method::Post)));
     }
 
-    /// An audit device and a quota take part in every request, so some sequences have them. Returns the creation of the
-    /// namespace, if the sequence is in one.
+    /// An audit device and a quota take part in every request, so some sequences have them. Returns the
+    /// creation of the namespace, if the sequence is in one.
     fn set_up(&mut self, namespace_percent: u32) -> Option<Exchange> {
         if self.chance(25) {
             let device =

@@ -41,7 +41,8 @@ impl<'a> Sequence<'_, 'a> {
         operation.method == Method::Post && self.session.description.has(Method::Get, &operation.path)
     }
 
-    /// A plain request. If it is refused, an earlier one may have removed what it needs, so the examples come again.
+    /// A plain request. If it is refused, an earlier one may have removed what it needs, so the examples come
+    /// again.
     fn plain(&mut self, operation: &Operation, node: Role) -> Option<Request> {
         for is_first in [true, false] {
             let request = self.session.generator.draw(operation, true)?;
@@ -63,7 +64,8 @@ impl<'a> Sequence<'_, 'a> {
             if self.is_allowed(operation) && !VOCABULARY.is_view(operation) {
                 let Some(plain) = self.plain(operation, Role::Standby) else { continue };
                 self.judge(plain.clone());
-                // What works only once is now used up on both nodes. A new one is used up on the leader alone.
+                // What works only once is now used up on both nodes. A new one is used up on the leader
+                // alone.
                 if plain.references().next().is_some()
                     && self.judge(plain.clone()).is_some_and(|again| again.response.is_refusal())
                 {
@@ -85,7 +87,8 @@ impl<'a> Sequence<'_, 'a> {
         self.round()
     }
 
-    /// Tries each value on its own. For a setting the accepted values then pile up, so that they meet each other.
+    /// Tries each value on its own. For a setting the accepted values then pile up, so that they meet each
+    /// other.
     pub(super) fn sweep(&mut self, part: Part) -> Option<()> {
         self.examples();
         if part.index == 0 {
@@ -157,7 +160,8 @@ impl<'a> Sequence<'_, 'a> {
         Some(accepted)
     }
 
-    /// Begins anew, because odd settings or a lockout would refuse an expired credential for the wrong reason.
+    /// Begins anew, because odd settings or a lockout would refuse an expired credential for the wrong
+    /// reason.
     pub(super) fn expire(&mut self) -> Option<()> {
         self.delete_everything();
         self.examples();

@@ -1,5 +1,6 @@
 //! The configuration of an Agent or Proxy without a host of its own: the user's retries, back-off, cache and
-//! intervals, with the address, login and template of the run. The commands of the user's templates must not run.
+//! intervals, with the address, login and template of the run. The commands of the user's templates must not
+//! run.
 
 use super::rewritten::{ConfigError, left_out};
 use crate::hcl::Hcl;

@@ -1,7 +1,8 @@
-//! The configurations of load balancers, Agents and Proxies. Plain text in and out; nothing is read or started here.
+//! The configurations of load balancers, Agents and Proxies. Plain text in and out; nothing is read or
+//! started here.
 //!
-//! * **A user's file is rewritten from a list of what is known to stay on this machine.** Everything else is left out
-//!   and listed, or refused if it could decide where requests go.
+//! * **A user's file is rewritten from a list of what is known to stay on this machine.** Everything else is
+//!   left out and listed, or refused if it could decide where requests go.
 //! * **Lists and errors name keywords and lines, never values,** because the files may contain secrets.
 //! * **Files have fixed names** in the folder in which the program runs, so no path needs quoting.
 

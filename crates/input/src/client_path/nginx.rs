@@ -1,5 +1,5 @@
-//! Rewrites an nginx.conf so that it leads to the nodes of a run and nowhere else. The result is written anew: one
-//! `upstream` and one `server`, with the settings that apply to requests for the API.
+//! Rewrites an nginx.conf so that it leads to the nodes of a run and nowhere else. The result is written
+//! anew: one `upstream` and one `server`, with the settings that apply to requests for the API.
 
 use super::nginx_directives::Directive;
 use super::nginx_route::NginxRoute;
@@ -60,7 +60,8 @@ pub(super) fn rewrite(
     Ok(BalancerConfig { text, ..config })
 }
 
-/// The blocks `upstream` and `server`, as in a file of conf.d. It has no value of the user's but numbers and keywords.
+/// The blocks `upstream` and `server`, as in a file of conf.d. It has no value of the user's but numbers and
+/// keywords.
 fn nginx_fragment(route: &NginxRoute, at: &BalancerAddresses) -> Result<BalancerConfig, ConfigError> {
     let changes = vec!["`listen` and `server` have the addresses and certificates of the run".to_owned()];
     let mut out = Rewriting { route, at, changes, left_out: Vec::new() };

@@ -3,7 +3,8 @@
 use super::tokens::enclosed_length;
 use std::collections::BTreeMap;
 
-/// Stands for a part of a text that no file decides. The rules do not judge such a value, and nodes do not get it.
+/// Stands for a part of a text that no file decides. The rules do not judge such a value, and nodes do not
+/// get it.
 pub const UNKNOWN: &str = "${unknown}";
 /// What a program prints.
 pub const OUTPUT: &str = "${unknown_output}";

@@ -196,8 +196,8 @@ impl<'s> Backend<'s> {
         2 * usize::from(has_port) + 2 * usize::from(asks) + usize::from(names_the_server(section.name()))
     }
 
-    /// A frontend that leads only to the cluster, by conditions that hold in a rewritten file too; or else the backend
-    /// itself.
+    /// A frontend that leads only to the cluster, by conditions that hold in a rewritten file too; or else
+    /// the backend itself.
     fn entrance(&self) -> usize {
         let sections = self.sections;
         let name = self.section().name();

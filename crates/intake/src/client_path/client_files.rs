@@ -1,4 +1,5 @@
-//! Finds what belongs to a client in the other files: its templates, and the mounts, roles and policies that it meets.
+//! Finds what belongs to a client in the other files: its templates, and the mounts, roles and policies that
+//! it meets.
 
 use crate::client::Options;
 use crate::operation_notes::Access;
@@ -10,7 +11,8 @@ use vaultquake_configcheck::agent::{SecretRequest, Template, template_stanzas};
 use vaultquake_configcheck::is_near_miss;
 use vaultquake_input::Hcl;
 
-/// A template is found by its name. Of several, the one with the most similar path is taken, and then the nearest.
+/// A template is found by its name. Of several, the one with the most similar path is taken, and then the
+/// nearest.
 pub(crate) fn find_templates(deployment: &mut Deployment, installed: &[Source], tree: &Tree) {
     for client in &mut deployment.clients {
         let Ok(hcl) = Hcl::parse(&client.source.text) else { continue };

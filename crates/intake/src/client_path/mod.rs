@@ -1,4 +1,5 @@
-//! Relates the balancer, the clients and the alerts to the rest of a deployment, and describes them for the rules.
+//! Relates the balancer, the clients and the alerts to the rest of a deployment, and describes them for the
+//! rules.
 
 mod alerts;
 mod balancers;

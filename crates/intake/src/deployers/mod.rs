@@ -1,6 +1,8 @@
-//! Finds what deploys a server, and follows its references to the image, the count, the balancer and the backup.
+//! Finds what deploys a server, and follows its references to the image, the count, the balancer and the
+//! backup.
 //!
-//! A fact counts as read only if such a chain leads to it. A likeness of names or a neighbouring folder gives a guess at most.
+//! A fact counts as read only if such a chain leads to it. A likeness of names or a neighbouring folder gives
+//! a guess at most.
 
 mod ansible;
 mod containers;

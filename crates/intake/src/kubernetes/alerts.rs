@@ -20,7 +20,8 @@ fn as_text(groups: &Node) -> String {
     format!("groups: {}\n", groups.to_json())
 }
 
-/// Gives installed rules back their lines, so that a patch can edit them, if their file has them just as they are installed.
+/// Gives installed rules back their lines, so that a patch can edit them, if their file has them just as they
+/// are installed.
 pub fn restore_alert_lines(deployed: &mut Deployed, tree: &Tree) {
     for installed in deployed.installed.iter_mut().filter(|source| source.text.starts_with("groups: [")) {
         if let Some(written) = tree.get(&installed.file).and_then(|file| as_written(installed, &file.text)) {

@@ -1,5 +1,6 @@
-//! Reads a deployment in Kubernetes. Values of the official charts and resources of Bank-Vaults first become the objects
-//! that they stand for. The facts are taken from objects only, and the rules of `kube check` judge them.
+//! Reads a deployment in Kubernetes. Values of the official charts and resources of Bank-Vaults first become
+//! the objects that they stand for. The facts are taken from objects only, and the rules of `kube check`
+//! judge them.
 
 mod alerts;
 mod bank_vaults;

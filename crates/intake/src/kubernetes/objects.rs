@@ -1,4 +1,5 @@
-//! Objects of Kubernetes with the places of their fields: how they are found, and how they are made from other files.
+//! Objects of Kubernetes with the places of their fields: how they are found, and how they are made from
+//! other files.
 
 use crate::yaml_tree::{Node, Value};
 use crate::{Place, release};
@@ -59,8 +60,8 @@ pub fn server_container(object: &Node) -> Option<&Node> {
     })
 }
 
-/// Makes an object from an outline. A text such as `=server.resources` is replaced by what `values` has under that key,
-/// with its place. A list inside a list gives its items.
+/// Makes an object from an outline. A text such as `=server.resources` is replaced by what `values` has under
+/// that key, with its place. A list inside a list gives its items.
 pub fn build(outline: &serde_json::Value, values: &Node, place: &Place) -> Node {
     let part = |outline| build(outline, values, place);
     let value = match outline {

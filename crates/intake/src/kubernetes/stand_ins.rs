@@ -31,7 +31,8 @@ fn fill_line(line: &str) -> String {
 
 pub fn server_text(source: &Source) -> ServerText {
     let text = fill(&source.text);
-    // The lines of a text that cannot be edited share one place. A placeholder in a value must not put them all in doubt.
+    // The lines of a text that cannot be edited share one place. A placeholder in a value must not put them
+    // all in doubt.
     let is_in_value = |before: &str| before.contains('=') || before.contains("\":");
     let is_guessed = |line: &str| {
         line.split_once("${").is_some_and(|(before, _)| source.is_editable || !is_in_value(before))

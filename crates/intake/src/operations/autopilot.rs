@@ -1,4 +1,5 @@
-//! The options that scripts and Terraform give autopilot, and what they mean for nodes that are away or replaced.
+//! The options that scripts and Terraform give autopilot, and what they mean for nodes that are away or
+//! replaced.
 
 use super::calendar::duration;
 use crate::operation_notes::Replacing;

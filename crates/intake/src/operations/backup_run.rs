@@ -1,4 +1,5 @@
-//! What the other commands of a job mean for its backup: where it goes, what encrypts it, and how long it is kept.
+//! What the other commands of a job mean for its backup: where it goes, what encrypts it, and how long it is
+//! kept.
 
 use super::backup_file::copies;
 use crate::Placed;

@@ -56,7 +56,8 @@ fn prevents_destroy(resource: &Resource) -> Option<bool> {
     is_on(&resource.values, "lifecycle.prevent_destroy").filter(|_| is_source)
 }
 
-/// What the other resources mean for each bucket and key. It is collected once, because a state can have thousands of those.
+/// What the other resources mean for each bucket and key. It is collected once, because a state can have
+/// thousands of those.
 #[derive(Default)]
 struct Surroundings<'s> {
     /// The resources that configure another one, by its address.

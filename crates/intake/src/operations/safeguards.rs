@@ -1,4 +1,5 @@
-//! Links the backup job to its bucket and its alerts, and the seal to its key. A link that only a name suggests is a guess.
+//! Links the backup job to its bucket and its alerts, and the seal to its key. A link that only a name
+//! suggests is a guess.
 
 use super::cloud_stores::is_about_backups;
 use super::details::running_jobs;

@@ -1,4 +1,5 @@
-//! The commands of a setup whose harm comes much later: `operator init`, options of engines, and a token reviewer that expires.
+//! The commands of a setup whose harm comes much later: `operator init`, options of engines, and a token
+//! reviewer that expires.
 
 use super::backup_file::copies;
 use crate::platform::{self, ENGINES};

@@ -5,7 +5,8 @@ use crate::{Balancer, Fact, Placed};
 use std::collections::BTreeSet;
 use vaultquake_configcheck::Address;
 
-/// It is read only if `retry_join` lists the servers by the addresses that they have, and no other count disagrees.
+/// It is read only if `retry_join` lists the servers by the addresses that they have, and no other count
+/// disagrees.
 pub fn count(nodes: &[Node], balancer: Option<&Balancer>) -> Fact<u8> {
     let node = &nodes[0];
     let of_files = Placed { value: saturated(nodes.len()), place: node.storage.place.clone() };

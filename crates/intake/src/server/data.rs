@@ -1,4 +1,5 @@
-//! A server's configuration that is given as data, as in Bank-Vaults, Salt and Hiera, or that is made from the facts.
+//! A server's configuration that is given as data, as in Bank-Vaults, Salt and Hiera, or that is made from
+//! the facts.
 
 use super::text::{ServerText, shape};
 use crate::running::options::Section;
@@ -12,7 +13,8 @@ pub fn of_data(data: &Value, place: &Place) -> Option<ServerText> {
     Some(ServerText::plain(Source::implied(place, text)))
 }
 
-/// The least with which a server starts on this storage. All other options are the reported ones, or have their defaults.
+/// The least with which a server starts on this storage. All other options are the reported ones, or have
+/// their defaults.
 pub fn of_facts(facts: &Facts, place: &Place) -> ServerText {
     ServerText::plain(Source::implied(place, text(facts, "node", &["peers".to_owned()])))
 }

@@ -11,8 +11,8 @@ const OF_AVAILABILITY: [&str; 9] =
 const OF_OTHER_MEASURES: [&str; 9] =
     ["latency", "_bucket", "quantile", "slow", "fast", "backup", "snapshot", "fresh", "expir"];
 
-/// The strictest objective counts, unless `vaultquake.yaml` states one. A file with any other objective of the server stays
-/// among those that were not understood.
+/// The strictest objective counts, unless `vaultquake.yaml` states one. A file with any other objective of
+/// the server stays among those that were not understood.
 pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iterator<Item = &'s Source>) {
     let mut all = Vec::new();
     for source in sources.filter(|source| ["slos", "openslo/"].iter().any(|word| source.text.contains(word)))

@@ -1,4 +1,5 @@
-//! Reads the keys that name the other sources of a cluster. The files need not exist until a command uses them.
+//! Reads the keys that name the other sources of a cluster. The files need not exist until a command uses
+//! them.
 
 use super::entry::Entry;
 use crate::{Placed, TwinSources};

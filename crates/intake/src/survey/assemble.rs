@@ -1,5 +1,5 @@
-//! Makes a deployment of a cluster and its files. What the running cluster has told counts first, then what the user
-//! states, then what was read in the files, and then the guesses.
+//! Makes a deployment of a cluster and its files. What the running cluster has told counts first, then what
+//! the user states, then what was read in the files, and then the guesses.
 
 use super::clusters::{Cluster, Site};
 use super::companions::Companions;
@@ -108,8 +108,8 @@ fn with_facts(
     Ok(deployment)
 }
 
-/// A configuration that serves several environments gets the files of only one, and that is production if it has any.
-/// Returns the files of the others.
+/// A configuration that serves several environments gets the files of only one, and that is production if it
+/// has any. Returns the files of the others.
 fn other_environments<'f>(site: &Site, files: &mut Vec<&'f File>) -> Vec<&'f File> {
     let (mut marked, shared): (Vec<&File>, Vec<&File>) =
         files.iter().partition(|file| file.location.environment().is_some());

@@ -94,7 +94,8 @@ pub fn of_drafts(drafts: Vec<Draft>, files: &[File]) -> (Vec<Cluster>, Vec<Failu
     (groups.into_iter().map(cluster).collect(), failures)
 }
 
-/// If no reference leads to any configuration and there is only one, it is probably theirs, as when it is baked into an image.
+/// If no reference leads to any configuration and there is only one, it is probably theirs, as when it is
+/// baked into an image.
 pub fn joined(mut deployed: Vec<Cluster>, plain: Vec<Cluster>) -> Vec<Cluster> {
     let lacks_one =
         |cluster: &Cluster| cluster.deployed.configurations.is_empty() && !cluster.deployed.is_example;

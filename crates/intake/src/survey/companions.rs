@@ -1,4 +1,5 @@
-//! Takes the files that come with a cluster: its balancer, clients, alert rules, units, scripts, snapshots and logs.
+//! Takes the files that come with a cluster: its balancer, clients, alert rules, units, scripts, snapshots
+//! and logs.
 
 use super::recognise::{File, Kind, of_text};
 use crate::address::Address;

@@ -1,5 +1,5 @@
-//! Finds a configuration that is given as data, as in the pillars of Salt and in Hiera. Nothing shows how it is rendered, so
-//! all that follows from it is a guess.
+//! Finds a configuration that is given as data, as in the pillars of Salt and in Hiera. Nothing shows how it
+//! is rendered, so all that follows from it is a guess.
 
 use super::content::has_ending;
 use crate::deployed::Deployed;

@@ -1,8 +1,9 @@
 //! From files and folders to deployments.
 //!
-//! `walk` lists the files, and `content` and `recognise` tell their kinds. The deployers follow their references. Among the
-//! files that are left, `nodes` finds the configuration of each server, and `clusters` groups the servers. `share` gives
-//! every other file to the deployments nearest to it, and `assemble` settles the facts of each.
+//! `walk` lists the files, and `content` and `recognise` tell their kinds. The deployers follow their
+//! references. Among the files that are left, `nodes` finds the configuration of each server, and `clusters`
+//! groups the servers. `share` gives every other file to the deployments nearest to it, and `assemble`
+//! settles the facts of each.
 
 mod assemble;
 mod clusters;

@@ -7,8 +7,8 @@ use crate::{AuditDevice, Configuration, Fact, Facts, Placed, SHAMIR, UnreadFile,
 use vaultquake_input::InputError;
 use vaultquake_model::{Product, Version};
 
-/// The nodes that have a configuration of their own; there is at least one. `facts` get the storage and the seal,
-/// and then the statements.
+/// The nodes that have a configuration of their own; there is at least one. `facts` get the storage and the
+/// seal, and then the statements.
 ///
 /// # Errors
 /// No configuration can be made from the facts.
@@ -89,7 +89,8 @@ pub fn unsealer(facts: &Facts) -> Fact<Unsealer> {
     }
 }
 
-/// Adds the `audit` stanzas. OpenBao takes audit devices through its API only if it is old, or if an option allows it.
+/// Adds the `audit` stanzas. OpenBao takes audit devices through its API only if it is old, or if an option
+/// allows it.
 pub fn audit_devices(facts: &Facts, node: &Node) -> Fact<Vec<Placed<AuditDevice>>> {
     let has_files = facts.configuration.value() == Some(&Configuration::Files);
     if facts.product.value() != Some(&Product::OpenBao) || !has_files {

@@ -10,7 +10,8 @@ const COMMON_WORDS: &str = "vault openbao bao server config configs conf etc d t
                             values hcl json yaml yml j2 tpl tftpl tmpl erb sh tf roles modules docker \
                             compose";
 
-/// A unique name for each site: the shortest of its environment, its folders and its file that no other site has.
+/// A unique name for each site: the shortest of its environment, its folders and its file that no other site
+/// has.
 pub fn names(sites: &[&Site], root_name: &str, files: &[File]) -> Vec<String> {
     if let [only] = sites {
         let name = only.variables_of.as_deref().or(only.environment()).unwrap_or(root_name);
@@ -79,8 +80,8 @@ pub fn is_sheet_of(location: &Location, name: &str) -> bool {
     location.name == format!("vaultquake-{name}.yaml")
 }
 
-/// The indexes of the sites that a file belongs to: the nearest, and of those the ones that its path names. A site without a
-/// name is one that cannot be used.
+/// The indexes of the sites that a file belongs to: the nearest, and of those the ones that its path names. A
+/// site without a name is one that cannot be used.
 pub fn owners(location: &Location, sites: &[&Site], names: &[String]) -> Vec<usize> {
     if let Some(named) = names.iter().position(|name| is_sheet_of(location, name)) {
         return vec![named];

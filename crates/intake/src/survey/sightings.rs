@@ -1,4 +1,5 @@
-//! Tells whether a file mentions the server, and names its kind, so that one that no reader understood is not passed over.
+//! Tells whether a file mentions the server, and names its kind, so that one that no reader understood is not
+//! passed over.
 
 use super::content::has_ending;
 use crate::address::names_the_server;

@@ -1,4 +1,5 @@
-//! Lays what the user states over what was found. A statement always counts, but none contradicts a file in silence.
+//! Lays what the user states over what was found. A statement always counts, but none contradicts a file in
+//! silence.
 
 use super::clusters::Cluster;
 use crate::server::Node;

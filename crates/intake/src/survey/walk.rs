@@ -10,7 +10,8 @@ const FILES_MAX: usize = 20_000;
 const SKIPPED: &str =
     ".git .hg .svn node_modules .terraform .terragrunt-cache target vendor .venv __pycache__";
 
-/// Each file once, by name within a folder. A link to a folder is followed unless its files are listed anyway, or it leads upwards.
+/// Each file once, by name within a folder. A link to a folder is followed unless its files are listed
+/// anyway, or it leads upwards.
 pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
     let mut files = Vec::new();
     let mut seen = HashSet::new();

@@ -48,7 +48,8 @@ impl VariableFile {
     }
 }
 
-/// The variables to which a script assigns one literal value. Any other that it assigns hides those of other files.
+/// The variables to which a script assigns one literal value. Any other that it assigns hides those of other
+/// files.
 pub fn script_variables(text: &str) -> Variables {
     let mut variables = Variables::new();
     for line in text.lines() {

@@ -161,8 +161,8 @@ impl Value {
         Some(Self { data: Data::Text(text.into()), doubt: None, ..self.clone() })
     }
 
-    /// The value with gaps for its texts and numbers, so that no copy of a file can have them. As in a plan, a text of
-    /// several lines stays: it is sensitive for a secret in it, and is needed for the rest.
+    /// The value with gaps for its texts and numbers, so that no copy of a file can have them. As in a plan,
+    /// a text of several lines stays: it is sensitive for a secret in it, and is needed for the rest.
     pub fn concealed(&self) -> Self {
         let data = match &self.data {
             Data::Text(text) | Data::Encoded { text, .. } if text.content.trim().lines().count() == 1 => {

@@ -1,5 +1,5 @@
-//! A changed configuration of the servers, a balancer or a client. It is what two sets of runs are compared for, so it
-//! does not keep them from being compared.
+//! A changed configuration of the servers, a balancer or a client. It is what two sets of runs are compared
+//! for, so it does not keep them from being compared.
 
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,8 +24,8 @@ const OF_CLIENT_CONFIG: &str = "configuration of ";
 /// The value of each option, by its name.
 pub type Settings = BTreeMap<String, String>;
 
-/// One line for each option that differs. `None` if the runs of one set differ among themselves, or if only one set has
-/// the user's configuration.
+/// One line for each option that differs. `None` if the runs of one set differ among themselves, or if only
+/// one set has the user's configuration.
 pub fn changes(a: &[PastRun], b: &[PastRun]) -> Option<Vec<String>> {
     let shared = |runs: &[PastRun]| {
         let of =

@@ -51,8 +51,8 @@ fn direction_without_limit(row: &ObjectiveRow) -> Direction {
     }
 }
 
-/// Whether the row is inconclusive only because the promise lies within its interval. Such a metric is as good as any
-/// other. Leaving it out would remove exactly the values close to the promise.
+/// Whether the row is inconclusive only because the promise lies within its interval. Such a metric is as
+/// good as any other. Leaving it out would remove exactly the values close to the promise.
 fn is_only_close(row: &ObjectiveRow) -> bool {
     match (row.interval, row.target.parse::<Bound>()) {
         (Some([low, high]), Ok(bound)) => (low..=high).contains(&bound.value),

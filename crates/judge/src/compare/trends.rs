@@ -62,8 +62,8 @@ fn trend(id: &str, unit: &str, direction: Direction, points: Vec<TrendPoint>) ->
     FigureTrend { id: id.into(), unit: unit.into(), direction, points, band, change }
 }
 
-/// The range around the median, from the median deviation, so that a single outlier does not widen it. It always
-/// covers what the earlier runs showed.
+/// The range around the median, from the median deviation, so that a single outlier does not widen it. It
+/// always covers what the earlier runs showed.
 fn band(earlier: &[f64]) -> Option<Band> {
     if earlier.len() < EARLIER_MIN {
         return None;
@@ -77,7 +77,8 @@ fn band(earlier: &[f64]) -> Option<Band> {
     let (low, high) = if half > 0.0 {
         (middle - half, middle + half)
     } else {
-        // More than half of the values are equal, so the deviation is 0. The other values occurred all the same.
+        // More than half of the values are equal, so the deviation is 0. The other values occurred all the
+        // same.
         (lowest, highest)
     };
     Some(Band { median: middle, low, high, runs: earlier.len() })

@@ -1,5 +1,5 @@
-//! Compares two sets of runs: whether a metric is significantly different. It uses the rank test of Mann and Whitney,
-//! which assumes no distribution, with Holm's correction for the number of metrics.
+//! Compares two sets of runs: whether a metric is significantly different. It uses the rank test of Mann and
+//! Whitney, which assumes no distribution, with Holm's correction for the number of metrics.
 
 use super::comparable_runs::differing;
 use super::experiment::changes;
@@ -95,7 +95,8 @@ fn scenario(name: &str, a: &[PastRun], b: &[PastRun], is_experiment: bool) -> Sc
             in_b.get(id).map_or((&[][..], &[][..]), |b| (&b.counting[..], &b.uncertain[..]));
         let mut compared = figure(id, a.unit, a.direction, &a.counting, counting);
         compared.not_counted = [a.uncertain.len(), uncertain.len()];
-        // A busy machine makes only missed values uncertain, which may be all of the slower set. They are shown untested.
+        // A busy machine makes only missed values uncertain, which may be all of the slower set. They are
+        // shown untested.
         let shown = match (a.counting.is_empty(), counting.is_empty()) {
             (true, false) => Some((&mut compared.a, &a.uncertain[..])),
             (false, true) => Some((&mut compared.b, uncertain)),
@@ -182,8 +183,8 @@ pub fn chance(a: &[f64], b: &[f64]) -> f64 {
     if a.iter().chain(b).all(|value| *value == a[0]) {
         return 1.0;
     }
-    // The exact method is not used: in statrs 0.19 it returns the wrong probability unless the first set is the
-    // larger one.
+    // The exact method is not used: in statrs 0.19 it returns the wrong probability unless the first set is
+    // the larger one.
     let method = MannWhitneyUMethod::AsymptoticInclContinuityCorrection;
     let tested = mannwhitneyu(a, b, method, Alternative::TwoSided);
     tested.map_or(1.0, |(_, p)| if p.is_finite() { p } else { 1.0 })
@@ -257,7 +258,8 @@ mod tests {
         assert_eq!(judged(Direction::Lower, &a, &near).change, Change::NoneShown);
         let same = [0.0; 5];
         assert_eq!(judged(Direction::Lower, &same, &same).p, Some(1.0));
-        // Two of 252 arrangements are this far apart, which is 0.8 %. The normal approximation gives slightly more.
+        // Two of 252 arrangements are this far apart, which is 0.8 %. The normal approximation gives slightly
+        // more.
         let p = judged(Direction::Lower, &a, &far).p.unwrap();
         assert!((0.008..0.013).contains(&p), "{p}");
         assert_eq!(judged(Direction::Lower, &far, &a).p, Some(p));

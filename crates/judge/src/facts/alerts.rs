@@ -47,7 +47,8 @@ impl RuleSeen<'_> {
         self.loaded.wait_ms + self.lookback_ms
     }
 
-    /// Whether the condition held before `t_ms`. An instance can have several series, so a firing one counts from its wait.
+    /// Whether the condition held before `t_ms`. An instance can have several series, so a firing one counts
+    /// from its wait.
     pub fn held_before(&self, activation: &Activation, t_ms: f64) -> bool {
         let waited_from_ms = activation.firing_ms.map_or(0.0, |firing_ms| firing_ms - self.loaded.wait_ms);
         activation.start_ms.max(waited_from_ms) < t_ms
@@ -63,7 +64,8 @@ impl RuleSeen<'_> {
         self.reads(&["autopilot", "raft_peers", "raft_leader", "raft_replication"])
     }
 
-    /// Whether it lacks series that the user's Prometheus may have: those of other exporters, or with other labels.
+    /// Whether it lacks series that the user's Prometheus may have: those of other exporters, or with other
+    /// labels.
     pub fn lacks_foreign_data(&self) -> bool {
         self.missing.iter().any(|name| !name.starts_with("vault_") || name.contains('{'))
     }

@@ -7,7 +7,8 @@ use vaultquake_model::{Event, NodeId, Role};
 const POLL_MS: f64 = 100.0;
 
 impl Facts<'_> {
-    /// `None` if no poll shows it. The result is exact only while a credential is watched (`polls::ShortJournal`).
+    /// `None` if no poll shows it. The result is exact only while a credential is watched
+    /// (`polls::ShortJournal`).
     pub(crate) fn caught_up_ms(&self, node: &NodeId, acknowledged_ms: f64) -> Option<f64> {
         let index_afterwards = |leader: &NodeId| {
             let mut samples = self.applied_indices(leader);

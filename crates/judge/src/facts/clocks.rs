@@ -1,8 +1,9 @@
 //! The offset of each node's clock over time, and how far that can move the end of a credential.
 //!
-//! The leader stamps a credential with its own time plus the time to live. A later leader, or the node that gets a request,
-//! compares the stamp with its own clock. So the end moves by the difference between two offsets, and by no more. One that
-//! is the same from the creation to the end moves nothing, and neither does that of a node that is not involved.
+//! The leader stamps a credential with its own time plus the time to live. A later leader, or the node that
+//! gets a request, compares the stamp with its own clock. So the end moves by the difference between two
+//! offsets, and by no more. One that is the same from the creation to the end moves nothing, and neither does
+//! that of a node that is not involved.
 
 use super::faults::FaultFact;
 use super::roles::RoleTrack;
@@ -17,7 +18,8 @@ const HOOK_SLACK_S: i64 = 3;
 /// A node sets the timers of leases shortly before it reports that it is active.
 const TAKES_OVER_MS: f64 = 1_000.0;
 
-/// Offsets are in seconds, and positive for a clock that is ahead. While a clock is being set, both offsets are possible.
+/// Offsets are in seconds, and positive for a clock that is ahead. While a clock is being set, both offsets
+/// are possible.
 pub struct Clocks {
     /// Empty if no clock was shifted.
     by_node: BTreeMap<NodeId, NodeClock>,
@@ -91,7 +93,8 @@ impl Clocks {
         if found.is_empty() { vec![0] } else { found.into_iter().collect() }
     }
 
-    /// For something that a leader created or renewed during `stamped_ms`, as the node `through` sees it at `seen_ms`.
+    /// For something that a leader created or renewed during `stamped_ms`, as the node `through` sees it at
+    /// `seen_ms`.
     pub fn skew(&self, stamped_ms: RangeInclusive<f64>, through: Option<&NodeId>, seen_ms: f64) -> Skew {
         if self.by_node.is_empty() {
             return Skew::default();
@@ -103,7 +106,8 @@ impl Clocks {
         Skew { early_ms: most_ms(&readers, &writers), late_ms: most_ms(&writers, &readers) }
     }
 
-    /// The moments of the run at which the node's clock showed `shown_ms`, sorted. After a jump back there are several.
+    /// The moments of the run at which the node's clock showed `shown_ms`, sorted. After a jump back there
+    /// are several.
     pub fn moments_ms(&self, node: &NodeId, shown_ms: f64) -> Vec<f64> {
         let Some(clock) = self.by_node.get(node) else { return vec![shown_ms] };
         let moment_ms = |by_s: &i64| {

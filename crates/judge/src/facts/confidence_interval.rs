@@ -1,5 +1,5 @@
-//! 95 % intervals: Wilson's for ratios, and ranks of order statistics for percentiles. Also the number of samples
-//! that would decide a row.
+//! 95 % intervals: Wilson's for ratios, and ranks of order statistics for percentiles. Also the number of
+//! samples that would decide a row.
 
 const Z: f64 = 1.959_963_984_540_054;
 const TAIL: f64 = 0.025;
@@ -22,8 +22,8 @@ pub fn wilson(successes: f64, samples: f64) -> [f64; 2] {
     [low, high]
 }
 
-/// The 1-based ranks between which the true `quantile` lies, among `samples` sorted values. `None` if there are too
-/// few samples for a bound on that side.
+/// The 1-based ranks between which the true `quantile` lies, among `samples` sorted values. `None` if there
+/// are too few samples for a bound on that side.
 pub fn quantile_ranks(quantile: f64, samples: u64) -> [Option<u64>; 2] {
     let n = samples as f64;
     let odds = quantile / (1.0 - quantile);

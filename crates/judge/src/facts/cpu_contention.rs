@@ -4,13 +4,13 @@ use super::Facts;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{CpuSeconds, Event};
 
-/// If other processes used more cores than this on average, they may be the reason for a missed latency. `overload`
-/// decides when the CPU time of the servers counts.
+/// If other processes used more cores than this on average, they may be the reason for a missed latency.
+/// `overload` decides when the CPU time of the servers counts.
 pub(super) const OTHERS_CORES_MAX: f64 = 0.25;
 
 impl Facts<'_> {
-    /// The number of cores for the nodes and the load. `None` for an attached cluster: its servers may run elsewhere,
-    /// and their CPU time is not known.
+    /// The number of cores for the nodes and the load. `None` for an attached cluster: its servers may run
+    /// elsewhere, and their CPU time is not known.
     pub fn shared_cores(&self) -> Option<u32> {
         shared_cores(self.run)
     }

@@ -1,4 +1,5 @@
-//! What the clients that ran for the whole scenario delivered, against the acknowledged writes of their secrets.
+//! What the clients that ran for the whole scenario delivered, against the acknowledged writes of their
+//! secrets.
 
 use super::pod_starts::PodStart;
 use vaultquake_model::record::SavedRun;
@@ -88,7 +89,8 @@ impl<'a> Deliveries<'a> {
         self.delivered.last().map(|delivered| delivered.entry)
     }
 
-    /// When the first write of the last wait was acknowledged, and whether the client ended with that value or a newer one.
+    /// When the first write of the last wait was acknowledged, and whether the client ended with that value
+    /// or a newer one.
     pub fn last_wait(&self) -> Option<(f64, bool)> {
         let awaited_ms = self.end.as_ref()?.awaited_ms;
         let write = self.writes.iter().find(|write| write.sent_ms >= awaited_ms)?;
@@ -100,8 +102,9 @@ impl<'a> Deliveries<'a> {
         self.exit.is_none() && self.last_wait().is_some_and(|(_, is_delivered)| is_delivered)
     }
 
-    /// The least and the most that the longest staleness can have been, among those that lasted until `from_ms` or
-    /// later. A value is stale from the acknowledgement of the first newer one until the client replaces it.
+    /// The least and the most that the longest staleness can have been, among those that lasted until
+    /// `from_ms` or later. A value is stale from the acknowledgement of the first newer one until the client
+    /// replaces it.
     pub fn staleness_ms(&self, from_ms: f64) -> Option<[f64; 2]> {
         let end_ms = self.end.as_ref()?.entry.t_ms;
         let replaced = self.delivered.iter().skip(1).map(|next| [next.previous_ms, next.entry.t_ms]);
@@ -114,7 +117,8 @@ impl<'a> Deliveries<'a> {
         stale.reduce(|a, b| [a[0].max(b[0]), a[1].max(b[1])])
     }
 
-    /// The longest time without a new value. Unlike staleness, it includes the time in which nothing could be written.
+    /// The longest time without a new value. Unlike staleness, it includes the time in which nothing could be
+    /// written.
     pub fn longest_gap_ms(&self) -> f64 {
         self.delivered.windows(2).map(|pair| pair[1].entry.t_ms - pair[0].entry.t_ms).fold(0.0, f64::max)
     }

@@ -1,8 +1,9 @@
-//! Requests that Vaultquake aims at a dead node on purpose: their route names a node or goes round the nodes, while a fault
-//! holds that node down. Their failure says nothing about the cluster.
+//! Requests that Vaultquake aims at a dead node on purpose: their route names a node or goes round the nodes,
+//! while a fault holds that node down. Their failure says nothing about the cluster.
 //!
-//! Requests through a service, and those that follow the leader or a readiness probe, are the clients' and always count. So do
-//! those to the nodes of a fault that leaves no quorum or no node, because the clients had nowhere else to go.
+//! Requests through a service, and those that follow the leader or a readiness probe, are the clients' and
+//! always count. So do those to the nodes of a fault that leaves no quorum or no node, because the clients
+//! had nowhere else to go.
 
 use super::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Spans};
 use crate::history::Request;

@@ -1,13 +1,15 @@
-//! The periods in which the clients' requests of one operation and route fail, whether all of them do or only a share.
+//! The periods in which the clients' requests of one operation and route fail, whether all of them do or only
+//! a share.
 //!
-//! * A **burst** is a series of failures with no calm between them: no second without one, or five requests at a low rate.
-//! * A **period** is a series of bursts that are at most [`SETTLED_MS`] apart. A fault or a heal between two bursts begins a
-//!   new period, because it is a new cause.
-//! * Up to four failures that calm parts from the rest, at either end of a period, are **strays**. They count for the
-//!   availability, but make no period longer.
+//! * A **burst** is a series of failures with no calm between them: no second without one, or five requests
+//!   at a low rate.
+//! * A **period** is a series of bursts that are at most [`SETTLED_MS`] apart. A fault or a heal between two
+//!   bursts begins a new period, because it is a new cause.
+//! * Up to four failures that calm parts from the rest, at either end of a period, are **strays**. They count
+//!   for the availability, but make no period longer.
 //!
-//! One more failure never shortens a period. Requests that were aimed at a dead node, that a quota refused, or that found all
-//! of Vaultquake's connections in use, say nothing about a fault and are left out.
+//! One more failure never shortens a period. Requests that were aimed at a dead node, that a quota refused,
+//! or that found all of Vaultquake's connections in use, say nothing about a fault and are left out.
 
 use super::{Facts, FaultFact, Part};
 use crate::history::Request;
@@ -113,8 +115,9 @@ impl Facts<'_> {
         &later[..later.partition_point(|period| period.start_ms < until_ms)]
     }
 
-    /// The periods of a part that a fault explains, from its effect on: those that begin before the next fault, and before
-    /// the cluster had to have recovered. A period that goes on through the next fault counts for both, and in full.
+    /// The periods of a part that a fault explains, from its effect on: those that begin before the next
+    /// fault, and before the cluster had to have recovered. A period that goes on through the next fault
+    /// counts for both, and in full.
     pub(crate) fn failing_after(&self, fault: &FaultFact, part: &Part) -> Vec<FailingPeriod> {
         let Some(applied_ms) = fault.applied_ms() else { return Vec::new() };
         let within_ms = self.run.info.scenario.recovery.within.as_ms();

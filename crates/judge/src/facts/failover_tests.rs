@@ -48,8 +48,8 @@ fn a_write_that_the_old_leader_still_took_is_not_the_first_of_the_new_one() {
         kill_run()
             .probe(12_005.0, "n3", Response::refused(1.0))
             .probe(12_016.0, "n2", Response::ok(3.0))
-            // The poll no longer saw the old leader, but it is still finishing requests. Only an election makes a new
-            // leader.
+            // The poll no longer saw the old leader, but it is still finishing requests. Only an election
+            // makes a new leader.
             .probe(12_030.0, "n2", Response::ok(3.0)),
     );
     near(found[0].phases_ms.first_write, 11_001.0);

@@ -27,8 +27,8 @@ fn hit_the_active_node(facts: &Facts, fault: &FaultFact) -> bool {
     match fault.kind {
         kind if kind.is_non_disruptive() => false,
         FaultKind::StepDown => true,
-        // Look at the time of the request: a node that stops in good order has handed over before the evidence of the
-        // fault is complete.
+        // Look at the time of the request: a node that stops in good order has handed over before the
+        // evidence of the fault is complete.
         _ => fault.down().iter().any(|node| facts.had_role(node, Role::Active, fault.requested_ms)),
     }
 }
@@ -45,8 +45,8 @@ fn is_notice(facts: &Facts, fault: &FaultFact) -> bool {
 
 struct Survivors<'f> {
     fault: &'f FaultFact,
-    /// If no quorum is left, the cluster can only recover through the nodes that the fault hit. A leader that steps
-    /// down goes on serving as a follower.
+    /// If no quorum is left, the cluster can only recover through the nodes that the fault hit. A leader that
+    /// steps down goes on serving as a follower.
     everyone: bool,
 }
 
@@ -97,8 +97,8 @@ fn failover(
             .take_while(|mark| mark.t_ms < until_ms)
     };
     let elected = in_logs().find(|mark| mark.mark == Mark::Elected && survivors.has(&mark.node));
-    // A write that was sent while the old leader could still respond says nothing about the new one. A follower may
-    // have forwarded it to the old leader.
+    // A write that was sent while the old leader could still respond says nothing about the new one. A
+    // follower may have forwarded it to the old leader.
     let gone_ms = lost_ms.or(first_error_ms).map_or(applied_ms, |t_ms| t_ms.max(applied_ms));
     let since_ms = [elected.map(|mark| mark.t_ms), active.map(|(segment, _)| segment.start_ms)];
     let led_ms = since_ms.into_iter().flatten().reduce(f64::min).map_or(gone_ms, |t_ms| t_ms.max(gone_ms));
@@ -172,8 +172,8 @@ fn lost_ms(facts: &Facts, fault: &FaultFact) -> Option<f64> {
     leaders.filter_map(next_role).map(|segment| segment.start_ms).min_by(f64::total_cmp)
 }
 
-/// The time between the first acknowledged write and the attempt before it. 0 if there was no such write, because the
-/// spacing is then unknown.
+/// The time between the first acknowledged write and the attempt before it. 0 if there was no such write,
+/// because the spacing is then unknown.
 fn resolution_ms(facts: &Facts, survivors: &Survivors, applied_ms: f64, first_write: Option<Request>) -> f64 {
     let Some(first) = first_write else { return 0.0 };
     let previous =

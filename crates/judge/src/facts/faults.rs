@@ -43,8 +43,8 @@ impl FaultFact {
         if self.kind.is_one_shot() || self.stays_down() { self.applied_ms() } else { self.healed_ms() }
     }
 
-    /// Whether clients may have noticed the fault at some moment of `[from_ms, to_ms]`. It counts from its request
-    /// on, even without evidence of an effect. The end of a storm is not known.
+    /// Whether clients may have noticed the fault at some moment of `[from_ms, to_ms]`. It counts from its
+    /// request on, even without evidence of an effect. The end of a storm is not known.
     pub fn is_felt_in(&self, from_ms: f64, to_ms: f64) -> bool {
         let is_storm = self.kind == FaultKind::Storm;
         let is_over = !is_storm && self.over_ms().is_some_and(|over_ms| over_ms < from_ms);
@@ -73,8 +73,9 @@ impl FaultFact {
         }
     }
 
-    /// Whether `node` was down because of this fault at some moment of `[from_ms, to_ms]`. This counts from the
-    /// request on, because the evidence comes slightly later than the effect. A new node is down until it has joined.
+    /// Whether `node` was down because of this fault at some moment of `[from_ms, to_ms]`. This counts from
+    /// the request on, because the evidence comes slightly later than the effect. A new node is down until it
+    /// has joined.
     pub fn has_down(&self, node: &NodeId, from_ms: f64, to_ms: f64) -> bool {
         if self.kind == FaultKind::Join {
             return self.nodes.contains(node)
@@ -115,7 +116,8 @@ impl FaultFact {
     }
 }
 
-/// The nodes that have joined by `t_ms` and are not down for good. A node that waits for its heal is one of them.
+/// The nodes that have joined by `t_ms` and are not down for good. A node that waits for its heal is one of
+/// them.
 pub(super) fn running_at<'r>(run: &'r SavedRun, faults: &[FaultFact], t_ms: f64) -> Vec<&'r NodeId> {
     let founders = run.info.nodes.len().saturating_sub(run.info.scenario.joining_nodes());
     let changes_members = |fault: &&FaultFact| fault.kind == FaultKind::Join || fault.stays_down();

@@ -55,8 +55,8 @@ pub fn not_read<'a>(unread: impl IntoIterator<Item = &'a Unread>) -> Vec<String>
 }
 
 impl<'a> Facts<'a> {
-    /// Whether the file may be missing. A standby that forwards every request and never led has written no audit
-    /// entry.
+    /// Whether the file may be missing. A standby that forwards every request and never led has written no
+    /// audit entry.
     fn need_not_be(&self, unread: &Unread) -> bool {
         unread.absent && self.forwarding().contains(&unread.node) && !self.has_led(&unread.node)
     }

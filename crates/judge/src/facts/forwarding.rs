@@ -1,5 +1,5 @@
-//! Standbys that forward every request. A response through them comes from the leader. Only the Raft index that they
-//! applied says something about their own data.
+//! Standbys that forward every request. A response through them comes from the leader. Only the Raft index
+//! that they applied says something about their own data.
 
 use super::Facts;
 use vaultquake_model::record::SavedRun;
@@ -24,7 +24,8 @@ pub(super) fn nodes(run: &SavedRun) -> Vec<NodeId> {
 }
 
 impl Facts<'_> {
-    /// The standbys that forwarded every request when they were checked: before the load, or when they had joined.
+    /// The standbys that forwarded every request when they were checked: before the load, or when they had
+    /// joined.
     pub fn forwarding(&self) -> &[NodeId] {
         &self.forwarding
     }
@@ -50,7 +51,8 @@ impl Facts<'_> {
         standbys
             .map(|node| {
                 let applied = samples(node).flatten().map(|sample| sample.1).max();
-                // Under a quota, most polls report no index. An old one does not show that the node is behind.
+                // Under a quota, most polls report no index. An old one does not show that the node is
+                // behind.
                 let is_old = samples(node).flatten().last().is_some_and(|sample| sample.1 == 0);
                 let applied = applied.filter(|applied| *applied >= goal || !is_old);
                 AppliedIndex { node: node.clone(), goal, applied }

@@ -28,7 +28,8 @@ impl Index {
 }
 
 pub struct IndexedRun {
-    /// Without the history and the health checks, and of the logs only the lines about leadership and its failures.
+    /// Without the history and the health checks, and of the logs only the lines about leadership and its
+    /// failures.
     pub run: SavedRun,
     index: Arc<Index>,
 }

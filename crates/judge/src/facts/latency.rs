@@ -1,5 +1,5 @@
-//! Latency distributions as HDR histograms with three significant digits. Rows and charts use them, so both show the
-//! same value.
+//! Latency distributions as HDR histograms with three significant digits. Rows and charts use them, so both
+//! show the same value.
 
 use hdrhistogram::Histogram;
 use vaultquake_model::LatencySummary;
@@ -21,7 +21,8 @@ impl Default for Latencies {
     }
 }
 
-/// Most values of a long list are small and occur often. Counting them is several times as fast as recording them.
+/// Most values of a long list are small and occur often. Counting them is several times as fast as recording
+/// them.
 #[derive(Default)]
 pub struct Recorder {
     latencies: Latencies,
@@ -83,7 +84,8 @@ impl Latencies {
 
     /// The value of the given 1-based rank.
     pub fn at_rank_us(&self, rank: u64) -> u64 {
-        // The library rounds up when it turns a quantile into a rank. Half a rank less gives exactly the wanted one.
+        // The library rounds up when it turns a quantile into a rank. Half a rank less gives exactly the
+        // wanted one.
         self.quantile_us((rank as f64 - 0.5) / self.count().max(1) as f64)
     }
 

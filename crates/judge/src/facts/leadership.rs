@@ -6,10 +6,10 @@ use vaultquake_model::{Operation, Role};
 
 /// For each node, the times in which it certainly led.
 ///
-/// A node leads from the first to the last of consecutive polls that saw it active. Another node may also have been
-/// active just before or after the polls that saw it. So its claim is extended to the neighbouring polls that saw
-/// another role, and this time counts for nobody. A node that does not respond claims nothing. Meanwhile, a node that
-/// still claims to lead is judged as the leader.
+/// A node leads from the first to the last of consecutive polls that saw it active. Another node may also
+/// have been active just before or after the polls that saw it. So its claim is extended to the neighbouring
+/// polls that saw another role, and this time counts for nobody. A node that does not respond claims nothing.
+/// Meanwhile, a node that still claims to lead is judged as the leader.
 pub struct Leadership {
     pub(crate) terms: Terms,
 }

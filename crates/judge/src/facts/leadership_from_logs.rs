@@ -30,8 +30,8 @@ pub struct LogMark {
 
 /// The marks of all nodes, sorted by time.
 ///
-/// A clock that jumps back shows some times twice. Then the order of the lines and the polled roles decide, and a line that
-/// still fits two moments is left out.
+/// A clock that jumps back shows some times twice. Then the order of the lines and the polled roles decide,
+/// and a line that still fits two moments is left out.
 pub fn marks(facts: &Facts) -> Vec<LogMark> {
     let mut marks = Vec::new();
     for (node, log) in &facts.run.logs {
@@ -77,7 +77,8 @@ fn is_plausible(facts: &Facts, node: &NodeId, mark: Mark, t_ms: f64) -> bool {
     }
 }
 
-/// Where a line has several moments, drops those that come before all moments of the line before it. `first` defines "before".
+/// Where a line has several moments, drops those that come before all moments of the line before it. `first`
+/// defines "before".
 fn keep_ordered<'m>(lines: impl Iterator<Item = &'m mut Vec<f64>>, first: fn(f64, f64) -> f64) {
     let mut bound_ms = None;
     for moments_ms in lines {

@@ -20,7 +20,8 @@ pub struct RepeatedError<'f> {
 }
 
 impl Facts<'_> {
-    /// The most frequent of these messages from the last fault, heal or leader until `until_ms`, in the log of one node or of all.
+    /// The most frequent of these messages from the last fault, heal or leader until `until_ms`, in the log
+    /// of one node or of all.
     pub(crate) fn repeated_error(
         &self,
         messages: &[&str],
@@ -50,7 +51,8 @@ impl Facts<'_> {
         (times >= TIMES_MIN).then_some(RepeatedError { message, times })
     }
 
-    /// When the line can have been written, on the run's clock. One without a timestamp continues the line before it.
+    /// When the line can have been written, on the run's clock. One without a timestamp continues the line
+    /// before it.
     pub(crate) fn logged_at_ms(&self, node: &NodeId, line: &str) -> Option<Vec<f64>> {
         let text = line.split_once(r#""@timestamp":""#).map_or(line.trim_start(), |(_, rest)| rest);
         let time: jiff::Timestamp = text.split([' ', '"']).next()?.parse().ok()?;

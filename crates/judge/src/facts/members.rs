@@ -1,4 +1,5 @@
-//! Who belonged to the cluster in a run with nodes that stay down or join, and which faults cost it the quorum.
+//! Who belonged to the cluster in a run with nodes that stay down or join, and which faults cost it the
+//! quorum.
 
 use super::faults::running_at;
 use super::voters::Voters;
@@ -53,8 +54,9 @@ impl<'a> Facts<'a> {
         (left * 2 <= all).then_some((left, all))
     }
 
-    /// In words, if this fault took the quorum although the cluster as it began would have kept it, or for good. The count
-    /// of voters is not enough: writes must have been tried, and none acknowledged, until a heal began.
+    /// In words, if this fault took the quorum although the cluster as it began would have kept it, or for
+    /// good. The count of voters is not enough: writes must have been tried, and none acknowledged, until a
+    /// heal began.
     pub(crate) fn lost_quorum(&self, fault: &FaultFact) -> Option<String> {
         let applied_ms = fault.applied_ms().filter(|_| !fault.down().is_empty())?;
         let (left, all) = self.without_quorum_at(applied_ms)?;

@@ -1,6 +1,6 @@
-//! The data of a run folder in order: phases, faults, roles, loads, outages, failovers, ramp stages. This module
-//! measures and does not judge. `invariants`, `objectives` and `verdict` set limits and verdicts. It uses no clock, files or
-//! network, so the same folder always gives the same facts.
+//! The data of a run folder in order: phases, faults, roles, loads, outages, failovers, ramp stages. This
+//! module measures and does not judge. `invariants`, `objectives` and `verdict` set limits and verdicts. It
+//! uses no clock, files or network, so the same folder always gives the same facts.
 //!
 //! * **Elections come from the server's own log.** `storage.raft: entering leader state` names the winner.
 //!   The new leader is ready at `core: post-unseal setup complete` after
@@ -109,7 +109,8 @@ use vaultquake_model::{
     Workload,
 };
 
-/// A cluster that lost its leader needs about this long to elect another. So a fault can be felt this long after its end.
+/// A cluster that lost its leader needs about this long to elect another. So a fault can be felt this long
+/// after its end.
 pub(crate) const ELECTION_MS: f64 = 15_000.0;
 
 /// A duration in a note.
@@ -242,7 +243,8 @@ impl<'a> Facts<'a> {
         self.history().of_loads((0..self.loads.len()).filter(|index| part.has(&self.loads[*index])))
     }
 
-    /// The operation at a place of the history. It may have to be read from the disk, so this is for evidence.
+    /// The operation at a place of the history. It may have to be read from the disk, so this is for
+    /// evidence.
     pub(crate) fn operation(&self, at: u32) -> Cow<'a, Operation> {
         self.history()
             .stored_operation(at)
@@ -286,8 +288,8 @@ impl<'a> Facts<'a> {
         self.phases.iter().find(|span| span.phase == phase)
     }
 
-    /// Operations are judged from the end of the warm-up on. Without a steady phase: from the first phase after the
-    /// warm-up, or from the start if there was none.
+    /// Operations are judged from the end of the warm-up on. Without a steady phase: from the first phase
+    /// after the warm-up, or from the start if there was none.
     pub fn judged_from_ms(&self) -> f64 {
         let after = |span: &&PhaseSpan| span.phase > Phase::WarmUp;
         self.phases.iter().find(after).map_or(0.0, |span| span.start_ms)

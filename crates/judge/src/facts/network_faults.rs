@@ -1,5 +1,5 @@
-//! What a fault did to the network, according to the journal: when it was active, which nodes it cut off, and what
-//! probe packets showed.
+//! What a fault did to the network, according to the journal: when it was active, which nodes it cut off, and
+//! what probe packets showed.
 
 use vaultquake_model::{Between, Event, LinkFault, LinkRow, NetworkRow, NodeId, ProbeRow, ProbeWhen};
 
@@ -89,7 +89,8 @@ impl NetworkFact {
         self.asked.between == Between::Storage
     }
 
-    /// The times in which `node` was cut off from the majority or its storage. Without a heal they last until `end_ms`.
+    /// The times in which `node` was cut off from the majority or its storage. Without a heal they last until
+    /// `end_ms`.
     pub fn cut_off_ms(&self, node: &NodeId, end_ms: f64) -> Vec<(f64, f64)> {
         if !self.cut_off.contains(node) {
             return Vec::new();

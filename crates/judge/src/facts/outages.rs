@@ -1,15 +1,16 @@
 //! Outages: time spans in which at least one request was due and none was served.
 //!
-//! Take the served requests of one operation and route, and let `s0` and `s1` be two that completed one after the
-//! other. A request is *waiting* between them if it is due before `s1` completes, is not over when `s0` completes,
-//! and is due later than every request served up to `s0`. (A request that hangs while later ones are served is an
-//! error, not an outage.)
+//! Take the served requests of one operation and route, and let `s0` and `s1` be two that completed one after
+//! the other. A request is *waiting* between them if it is due before `s1` completes, is not over when `s0`
+//! completes, and is due later than every request served up to `s0`. (A request that hangs while later ones
+//! are served is an error, not an outage.)
 //!
 //! The outage starts when the first waiting request is due, but not before `s0` completed. It ends when `s1`
-//! completes, or with the last request if nothing was served any more. Healthy traffic also has such time spans, as
-//! long as a latency. Only longer ones are listed.
+//! completes, or with the last request if nothing was served any more. Healthy traffic also has such time
+//! spans, as long as a latency. Only longer ones are listed.
 //!
-//! An outage ends with one success. `failing_periods` measures for how long a share of the requests goes on failing.
+//! An outage ends with one success. `failing_periods` measures for how long a share of the requests goes on
+//! failing.
 
 use super::{Facts, FaultFact, Part, Spans};
 use crate::history::{Request, Requests, Served};
@@ -59,8 +60,8 @@ fn until_last_failure(ops: &Requests, (start_ms, end_ms): (f64, f64)) -> (f64, f
     (start_ms, waiting.map(|op| op.done_ms()).reduce(f64::max).map_or(end_ms, |last_ms| last_ms.min(end_ms)))
 }
 
-/// Starting a program takes longer than the limit for requests. So it is an outage if one run of the program failed,
-/// or if none completed for a long time.
+/// Starting a program takes longer than the limit for requests. So it is an outage if one run of the program
+/// failed, or if none completed for a long time.
 fn is_outage_of_a_program(ops: &Requests, (start_ms, end_ms): (f64, f64)) -> bool {
     let in_vain = ops.within(start_ms, end_ms).any(|op| !op.is_served);
     in_vain || end_ms - start_ms >= LISTED_OUTAGE_OF_PROGRAMS_MS
@@ -271,8 +272,8 @@ mod tests {
             })
             .build();
         assert_eq!(listed(&run), vec![("kv2.read leader".into(), 5_000.0, 7_001.0, None)]);
-        // This is no outage if it was the harness: it sent nothing for a while, and everything was served as soon as
-        // it was sent.
+        // This is no outage if it was the harness: it sent nothing for a while, and everything was served as
+        // soon as it was sent.
         let mut ours = run;
         for op in &mut ours.history {
             op.sent_us = op.sent_us.max(op.done_us - 1_000);

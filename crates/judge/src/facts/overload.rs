@@ -1,7 +1,8 @@
 //! Whether the machine was starved of CPU time, and by what: the run's own load, other processes, or both.
 //!
-//! The CPU time of the servers counts as overload only if the load already filled the machine in the steady phase. A server
-//! that begins to spin after a fault, or under a storm or a ramp, has no excuse. The servers of parallel runs count at any time.
+//! The CPU time of the servers counts as overload only if the load already filled the machine in the steady
+//! phase. A server that begins to spin after a fault, or under a storm or a ramp, has no excuse. The servers
+//! of parallel runs count at any time.
 
 use super::{ELECTION_MS, Facts, Spans};
 use vaultquake_model::{Event, Phase};
@@ -14,7 +15,8 @@ pub(super) const DOMINANT_SHARE: f64 = 0.5;
 const CAUSE_SHARE: f64 = 0.25;
 /// A node that starts can fill the machine for a moment.
 const WINDOWS_MIN: usize = 3;
-/// An overload must cover this share of the outages, or of the time before a fault that found no target, to explain them.
+/// An overload must cover this share of the outages, or of the time before a fault that found no target, to
+/// explain them.
 const COVERED_SHARE: f64 = 0.8;
 
 /// CPU time in seconds, of one window or of several.
@@ -75,8 +77,8 @@ impl std::fmt::Display for Overload {
 }
 
 impl Facts<'_> {
-    /// The overload that may be why the run missed a promise: one for most of the time since the first fault, or during the
-    /// outages, or before a fault that could not be applied.
+    /// The overload that may be why the run missed a promise: one for most of the time since the first fault,
+    /// or during the outages, or before a fault that could not be applied.
     pub(crate) fn overload(&self) -> Option<Overload> {
         let first_ms = self.first_fault_ms();
         let within = |spans: Spans<()>| {

@@ -1,4 +1,5 @@
-//! The polls of the nodes, which are nine tenths of a journal. Those of a day would take most of a gigabyte as entries.
+//! The polls of the nodes, which are nine tenths of a journal. Those of a day would take most of a gigabyte
+//! as entries.
 
 use std::collections::BTreeMap;
 use vaultquake_model::{Entry, Event, NodeId, Phase};
@@ -48,8 +49,9 @@ impl HealthChecks {
     }
 }
 
-/// A shorter journal that gives the same result. The health checks are beside it, and the polls of each node's Raft index are
-/// one entry, without those that neither border a gap nor have the highest index so far.
+/// A shorter journal that gives the same result. The health checks are beside it, and the polls of each
+/// node's Raft index are one entry, without those that neither border a gap nor have the highest index so
+/// far.
 #[derive(Default)]
 pub(super) struct ShortJournal {
     pub entries: Vec<Entry>,

@@ -1,12 +1,13 @@
-//! The pauses in which the cluster was healthy and undisturbed: before the first fault, between two faults, and after
-//! the last one.
+//! The pauses in which the cluster was healthy and undisturbed: before the first fault, between two faults,
+//! and after the last one.
 
 use super::Facts;
 use vaultquake_model::Phase;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuietPeriod {
-    /// Ends a sentence that begins with `served`, for example `before anything was done` or `after f1.2 (n3)`.
+    /// Ends a sentence that begins with `served`, for example `before anything was done` or
+    /// `after f1.2 (n3)`.
     pub when: String,
     /// The fault before this pause.
     pub after: Option<String>,

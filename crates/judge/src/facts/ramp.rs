@@ -17,9 +17,9 @@ const STOLEN: &str = "the hypervisor stalled the machine";
 const STOLEN_SHARE_MAX: f64 = 0.01;
 const TOO_FEW: &str = "there were too few samples for a verdict";
 
-/// Whether the harness caused a percentile above `bound_us`. Latency counts from the planned send time, so it includes the
-/// delay of requests that were sent late. If the latency from the real send time would have kept the bound, the result says
-/// nothing about the server. A bound that was kept in spite of the delay is kept.
+/// Whether the harness caused a percentile above `bound_us`. Latency counts from the planned send time, so it
+/// includes the delay of requests that were sent late. If the latency from the real send time would have kept
+/// the bound, the result says nothing about the server. A bound that was kept in spite of the delay is kept.
 ///
 /// `ops` gives the latency of each request, and how much later than planned it was sent.
 pub fn harness_delay<I: Iterator<Item = (u64, u64)>>(

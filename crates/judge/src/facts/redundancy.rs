@@ -1,27 +1,30 @@
-//! Whether the cluster could lose as many nodes as its size allows, by autopilot or, without one, by the nodes' health.
+//! Whether the cluster could lose as many nodes as its size allows, by autopilot or, without one, by the
+//! nodes' health.
 
 use super::faults::{FaultFact, running_at};
 use super::voters::Voters;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Entry, Event};
 
-/// Autopilot can report a healthy follower as behind for a moment. If it takes this back within this time, it does not
-/// decide how a run ended. By default it looks again after 2 s, and observers learn of it a little later.
+/// Autopilot can report a healthy follower as behind for a moment. If it takes this back within this time, it
+/// does not decide how a run ended. By default it looks again after 2 s, and observers learn of it a little
+/// later.
 const MOMENT_MS: f64 = 2_500.0;
-/// The run goes on as soon as it sees every voter healthy. The observer records that up to two of its polls later.
+/// The run goes on as soon as it sees every voter healthy. The observer records that up to two of its polls
+/// later.
 const OBSERVER_LAG_MS: f64 = 400.0;
 
 /// The time of each change, and whether every voter was healthy after it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Redundancy {
     changes: Vec<(f64, bool)>,
-    /// The times at which autopilot responded. Only changes are recorded, but each record of the term shows that it
-    /// still responds.
+    /// The times at which autopilot responded. Only changes are recorded, but each record of the term shows
+    /// that it still responds.
     heard_ms: Vec<f64>,
 }
 
-/// The number of voters if none is missing. An attached cluster can have nodes that are unknown or no voters, so the
-/// first number that autopilot reported counts.
+/// The number of voters if none is missing. An attached cluster can have nodes that are unknown or no voters,
+/// so the first number that autopilot reported counts.
 fn voters(run: &SavedRun) -> usize {
     let first = run.journal.iter().find_map(|entry| match entry.event {
         Event::Redundancy { voters, .. } => Some(usize::from(voters)),
@@ -57,8 +60,8 @@ impl Redundancy {
         Self { changes, heard_ms }
     }
 
-    /// Whether every voter was healthy, and whether every node that should run was a healthy voter. These differ only while a
-    /// voter is down for good.
+    /// Whether every voter was healthy, and whether every node that should run was a healthy voter. These
+    /// differ only while a voter is down for good.
     pub(super) fn with_and_without_dead(
         run: &SavedRun,
         faults: &[FaultFact],
@@ -97,10 +100,10 @@ impl Redundancy {
         self.heard_ms.get(first).copied().filter(|t_ms| *t_ms < until_ms)
     }
 
-    /// The moment from which redundancy was full without interruption until `until_ms`. Autopilot must have reported so
-    /// at or after `from_ms`. Earlier responses are no evidence, and an autopilot that no longer responds gives none.
-    /// The last such time span counts, because autopilot can still report full redundancy shortly after a node is
-    /// lost.
+    /// The moment from which redundancy was full without interruption until `until_ms`. Autopilot must have
+    /// reported so at or after `from_ms`. Earlier responses are no evidence, and an autopilot that no longer
+    /// responds gives none. The last such time span counts, because autopilot can still report full
+    /// redundancy shortly after a node is lost.
     pub fn full_from(&self, from_ms: f64, until_ms: f64) -> Option<f64> {
         let until_ms = self.before_a_moment(until_ms);
         let before = &self.changes[..self.changes.partition_point(|change| change.0 < until_ms)];
@@ -114,7 +117,8 @@ impl Redundancy {
         self.changes.iter().find(within).map(|change| change.0)
     }
 
-    /// `until_ms`, or the start of a momentary loss of redundancy that `until_ms` falls into, or the end of one that was just over.
+    /// `until_ms`, or the start of a momentary loss of redundancy that `until_ms` falls into, or the end of
+    /// one that was just over.
     fn before_a_moment(&self, until_ms: f64) -> f64 {
         let (before, after) =
             self.changes.split_at(self.changes.partition_point(|change| change.0 < until_ms));

@@ -1,5 +1,5 @@
-//! Which requests an Agent, a Proxy or a balancer may have sent to the servers more than once. The load sees only the response to
-//! the last attempt, and an earlier attempt may have taken effect although it failed.
+//! Which requests an Agent, a Proxy or a balancer may have sent to the servers more than once. The load sees
+//! only the response to the last attempt, and an earlier attempt may have taken effect although it failed.
 
 use super::{ELECTION_MS, Facts, KeyOp};
 use vaultquake_model::{BalancerKind, ClientKind, ClientPath, Outcome, Route};
@@ -8,7 +8,8 @@ use vaultquake_model::{BalancerKind, ClientKind, ClientPath, Outcome, Route};
 const RETRY_AFTER_MS: f64 = 1_000.0;
 
 impl Facts<'_> {
-    /// The program that may have repeated the request, such as ``the Agent `a` ``. It needs a reason: a fault, or a slow attempt.
+    /// The program that may have repeated the request, such as ``the Agent `a` ``. It needs a reason: a
+    /// fault, or a slow attempt.
     pub(crate) fn repeater(&self, op: &KeyOp) -> Option<String> {
         let shape = self.history().shape(op);
         let Route::Service(id) = &shape.route else { return None };

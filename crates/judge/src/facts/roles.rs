@@ -16,7 +16,8 @@ pub struct RoleTrack {
 pub struct RoleSegment {
     /// The first poll that saw the role.
     pub start_ms: f64,
-    /// The last poll that saw it. Between the first and the last poll, the role is as certain as polls can make it.
+    /// The last poll that saw it. Between the first and the last poll, the role is as certain as polls can
+    /// make it.
     pub last_ms: f64,
     pub role: Role,
 }
@@ -40,8 +41,8 @@ impl RoleTrack {
         later.iter().take_while(move |segment| segment.start_ms < until_ms)
     }
 
-    /// The times in which the node may have been active: from the last poll that saw another role before, to the
-    /// first poll that saw another role afterwards.
+    /// The times in which the node may have been active: from the last poll that saw another role before, to
+    /// the first poll that saw another role afterwards.
     pub fn may_be_active(&self) -> impl Iterator<Item = (f64, f64)> {
         let active = self.segments.iter().enumerate().filter(|(_, segment)| segment.role == Role::Active);
         active.map(|(i, segment)| {
@@ -51,8 +52,8 @@ impl RoleTrack {
         })
     }
 
-    /// The first time span of more than `longest_ms` in `[from_ms, until_ms]` without data about the node. A node
-    /// that was last seen down is known to be down, because only changes and responses are recorded.
+    /// The first time span of more than `longest_ms` in `[from_ms, until_ms]` without data about the node. A
+    /// node that was last seen down is known to be down, because only changes and responses are recorded.
     pub fn unwatched(&self, from_ms: f64, until_ms: f64, longest_ms: f64) -> Option<(f64, f64)> {
         let within = self.polled_ms.iter().copied().filter(|t_ms| (from_ms..until_ms).contains(t_ms));
         let mut last_ms = from_ms;

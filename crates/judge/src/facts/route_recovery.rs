@@ -1,12 +1,13 @@
 //! When the writes of each route worked again after a fault on the leader.
 //!
-//! * **Writes work again when they stop failing:** at the first acknowledged one after the last failing period of the fault.
-//!   If only the heal brings a period, the time in which the route worked before it is no outage.
-//! * **A route to nodes** differs from the cluster only if its writes failed after the cluster was back. Otherwise the
-//!   failover probe has measured the same moment more precisely.
+//! * **Writes work again when they stop failing:** at the first acknowledged one after the last failing
+//!   period of the fault. If only the heal brings a period, the time in which the route worked before it is
+//!   no outage.
+//! * **A route to nodes** differs from the cluster only if its writes failed after the cluster was back.
+//!   Otherwise the failover probe has measured the same moment more precisely.
 //! * **A service** is always measured by its own requests.
-//! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That time is no outage,
-//!   as far as the route's own writes show it.
+//! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That
+//!   time is no outage, as far as the route's own writes show it.
 
 use super::{Facts, FailingPeriod, FaultFact, LASTING_MS, Part, UNDER_WAY_MS, longest_outage_ms};
 use crate::history::{Request, Requests, Shape};
@@ -114,8 +115,9 @@ impl Aftermath<'_> {
         interlude_ms
     }
 
-    /// The time between consecutive writes that were both acknowledged within this span. A stall among them does
-    /// not count if it is long, or the longest, so that the figure is never below the route's longest outage.
+    /// The time between consecutive writes that were both acknowledged within this span. A stall among them
+    /// does not count if it is long, or the longest, so that the figure is never below the route's longest
+    /// outage.
     fn served_ms(&self, facts: &Facts, part: &Part, ops: &Requests, span_ms: Range<f64>) -> f64 {
         let route = part.route.to_string();
         let operation = part.operation(facts);

@@ -6,8 +6,8 @@ use super::{Facts, KeyOp};
 use crate::history::KeyHistory;
 use std::collections::BTreeMap;
 
-/// The versions that were acknowledged more than once, by key and version. The writes are sorted by the time at which they were
-/// sent.
+/// The versions that were acknowledged more than once, by key and version. The writes are sorted by the time
+/// at which they were sent.
 pub type ReusedVersions = BTreeMap<(u32, u64), Vec<KeyOp>>;
 
 #[derive(Default)]
@@ -36,8 +36,8 @@ impl Facts<'_> {
         self.survey.get().expect("it was just made")
     }
 
-    /// Like [`crate::history::History::by_secret`], and makes the survey on the way unless it exists. `add` also gets the
-    /// reused versions, which are complete for its secret.
+    /// Like [`crate::history::History::by_secret`], and makes the survey on the way unless it exists. `add`
+    /// also gets the reused versions, which are complete for its secret.
     pub(crate) fn survey_with<T: Default + Send>(
         &self,
         add: impl Fn(&mut T, &KeyHistory, &ReusedVersions) + Sync,
@@ -60,7 +60,8 @@ impl Facts<'_> {
             add(own, secret, reused_versions);
         });
         let (surveys, own): (Vec<_>, Vec<_>) = found.into_iter().unzip();
-        // Nobody waits for another thread's survey: a thread that works in parallel may take up a task that needs it.
+        // Nobody waits for another thread's survey: a thread that works in parallel may take up a task that
+        // needs it.
         let _ = self.survey.set(surveys.into_iter().reduce(Survey::merge).unwrap_or_default());
         own
     }

@@ -1,5 +1,5 @@
-//! Finds the time spans that touch a time, without looking at all of them. A long run has thousands of faults, and asks this
-//! for each of a million things.
+//! Finds the time spans that touch a time, without looking at all of them. A long run has thousands of
+//! faults, and asks this for each of a million things.
 
 /// Each span includes both of its ends.
 pub struct Spans<T> {

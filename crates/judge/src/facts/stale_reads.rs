@@ -1,7 +1,8 @@
 //! The responses of nodes that were cut off from the majority or their storage, and how old they were.
 //!
-//! A response is stale if a newer version of its key had been acknowledged before the read was sent. This is no
-//! violation, because a standby may respond with the data that it has. The age of the responses is measured.
+//! A response is stale if a newer version of its key had been acknowledged before the read was sent. This is
+//! no violation, because a standby may respond with the data that it has. The age of the responses is
+//! measured.
 
 use super::spans::Spans;
 use super::stale_sessions::Stale;
@@ -34,8 +35,8 @@ impl Cut<'_> {
         self.times.iter().fold((f64::INFINITY, f64::NEG_INFINITY), join)
     }
 
-    /// Sent and answered within one of the times. A read that hangs until the heal was not answered by a node that is cut
-    /// off.
+    /// Sent and answered within one of the times. A read that hangs until the heal was not answered by a node
+    /// that is cut off.
     fn has(&self, shape: &Shape, sent_ms: f64, done_ms: f64) -> bool {
         let lies_in = |&(from_ms, until_ms): &(f64, f64)| {
             (from_ms..=until_ms).contains(&sent_ms) && (!shape.is_ok() || done_ms <= until_ms)
@@ -92,7 +93,8 @@ struct Behind {
     versions: u64,
     /// By how many µs, and its load and id. Of several, the first one counts.
     oldest: Option<(u64, Reverse<(u16, u64)>)>,
-    /// How long after the heal the node still gave a response without a write that had been acknowledged before the heal.
+    /// How long after the heal the node still gave a response without a write that had been acknowledged
+    /// before the heal.
     after_heal_ms: Option<f64>,
 }
 

@@ -1,9 +1,10 @@
-//! Reads that no leader served: how often their responses were stale, by how much, and whether a client noticed. A
-//! client notices if its own write is missing, or if it read a newer version before.
+//! Reads that no leader served: how often their responses were stale, by how much, and whether a client
+//! noticed. A client notices if its own write is missing, or if it read a newer version before.
 //!
-//! A client is one of the logical clients of the load (`Operation::client`). It sends each request after the response
-//! to the one before. The age of a response is the time between the first acknowledgement of a newer version and the
-//! sending of the read. The real age can only be higher, because both times are measured at the clients.
+//! A client is one of the logical clients of the load (`Operation::client`). It sends each request after the
+//! response to the one before. The age of a response is the time between the first acknowledgement of a newer
+//! version and the sending of the read. The real age can only be higher, because both times are measured at
+//! the clients.
 
 use super::version_order::{Age, VersionedOp, age_of, ages_of_values};
 use super::{Facts, KeyOp, Latencies};
@@ -37,7 +38,8 @@ pub enum Anomaly {
     Backwards([KeyOp; 2]),
 }
 
-/// Calls `take` in the order of the history. Returns the number of reads from nodes that did not certainly lead.
+/// Calls `take` in the order of the history. Returns the number of reads from nodes that did not certainly
+/// lead.
 pub(super) fn find(secret: &KeyHistory, mut take: impl FnMut(Anomaly)) -> u64 {
     // What earlier chunks have shown, if a later response is older.
     let mut reads = 0;
@@ -241,8 +243,8 @@ impl<'a> Newer<'a> {
         self.first.get(self.after(age)).copied().filter(|first| first.done_us < sent_us)
     }
 
-    /// Whether [`Self::before`] certainly finds nothing, without a search. `known` counts the states that were shown before the
-    /// latest `sent_us` so far.
+    /// Whether [`Self::before`] certainly finds nothing, without a search. `known` counts the states that
+    /// were shown before the latest `sent_us` so far.
     fn is_up_to_date(&self, age: Age, sent_us: u64, known: &mut usize) -> bool {
         // Mostly there is one more or none, which needs no branch.
         *known += self.first.get(*known).map_or(0, |first| usize::from(first.done_us < sent_us));

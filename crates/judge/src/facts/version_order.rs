@@ -1,12 +1,13 @@
-//! Which of two responses about a secret shows the newer state. KV version 2 numbers the versions. KV version 1 numbers
-//! nothing. There the load's values are unique, so a value identifies its write, and times say which write came first.
+//! Which of two responses about a secret shows the newer state. KV version 2 numbers the versions. KV version
+//! 1 numbers nothing. There the load's values are unique, so a value identifies its write, and times say
+//! which write came first.
 
 use crate::history::{Chunk, KeyOp, SentValue};
 use foldhash::HashMap;
 use vaultquake_model::ErrorKind;
 
-/// The place of a state among all states of its key. One state is newer than another if its `from` is greater than the
-/// other's `until`. Otherwise nobody knows.
+/// The place of a state among all states of its key. One state is newer than another if its `from` is greater
+/// than the other's `until`. Otherwise nobody knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Age {
     /// The version, or the time in µs before which the value was certainly not stored.

@@ -1,7 +1,8 @@
 //! How long the servers waited for a core. That is all which a busy machine can explain.
 //!
-//! A run records the kernel's count of that time in each busy second. It counts every thread, so it is cut to the share of the
-//! machine that went to anything but one server. Where the count is missing, that share is the estimate.
+//! A run records the kernel's count of that time in each busy second. It counts every thread, so it is cut to
+//! the share of the machine that went to anything but one server. Where the count is missing, that share is
+//! the estimate.
 
 use super::Facts;
 use super::overload::{DOMINANT_SHARE, FULL_SHARE};
@@ -90,8 +91,8 @@ impl Waiting {
         self.between_ms(from_ms, until_ms) / (until_ms - from_ms).max(1.0)
     }
 
-    /// The most waiting in any time of this length that begins after `from_ms`. It is not known when within its window a
-    /// server waited, so the first window counts whole.
+    /// The most waiting in any time of this length that begins after `from_ms`. It is not known when within
+    /// its window a server waited, so the first window counts whole.
     pub fn most_within_ms(&self, length_ms: f64, from_ms: f64) -> f64 {
         let later = self.windows.iter().filter(|window| window.end_ms > from_ms);
         let waited = later.map(|window| self.between_ms(window.start_ms, window.end_ms + length_ms));

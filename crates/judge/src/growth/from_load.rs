@@ -1,5 +1,6 @@
-//! How much growth the load itself causes: new data, entries in the server's cache, Raft's log, and leases that have not
-//! reached their TTL. The figures are generous, because growth that they cover is not called a leak.
+//! How much growth the load itself causes: new data, entries in the server's cache, Raft's log, and leases
+//! that have not reached their TTL. The figures are generous, because growth that they cover is not called a
+//! leak.
 
 use super::samples::Samples;
 use super::shape::{Shape, quantile};
@@ -15,14 +16,17 @@ const VALUE_FACTOR: f64 = 4.0;
 pub const LEASE_BYTES: f64 = 16_384.0;
 /// A smaller share is the noise of leases that come and go.
 const LEASES_RISE_MIN: f64 = 0.02;
-/// Ten versions of a secret are kept, and with keys drawn at random it takes some more writes until all have them.
+/// Ten versions of a secret are kept, and with keys drawn at random it takes some more writes until all have
+/// them.
 const WRITES_PER_KEY: f64 = 30.0;
 const READS_PER_KEY: f64 = 5.0;
 const KEYS_WITHOUT_WRITES: f64 = 1_000.0;
-/// A long run without `keys` has a secret for every seven writes of two minutes. Other runs have room for every write.
+/// A long run without `keys` has a secret for every seven writes of two minutes. Other runs have room for
+/// every write.
 const LONG_RUN_MS_PER_KEY: f64 = 120e3 / 7.0;
 const LONG_RUN_KEYS_MIN: f64 = 64.0;
-/// The defaults of `trailing_logs` and `snapshot_threshold`, and the longest time between two looks at that threshold.
+/// The defaults of `trailing_logs` and `snapshot_threshold`, and the longest time between two looks at that
+/// threshold.
 const TRAILING_LOGS: u32 = 10_240;
 const SNAPSHOT_THRESHOLD: f64 = 8_192.0;
 const SNAPSHOT_WITHIN_MS: f64 = 240e3;
@@ -75,8 +79,8 @@ fn new_requests(info: &RunInfo, load: &Load) -> f64 {
     }
 }
 
-/// The bytes per millisecond by which the cache may still grow after it was in use for `after_ms`, and when it is full
-/// at the latest.
+/// The bytes per millisecond by which the cache may still grow after it was in use for `after_ms`, and when
+/// it is full at the latest.
 pub fn cache(info: &RunInfo, after_ms: f64) -> (f64, f64) {
     let mut bytes = 0.0;
     let mut full_ms = 0.0_f64;
@@ -106,14 +110,16 @@ pub fn connections(info: &RunInfo) -> f64 {
     if info.scenario.timeline.is_empty() { 0.0 } else { requests_per_ms * WAITS_MS }
 }
 
-/// How long a process may take to cut Raft's log twice. Only then does the file have room for all new entries.
+/// How long a process may take to cut Raft's log twice. Only then does the file have room for all new
+/// entries.
 pub fn raft_log_fills_for_ms(info: &RunInfo) -> f64 {
     let writes = info.scenario.load.iter().filter(|load| leaves(load) != Leaves::Nothing);
     let entries = f64::from(info.scenario.server.trailing_logs.unwrap_or(TRAILING_LOGS)) + SNAPSHOT_THRESHOLD;
     2.0 * (entries / writes.map(per_ms).sum::<f64>().abs() + SNAPSHOT_WITHIN_MS)
 }
 
-/// The rise of the leases per millisecond in the time of the shape. If nobody counted them, each request may add one.
+/// The rise of the leases per millisecond in the time of the shape. If nobody counted them, each request may
+/// add one.
 pub fn lease_slope(info: &RunInfo, samples: &Samples, shape: &Shape) -> f64 {
     let half_ms = (shape.until_ms - shape.middle_ms) / 2.0;
     let [before, after] = [shape.middle_ms, shape.middle_ms + half_ms].map(|from_ms| {
@@ -137,7 +143,8 @@ pub struct YoungLeases {
     pub ttl_ms: [f64; 2],
 }
 
-/// The leases that explain a rise, the shortest TTL first. Empty if too few were created, or their TTL has passed.
+/// The leases that explain a rise, the shortest TTL first. Empty if too few were created, or their TTL has
+/// passed.
 pub fn young_leases(samples: &Samples, shape: &Shape) -> Vec<YoungLeases> {
     let mut created: BTreeMap<u64, f64> = BTreeMap::new();
     let within =

@@ -1,11 +1,11 @@
-//! Judges how the servers' use of memory, goroutines, open files, disk and leases develops. It reads only the journal and
-//! the run's settings.
+//! Judges how the servers' use of memory, goroutines, open files, disk and leases develops. It reads only the
+//! journal and the run's settings.
 //!
 //! * **A leak** grows steadily, by more than the load explains, and reaches a limit within 30 days.
 //! * **A pass rules out every growth that would be a leak,** for each gauge of each node.
 //! * **What still grows at the end is never level.** If it may be a cache, it is undecided.
-//! * **Each node is judged by its longest process in each role,** on the version with which it ends. A short process
-//!   shows only its warm-up.
+//! * **Each node is judged by its longest process in each role,** on the version with which it ends. A short
+//!   process shows only its warm-up.
 
 mod from_load;
 mod samples;
@@ -31,7 +31,8 @@ use words::{HOUR_MS, rate, span};
 
 /// The points of a series in the result, however long the run is.
 const STEPS: usize = 60;
-/// A series that ends this long before the load, and misses this share of it, does not show the end of the run.
+/// A series that ends this long before the load, and misses this share of it, does not show the end of the
+/// run.
 const ENDED_EARLY_MS: f64 = 60e3;
 const ENDED_EARLY_SHARE: f64 = 0.1;
 

@@ -88,8 +88,8 @@ impl<'r> Samples<'r> {
         Self { calm: calm.collect(), all, load_from_ms, load_until_ms, collect_ms }
     }
 
-    /// Memory, goroutines and open files begin again with each process, and depend on its role. Raft's log is cut by a
-    /// timer of the process. The store outlives its processes, and leases outlive their leader.
+    /// Memory, goroutines and open files begin again with each process, and depend on its role. Raft's log is
+    /// cut by a timer of the process. The store outlives its processes, and leases outlive their leader.
     pub fn stretches(&self, gauge: Gauge, node: Option<&NodeId>) -> Vec<Stretch<'r>> {
         let mut stretches: BTreeMap<_, Vec<Sample>> = BTreeMap::new();
         for sample in self.calm.iter().filter(|sample| belongs(sample, gauge, node)) {

@@ -1,8 +1,9 @@
 //! The shape of a series: level, steadily rising, or rising in a way that may end. Knows nothing of servers.
 //!
-//! Neighbouring samples are not independent, so a window is cut into twelve bins, and their lower quartiles are fitted.
-//! That removes spikes and the teeth of a garbage collector. Each half of the window gets a line, and the scatter around
-//! the lines gives the error of their slopes. A leak has the same slope in both halves, and a cache does not.
+//! Neighbouring samples are not independent, so a window is cut into twelve bins, and their lower quartiles
+//! are fitted. That removes spikes and the teeth of a garbage collector. Each half of the window gets a line,
+//! and the scatter around the lines gives the error of their slopes. A leak has the same slope in both
+//! halves, and a cache does not.
 
 /// Milliseconds and a value.
 pub type Point = (f64, f64);
@@ -43,8 +44,8 @@ pub struct Shape {
     pub slope_max: f64,
 }
 
-/// `points` are in order of time, and at least [`POINTS_MIN`]. A rise below `material` in half a window does not count.
-/// No window is shorter than that of a series of `span_min_ms`.
+/// `points` are in order of time, and at least [`POINTS_MIN`]. A rise below `material` in half a window does
+/// not count. No window is shorter than that of a series of `span_min_ms`.
 pub fn classify(points: &[Point], material: f64, span_min_ms: f64) -> Shape {
     let mut length = (points.len() as f64 * WINDOW) as usize;
     let mut shape = fit(&points[points.len() - length..], material);
@@ -58,7 +59,8 @@ pub fn classify(points: &[Point], material: f64, span_min_ms: f64) -> Shape {
             break;
         }
         let highest = before.chunks(length / BINS).map(|bin| floor(bin).1).fold(0.0, f64::max);
-        // One tooth of a slow saw is no new high. The end of a cache's curve is no steeper than what came before.
+        // One tooth of a slow saw is no new high. The end of a cache's curve is no steeper than what came
+        // before.
         let is_new = late.value - highest > late.slope * span_ms / 2.0
             && late.slope > 2.0 * Line::through(&floors(&before[before.len() - length..])).slope;
         if is_new && late.kind != Kind::Level {
@@ -88,8 +90,8 @@ fn fit(window: &[Point], material: f64) -> Shape {
         && late.slope >= STEADY * early.slope
         && late.slope - SLOWING * early.slope >= 1.5 * late.error.hypot(SLOWING * early.error)
         && whole.slope >= SLOWING * early.slope;
-    // A rise that is too small to be called a leak still counts here. Both lines bound a rise that lasts, unless
-    // the second half is clearly steeper.
+    // A rise that is too small to be called a leak still counts here. Both lines bound a rise that lasts,
+    // unless the second half is clearly steeper.
     let bound = |line: &Line| line.slope.max(0.0) + 3.0 * line.error;
     let is_steeper = late.slope - 2.0 * late.error > bound(&whole);
     let unseen = if is_steeper { bound(&late) } else { bound(&late).min(bound(&whole)) };

@@ -1,4 +1,5 @@
-//! Seeded series of known shapes, and how often each is mistaken. `--nocapture` prints the table of docs/growth.md.
+//! Seeded series of known shapes, and how often each is mistaken. `--nocapture` prints the table of
+//! docs/growth.md.
 
 use super::shape::{self, Kind, Point};
 use rand::rngs::ChaCha12Rng;
@@ -9,14 +10,16 @@ const SEEDS: u64 = 50;
 const RUNS: [(f64, usize); 3] = [(10.0, 200), (60.0, 400), (480.0, 1_500)];
 const MATERIAL: f64 = 2.0;
 
-/// MiB above 50 by the share of the run that has passed, by the time in seconds, and by a random number of the series.
+/// MiB above 50 by the share of the run that has passed, by the time in seconds, and by a random number of
+/// the series.
 type Curve = fn(f64, f64, f64) -> f64;
 
 fn saw(t_s: f64, period_s: f64, phase: f64) -> f64 {
     (t_s / period_s + phase).fract()
 }
 
-/// The curve with noise in which each sample keeps 70 % of the one before, and with a spike in 2 % of the samples.
+/// The curve with noise in which each sample keeps 70 % of the one before, and with a spike in 2 % of the
+/// samples.
 fn series(curve: Curve, (minutes, count): (f64, usize), seed: u64) -> Vec<Point> {
     let mut rng = ChaCha12Rng::seed_from_u64(seed);
     let draw = rng.random::<f64>();

@@ -7,7 +7,8 @@ use vaultquake_model::{GrowthTrend as Trend, *};
 
 const MIB: f64 = 1_048_576.0;
 
-/// A run with a sample of each node every 5 s. `change` gets the second and a sample of a server that does not grow.
+/// A run with a sample of each node every 5 s. `change` gets the second and a sample of a server that does
+/// not grow.
 fn run(builder: RunBuilder, minutes: u32, change: impl Fn(f64, &mut NodeUsage)) -> SavedRun {
     let end_ms = f64::from(minutes) * 60e3;
     let mut builder = builder.phases(0.0, end_ms, end_ms, end_ms);
@@ -226,7 +227,8 @@ fn a_node_that_cannot_be_seen_is_not_passed() {
     assert!(row.note.contains(text), "{}", row.note);
 }
 
-/// n2 is upgraded after half the run, and then has more connections. Each process gains 1 MiB a second in its first minute.
+/// n2 is upgraded after half the run, and then has more connections. Each process gains 1 MiB a second in its
+/// first minute.
 fn upgraded(minutes: u32, old_started_ms: f64, extra: fn(bool, f64) -> f64) -> SavedRun {
     let at_s = f64::from(minutes) * 30.0;
     let builder = reads().requested(at_s * 1e3 - 2e3, "f1", FaultKind::Upgrade, "follower", &["n2"]);

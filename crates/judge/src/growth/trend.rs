@@ -181,7 +181,8 @@ impl Judge<'_> {
         }
     }
 
-    /// `the limit of open files (1,024) after 12 min, on 2026-03-01 at 14:03 UTC`, counted from the last sample.
+    /// `the limit of open files (1,024) after 12 min, on 2026-03-01 at 14:03 UTC`, counted from the last
+    /// sample.
     fn reaches(&self, limit: &str, shape: &Shape, left_ms: f64) -> String {
         let format = if left_ms < 72.0 * HOUR_MS { "%Y-%m-%d at %H:%M UTC" } else { "%Y-%m-%d" };
         match self.date(shape.until_ms, left_ms) {
@@ -211,7 +212,8 @@ fn limit(stretch: &Stretch, shape: &Shape) -> GaugeLimit {
     }
 }
 
-/// When `room` more leases exist, if each class grows until this bound of its TTL. `None` if not within the horizon.
+/// When `room` more leases exist, if each class grows until this bound of its TTL. `None` if not within the
+/// horizon.
 fn time_to_fill(young: &[YoungLeases], bound: usize, ran_ms: f64, mut room: f64) -> Option<f64> {
     let mut now_ms = 0.0;
     for (index, class) in young.iter().enumerate() {

@@ -1,6 +1,7 @@
-//! Compares what the two versions of an upgrade use. A process grows with its age and its work, so only processes in the
-//! same role, after the same time under load and of similar age are compared. There are few of them, and their samples
-//! are not independent. So no probability is given: a difference counts if it is large and the samples hardly overlap.
+//! Compares what the two versions of an upgrade use. A process grows with its age and its work, so only
+//! processes in the same role, after the same time under load and of similar age are compared. There are few
+//! of them, and their samples are not independent. So no probability is given: a difference counts if it is
+//! large and the samples hardly overlap.
 
 use super::from_load::LEASE_BYTES;
 use super::samples::{Sample, Samples, Stretch};
@@ -56,7 +57,8 @@ fn row(stretches: &[Stretch], gauge: Gauge, role: Role) -> Option<VersionUsageRo
     let of = |side: &[&Sample], gauge, share| quantile(side.iter().filter_map(|it| it.value(gauge)), share);
     let old_value = of(&old, gauge, 0.5);
     let new_value = of(&new, gauge, 0.5);
-    // The new version comes later. By then the load holds more leases, and each outage has made it open connections.
+    // The new version comes later. By then the load holds more leases, and each outage has made it open
+    // connections.
     let more = |gauge| (of(&new, gauge, 0.5) - of(&old, gauge, 0.5)).max(0.0);
     let expected = match gauge {
         Gauge::Memory => {

@@ -1,6 +1,7 @@
-//! The history by secret. The operations of one secret lie far apart in the history, but in one pile. A thread takes a pile and
-//! reads as many keys at a time as fit into a chunk. It unpacks one after the other, so that each stays in its cache.
-//! A key that does not fit is read from the pile again whenever it is needed.
+//! The history by secret. The operations of one secret lie far apart in the history, but in one pile. A
+//! thread takes a pile and reads as many keys at a time as fit into a chunk. It unpacks one after the other,
+//! so that each stays in its cache. A key that does not fit is read from the pile again whenever it is
+//! needed.
 
 use super::key_operation::{COLUMNS, KeyOp};
 use super::key_plan::{Future, Plan, SentValue};
@@ -148,7 +149,8 @@ impl Keyed {
     }
 }
 
-/// The writes, and all other operations. Without a branch, because no processor can predict which operation is a write.
+/// The writes, and all other operations. Without a branch, because no processor can predict which operation
+/// is a write.
 fn by_kind(ops: &[KeyOp]) -> [Vec<&KeyOp>; 2] {
     let mut writes: Vec<_> = ops.iter().collect();
     let mut others: Vec<_> = ops.iter().collect();
@@ -173,7 +175,8 @@ enum Source<'k> {
     Stored(Pile<'k>, &'k Plan, &'k RefCell<Vec<KeyOp>>),
 }
 
-/// Some consecutive operations of a secret. No operation of a later chunk ended before one of this chunk was sent.
+/// Some consecutive operations of a secret. No operation of a later chunk ended before one of this chunk was
+/// sent.
 pub struct Chunk<'c> {
     pub ops: &'c [KeyOp],
     /// Those of them that store a version, whatever their outcome. Several checkers need no others.

@@ -1,5 +1,5 @@
-//! The first few of many findings. A server that has lost everything gives one for each write, and each takes a kilobyte with
-//! its evidence.
+//! The first few of many findings. A server that has lost everything gives one for each write, and each takes
+//! a kilobyte with its evidence.
 
 /// A report lists a hundred. The others are kept to be compared with the known findings.
 const KEPT: usize = 10_000;

@@ -27,7 +27,8 @@ const OF_CLIENT: u8 = 1 << 4;
 const REMOTE: u8 = 1 << 5;
 const FLAG_BITS: u32 = 6;
 
-/// The clock of a remote runner is set by messages, and a runner whose message takes longer than this is given up.
+/// The clock of a remote runner is set by messages, and a runner whose message takes longer than this is
+/// given up.
 const REMOTE_CLOCK_ERROR_US: u64 = 20_000_000;
 
 /// The key comes first.
@@ -61,8 +62,8 @@ impl KeyOp {
         Self { sent_us, done_us, at, op, outcome, error, id, shape, numbers, client, flags }
     }
 
-    /// A remote runner's operation gets the latest time at which it can have ended. So it proves no order, and its late
-    /// report does not join two chunks.
+    /// A remote runner's operation gets the latest time at which it can have ended. So it proves no order,
+    /// and its late report does not join two chunks.
     #[inline(always)]
     pub(super) fn to_row(self, key: u32) -> Row {
         let Self { sent_us, id, numbers: [value, version, expected], .. } = self;

@@ -1,7 +1,8 @@
 //! How a secret with very many operations is cut into chunks, and what each chunk has to know of the others.
 //!
-//! A checker forgets only what no later operation can refer to. That is known beforehand, because the operations are read twice
-//! before any is judged. So a response that reaches back for hours costs memory, but is never missed.
+//! A checker forgets only what no later operation can refer to. That is known beforehand, because the
+//! operations are read twice before any is judged. So a response that reaches back for hours costs memory,
+//! but is never missed.
 
 use super::key_operation::KeyOp;
 use foldhash::{HashMap, HashSet};
@@ -128,7 +129,8 @@ impl Plan {
         let mut future = Future::NONE;
         for Draft { length, foreign, lowest, last_sent_us, .. } in drafts.into_iter().rev() {
             match chunks.last_mut() {
-                // A chunk must have everything that ended before one of its operations was sent, unless an earlier one has it.
+                // A chunk must have everything that ended before one of its operations was sent, unless an
+                // earlier one has it.
                 Some(next) if future.done_us < last_sent_us => {
                     next.length += length;
                     next.foreign.extend(foreign);

@@ -1,8 +1,9 @@
 //! The history in the form in which it is judged, whatever its length.
 //!
-//! It is read once. What the judge needs of each operation is packed into blocks of a few kilobytes, which move to a
-//! temporary file when there are many. Only a summary of each block stays in memory. The same operation is in up to four
-//! places, so that each question is answered by reading blocks one after the other:
+//! It is read once. What the judge needs of each operation is packed into blocks of a few kilobytes, which
+//! move to a temporary file when there are many. Only a summary of each block stays in memory. The same
+//! operation is in up to four places, so that each question is answered by reading blocks one after the
+//! other:
 //!
 //! * [`Requests`]: by load and time, for latencies, outages and what happened during a fault.
 //! * [`KeyHistory`]: by secret, for consistency, and by ciphertext.
@@ -46,7 +47,8 @@ use vaultquake_model::{Operation, RunInfo, Workload};
 pub struct Sizes {
     /// The operations in a block.
     pub block: usize,
-    /// The operations on secrets that one thread looks at together. A secret that has more is judged in chunks.
+    /// The operations on secrets that one thread looks at together. A secret that has more is judged in
+    /// chunks.
     pub chunk: usize,
     /// Up to this size all blocks stay in memory.
     pub memory_bytes: usize,
@@ -161,19 +163,20 @@ impl History {
         self.requests(&self.loads)
     }
 
-    /// All writes and check-and-sets of the loads and the failover probe, by the time at which they were sent.
-    /// [`Request::number`] is the Raft index.
+    /// All writes and check-and-sets of the loads and the failover probe, by the time at which they were
+    /// sent. [`Request::number`] is the Raft index.
     pub fn writes(&self) -> Requests<'_> {
         self.requests([&self.writes])
     }
 
-    /// The acknowledged encryptions, rewraps and rotations, by the time at which they were sent. [`Request::number`] is the
-    /// version of the key, and `id` is the place in the history.
+    /// The acknowledged encryptions, rewraps and rotations, by the time at which they were sent.
+    /// [`Request::number`] is the version of the key, and `id` is the place in the history.
     pub fn key_versions(&self) -> Requests<'_> {
         self.requests([&self.key_versions])
     }
 
-    /// Calls `add` for each secret that has operations, in no order and on several threads, each with a `T` of its own.
+    /// Calls `add` for each secret that has operations, in no order and on several threads, each with a `T`
+    /// of its own.
     pub fn by_secret<T: Default + Send>(&self, add: impl Fn(&mut T, &KeyHistory) + Sync) -> Vec<T> {
         self.secrets.fold(&self.scratch, &self.shapes, add)
     }
@@ -183,13 +186,15 @@ impl History {
         self.ciphertexts.fold(&self.scratch, &self.shapes, add)
     }
 
-    /// The places of the operations of the wanted kinds, in order. Only for probes, the database and certificates.
+    /// The places of the operations of the wanted kinds, in order. Only for probes, the database and
+    /// certificates.
     pub fn places(&self, is_wanted: impl Fn(Workload) -> bool) -> impl Iterator<Item = u32> {
         let rows = self.of_engines.blocks(0, &self.scratch).flat_map(packed::Packed::into_rows);
         rows.filter(move |[_, shape]| is_wanted(self.shapes[*shape as usize].op)).map(|[at, _]| at as u32)
     }
 
-    /// The places of operations whose request id has the hash of an earlier one, each with the first of these.
+    /// The places of operations whose request id has the hash of an earlier one, each with the first of
+    /// these.
     pub fn repeated_request_ids(&self) -> First<u32, u32> {
         let of_pile = |pile| {
             let mut first = foldhash::HashMap::default();

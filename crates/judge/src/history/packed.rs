@@ -1,12 +1,14 @@
-//! Rows of numbers in few bytes. Within a block the numbers of a column are close to each other, so each is stored as its
-//! distance from a lower bound, in as many bytes as the highest one needs. Any row can be read without the others.
+//! Rows of numbers in few bytes. Within a block the numbers of a column are close to each other, so each is
+//! stored as its distance from a lower bound, in as many bytes as the highest one needs. Any row can be read
+//! without the others.
 
 use std::ops::Range;
 use vaultquake_model::record::Scratch;
 
 /// Each number is written and read as eight bytes, which overlap those of the next one.
 const WORD: usize = 8;
-/// The bytes from the beginning of a row on. No `u8` can point beyond them, so only the row needs a check of bounds.
+/// The bytes from the beginning of a row on. No `u8` can point beyond them, so only the row needs a check of
+/// bounds.
 const WINDOW: usize = 256 + WORD;
 
 /// How the rows of a block are stored.
@@ -68,7 +70,8 @@ impl<const N: usize> Layout<N> {
         #[cfg(target_arch = "x86_64")]
         for end in [row, row + 1] {
             use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
-            // SAFETY: every x86-64 processor has the instruction, which is only a hint and accepts any address.
+            // SAFETY: every x86-64 processor has the instruction, which is only a hint and accepts any
+            // address.
             unsafe { _mm_prefetch::<_MM_HINT_T0>(room.as_ptr().wrapping_add(end * self.row_bytes).cast()) };
         }
     }
@@ -99,7 +102,8 @@ pub fn pack<const N: usize>(
     order: impl Iterator<Item = usize>,
     scratch: &mut Scratch,
 ) -> Range<u64> {
-    // The bits that the distances from one row need, with their sign. Unlike a minimum, this has vector instructions everywhere.
+    // The bits that the distances from one row need, with their sign. Unlike a minimum, this has vector
+    // instructions everywhere.
     let middle = rows.get(rows.len() / 2).copied().unwrap_or([0; N]);
     let mut bits = [0; N];
     for row in rows {
@@ -135,7 +139,8 @@ fn word_at(bytes: &[u8], start: usize) -> u64 {
 }
 
 impl<const N: usize> Packed<N> {
-    /// Where the lowest number and the width of a column are, after the number of rows. The rows follow the last column.
+    /// Where the lowest number and the width of a column are, after the number of rows. The rows follow the
+    /// last column.
     const fn header(column: usize) -> usize {
         WORD + column * (WORD + 1)
     }

@@ -1,4 +1,5 @@
-//! Rows that are dealt to piles by a number, so that all rows with the same number can be read without most others.
+//! Rows that are dealt to piles by a number, so that all rows with the same number can be read without most
+//! others.
 
 use super::packed::{Layout, Packed};
 use std::ops::Range;
@@ -6,8 +7,9 @@ use vaultquake_model::record::Scratch;
 
 pub struct Piles<const N: usize> {
     piles: Vec<Pile>,
-    /// A row is packed as it comes, because the unpacked rows of all piles would not fit into the processor's cache. A row that
-    /// needs a wider column ends the block of every pile, which happens at most eight times for each column.
+    /// A row is packed as it comes, because the unpacked rows of all piles would not fit into the processor's
+    /// cache. A row that needs a wider column ends the block of every pile, which happens at most eight times
+    /// for each column.
     layout: Layout<N>,
     block: usize,
 }

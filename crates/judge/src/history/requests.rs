@@ -1,5 +1,5 @@
-//! Questions about the requests of some loads. Each reads only the blocks of its time, so a question about one fault costs the
-//! same in a run of any length.
+//! Questions about the requests of some loads. Each reads only the blocks of its time, so a question about
+//! one fault costs the same in a run of any length.
 
 use super::served::Served;
 use super::shape::{Shape, Total};
@@ -69,7 +69,8 @@ impl<'h> Request<'h> {
         self.sent_us.saturating_sub(self.due_us)
     }
 
-    /// Whether the latency says how long clients wait. That of a request which failed within `limit_us` does not.
+    /// Whether the latency says how long clients wait. That of a request which failed within `limit_us` does
+    /// not.
     #[inline(always)]
     pub fn has_latency(&self, limit_us: f64) -> bool {
         let timed_out = matches!(self.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout));
@@ -77,7 +78,8 @@ impl<'h> Request<'h> {
     }
 }
 
-/// Some requests. They are sorted by their time and then by their id. For loads, that time is the planned send time.
+/// Some requests. They are sorted by their time and then by their id. For loads, that time is the planned
+/// send time.
 #[derive(Clone)]
 pub struct Requests<'h> {
     timelines: Vec<&'h Timeline>,
@@ -159,8 +161,8 @@ impl<'h> Requests<'h> {
         self.sorted(times_us).filter(move |op| sent_us.contains(&op.sent_us))
     }
 
-    /// The wanted request that was answered first, among those that were sent from `from_ms` on. Of several, the one with the
-    /// lowest `tie`.
+    /// The wanted request that was answered first, among those that were sent from `from_ms` on. Of several,
+    /// the one with the lowest `tie`.
     pub fn first_done<K: Ord>(
         &self,
         from_ms: f64,
@@ -198,7 +200,8 @@ impl<'h> Requests<'h> {
         counts
     }
 
-    /// The served requests in groups, which may overlap, by their first completion. Reads only the blocks with a pause.
+    /// The served requests in groups, which may overlap, by their first completion. Reads only the blocks
+    /// with a pause.
     pub fn served(&self) -> impl Iterator<Item = Served> + use<'h> {
         let early_us = self.early_us();
         let shapes = self.shapes;

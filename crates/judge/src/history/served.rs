@@ -11,7 +11,8 @@ pub struct Served {
 impl Served {
     pub const PAUSE_US: u64 = 100_000;
 
-    /// Adds a served request to `group`. If a pause lies between them, it begins a new one, and the old one is returned.
+    /// Adds a served request to `group`. If a pause lies between them, it begins a new one, and the old one
+    /// is returned.
     #[inline(always)]
     pub(super) fn add(group: &mut Option<Self>, due_us: u64, done_us: u64) -> Option<Self> {
         let Some(near) = group.as_mut().filter(|group| group.distance_us(done_us) < Self::PAUSE_US) else {

@@ -1,4 +1,5 @@
-//! What many operations have in common. A history has a few hundred shapes, so each operation stores only the number of its own.
+//! What many operations have in common. A history has a few hundred shapes, so each operation stores only the
+//! number of its own.
 
 use super::timeline::us_from;
 use std::ops::Range;
@@ -38,8 +39,8 @@ impl Shape {
         }
     }
 
-    /// A correct response can be a refused check-and-set if another version was there, and a denied request for another
-    /// tenant's secret.
+    /// A correct response can be a refused check-and-set if another version was there, and a denied request
+    /// for another tenant's secret.
     pub fn serves(outcome: Outcome, error: Option<ErrorKind>) -> bool {
         outcome == Outcome::Ok || matches!(error, Some(ErrorKind::CasConflict | ErrorKind::Denied))
     }
@@ -52,7 +53,8 @@ impl Shape {
         self.status == Some(429)
     }
 
-    /// Whether it failed in a way that a busy machine cannot cause. It can cause timeouts, and through elections 5xx.
+    /// Whether it failed in a way that a busy machine cannot cause. It can cause timeouts, and through
+    /// elections 5xx.
     pub fn needs_no_slowness(&self) -> bool {
         use ErrorKind::{ConnectRefused, Malformed, Redirect, Status, Tls};
         match self.error {
@@ -92,7 +94,8 @@ impl Total {
     }
 }
 
-/// For each node, the times in which it certainly led. They do not overlap, are sorted, and are in microseconds.
+/// For each node, the times in which it certainly led. They do not overlap, are sorted, and are in
+/// microseconds.
 pub struct Terms(Vec<(NodeId, Vec<Range<u64>>)>);
 
 impl Terms {

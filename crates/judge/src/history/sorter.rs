@@ -1,5 +1,5 @@
-//! Deals the operations to the timelines and piles of a [`History`]. Several threads each fill a [`Batch`], and the
-//! [`Sorter`] takes one after the other.
+//! Deals the operations to the timelines and piles of a [`History`]. Several threads each fill a [`Batch`],
+//! and the [`Sorter`] takes one after the other.
 
 use super::by_key::Keyed;
 use super::key_operation::{COLUMNS, KeyOp};
@@ -16,7 +16,8 @@ use vaultquake_model::{CutOff, Outcome, Workload};
 
 /// Each pile has about one block in memory while the history is read.
 const PILES_MAX: u64 = 1_021;
-/// A thread holds a whole pile in memory. So even a short history is split, and its piles stay small as it grows.
+/// A thread holds a whole pile in memory. So even a short history is split, and its piles stay small as it
+/// grows.
 const PILES_MIN: u64 = 31;
 /// Neighbouring ciphertexts are looked at together, because each has only a few operations.
 const CIPHERTEXTS_IN_GROUP: u32 = 1 << 10;

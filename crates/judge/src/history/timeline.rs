@@ -1,12 +1,13 @@
-//! Requests in the order of a time. The history has the order in which they ended, so each block is sorted by itself, and
-//! overlaps only its neighbours. They are merged as they are read.
+//! Requests in the order of a time. The history has the order in which they ended, so each block is sorted by
+//! itself, and overlaps only its neighbours. They are merged as they are read.
 
 use super::packed::{Packed, pack};
 use super::served::Served;
 use std::ops::Range;
 use vaultquake_model::record::Scratch;
 
-/// The columns are the fields of [`Times`], after the time by which the rows are sorted. The other times are relative to it.
+/// The columns are the fields of [`Times`], after the time by which the rows are sorted. The other times are
+/// relative to it.
 pub type Block = Packed<8>;
 pub const TIME: usize = 0;
 pub const ID: usize = 1;

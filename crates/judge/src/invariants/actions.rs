@@ -1,8 +1,9 @@
 //! The actions of the timeline must succeed, or end with the status that the scenario names.
 //!
-//! A failure is the server's only if nothing else explains it. It is inconclusive if a fault was active and the server
-//! gave no clear response, or if the server refused a request although the scenario names no status: then the request may
-//! be wrong. The exit code of a command says nothing about the server, but the status in its output does.
+//! A failure is the server's only if nothing else explains it. It is inconclusive if a fault was active and
+//! the server gave no clear response, or if the server refused a request although the scenario names no
+//! status: then the request may be wrong. The exit code of a command says nothing about the server, but the
+//! status in its output does.
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;

@@ -1,7 +1,7 @@
 //! User-defined assertions: what a path must return after the timeline, and still at the end of the run.
 //!
-//! The nodes were queried until they responded as expected or the time was over, so the last response counts. A node that
-//! did not respond at all is silent, not wrong.
+//! The nodes were queried until they responded as expected or the time was over, so the last response counts.
+//! A node that did not respond at all is silent, not wrong.
 
 use super::actions::{can_come_from_slowness, is_forbidden_access};
 use super::{Checked, line, violation};

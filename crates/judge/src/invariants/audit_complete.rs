@@ -1,11 +1,12 @@
 //! `audit-complete`: every acknowledged request is in an audit file, with its request and its response.
 //!
-//! When a standby forwards a write, its own audit entries show a failed attempt, so the leader's entries count.
-//! Responses without a request id are counted for each path: there must not be more responses than audited requests. If
-//! the files of a node could not be read, missing entries prove nothing. If two responses share an id, it cannot show
-//! that both were audited.
+//! When a standby forwards a write, its own audit entries show a failed attempt, so the leader's entries
+//! count. Responses without a request id are counted for each path: there must not be more responses than
+//! audited requests. If the files of a node could not be read, missing entries prove nothing. If two
+//! responses share an id, it cannot show that both were audited.
 //!
-//! What a power loss took is one violation with a code of its own, so that accepting it excuses no other missing entry.
+//! What a power loss took is one violation with a code of its own, so that accepting it excuses no other
+//! missing entry.
 
 use super::{Checked, line, listed, not_listed, sentences, through, violation, when};
 use crate::facts::{Facts, FaultFact, audit_doubts, seconds};
@@ -16,7 +17,8 @@ use vaultquake_model::{
 
 const DESCRIBED_MAX: usize = 50;
 const SHOWN_MAX: usize = 5;
-/// With its defaults, Linux writes a page back within 35 s, and ext4 records the new length of the file within 5 s more.
+/// With its defaults, Linux writes a page back within 35 s, and ext4 records the new length of the file
+/// within 5 s more.
 const WRITTEN_BACK_WITHIN_MS: f64 = 45_000.0;
 
 pub fn has_data(facts: &Facts) -> bool {

@@ -1,7 +1,7 @@
 //! `audit-or-nothing`: a node that cannot write audit entries rejects every request.
 //!
-//! A request without an audit entry leaves no trace, so a server must reject requests while its only audit device is
-//! full. `fill-audit` counts as applied once the node has rejected a request of the harness.
+//! A request without an audit entry leaves no trace, so a server must reject requests while its only audit
+//! device is full. `fill-audit` counts as applied once the node has rejected a request of the harness.
 
 use super::Checked;
 use super::no_ack_window::{self, Labels, Sent, Silenced};

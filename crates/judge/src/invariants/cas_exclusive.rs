@@ -1,8 +1,9 @@
-//! `cas-exclusive`: at most one check-and-set succeeds for each version of a secret, and it creates the next version.
+//! `cas-exclusive`: at most one check-and-set succeeds for each version of a secret, and it creates the next
+//! version.
 //!
-//! An acknowledgement names the stored version, so the responses alone prove this, whichever node gave them. The value
-//! of a refused check-and-set must never be read. With an unknown outcome it may be. The check says little unless
-//! several check-and-sets compete, so the note says how often they did.
+//! An acknowledgement names the stored version, so the responses alone prove this, whichever node gave them.
+//! The value of a refused check-and-set must never be read. With an unknown outcome it may be. The check says
+//! little unless several check-and-sets compete, so the note says how often they did.
 
 use super::{Checked, line, listed, through, violation, when};
 use crate::facts::{Facts, KeyOp};

@@ -1,8 +1,8 @@
 //! `clients-recover`: every client program that worked before the faults works again after them.
 //!
-//! After the last heal, the load goes on for some time. If a program was served before the first fault and is never
-//! served in this time, it has not recovered. It may keep using an old address, a broken connection or an invalid
-//! token. `running_clients` checks the clients that run for the whole scenario.
+//! After the last heal, the load goes on for some time. If a program was served before the first fault and is
+//! never served in this time, it has not recovered. It may keep using an old address, a broken connection or
+//! an invalid token. `running_clients` checks the clients that run for the whole scenario.
 
 use super::{Checked, line_at, running_clients, sentences, violation};
 use crate::facts::{Facts, LoadOps, longest_outage_ms};

@@ -2,13 +2,14 @@
 //!
 //! There are three violations:
 //!
-//! * A node serves a request over a new connection although it has already been rejected for its expired certificate.
-//!   The request must be acknowledged before the heal is requested.
+//! * A node serves a request over a new connection although it has already been rejected for its expired
+//!   certificate. The request must be acknowledged before the heal is requested.
 //! * A client rejects a certificate that has not expired.
-//! * Other nodes stop serving. They need not, because nodes talk to each other with certificates of their own.
+//! * Other nodes stop serving. They need not, because nodes talk to each other with certificates of their
+//!   own.
 //!
-//! A balancer that only copies bytes shows the certificates of the nodes that it chooses. Its clients may be rejected
-//! while one of those has expired. Otherwise they must be served like the clients of any other node.
+//! A balancer that only copies bytes shows the certificates of the nodes that it chooses. Its clients may be
+//! rejected while one of those has expired. Otherwise they must be served like the clients of any other node.
 
 use super::no_ack_window::{self, Labels, Sent, Silenced};
 use super::unserved_requests::Service;
@@ -111,8 +112,8 @@ fn may_meet(facts: &Facts, op: &Request, fault: &FaultFact) -> bool {
     }
 }
 
-/// Whether one of the fault's nodes may have led at some moment of this time. The polls may not reach a node whose
-/// certificate has expired, so only a time in which another node led all along rules it out.
+/// Whether one of the fault's nodes may have led at some moment of this time. The polls may not reach a node
+/// whose certificate has expired, so only a time in which another node led all along rules it out.
 fn may_have_led(facts: &Facts, fault: &FaultFact, from_ms: f64, to_ms: f64) -> bool {
     let others = facts.roles.iter().filter(|track| !fault.nodes.contains(&track.node));
     let mut terms = others.flat_map(|track| track.seen_as(Role::Active));
@@ -147,8 +148,9 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
     refused.into_iter().map(describe).collect()
 }
 
-/// Nodes that stopped serving although nothing else disturbed the cluster. Nodes with a valid certificate must serve
-/// all clients. The node with the expired certificate must serve the clients that were already connected.
+/// Nodes that stopped serving although nothing else disturbed the cluster. Nodes with a valid certificate
+/// must serve all clients. The node with the expired certificate must serve the clients that were already
+/// connected.
 fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation> {
     let until_ms = until_ms(facts, fault);
     let mut asked: BTreeMap<(&NodeId, Workload), Service> = BTreeMap::new();
@@ -159,8 +161,8 @@ fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation>
         let last_us = last_served.entry(&op.shape.node).or_default();
         *last_us = op.sent_us.max(*last_us);
     }
-    // A client that opens an additional connection to the expired node is rejected, as it must be. That is no loss if
-    // its open connection goes on working.
+    // A client that opens an additional connection to the expired node is rejected, as it must be. That is no
+    // loss if its open connection goes on working.
     let went_on =
         |refused: &Request| last_served.get(&refused.node).is_some_and(|last_us| *last_us > refused.sent_us);
     let kept = kept.within(from_ms, until_ms).filter(|op| op.error != Some(ErrorKind::Tls) || !went_on(op));
@@ -211,8 +213,8 @@ mod tests {
     use vaultquake_model::testing::*;
     use vaultquake_model::{Balancer, Event, HealthCheck, Operation, Outcome, Span, Verdict};
 
-    /// n2 has an expired certificate from 12 s to 22 s. Reads use new connections, and writes go through n1 over an
-    /// open one.
+    /// n2 has an expired certificate from 12 s to 22 s. Reads use new connections, and writes go through n1
+    /// over an open one.
     fn builder(response: impl Fn(f64, &str) -> Response) -> RunBuilder {
         RunBuilder::new()
             .load("kv2.read", "any", 90.0)

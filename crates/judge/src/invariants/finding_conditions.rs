@@ -1,5 +1,5 @@
-//! Whether a violation fits the circumstances of a known finding: the fault, the phase and the kind of node. Time and
-//! node come from the evidence of the violation.
+//! Whether a violation fits the circumstances of a known finding: the fault, the phase and the kind of node.
+//! Time and node come from the evidence of the violation.
 
 use crate::facts::{Facts, FaultFact};
 use serde::Deserialize;

@@ -1,11 +1,11 @@
 //! `isolation`: no tenant can access another tenant's secrets, and each can access its own.
 //!
-//! A request for another tenant's secret must be answered with 403. A success (2xx) is a leak. So are 404 and 405:
-//! the server checks the policy first, so these responses show that the policy allowed the request. Other responses, or
-//! none, prove nothing.
+//! A request for another tenant's secret must be answered with 403. A success (2xx) is a leak. So are 404 and
+//! 405: the server checks the policy first, so these responses show that the policy allowed the request.
+//! Other responses, or none, prove nothing.
 //!
-//! A tenant must not get 403 for its own secrets if the blueprint allows the request. A request counts as allowed if
-//! it succeeded once in the run, or if no application works without it.
+//! A tenant must not get 403 for its own secrets if the blueprint allows the request. A request counts as
+//! allowed if it succeeded once in the run, or if no application works without it.
 
 use super::{Checked, line_at, listed, sentences, violation, when};
 use crate::facts::{Facts, FaultFact};
@@ -57,7 +57,8 @@ pub fn check(facts: &Facts) -> Checked {
     for (at, op, probe) in may_be_broken.then(|| probes(facts)).into_iter().flatten() {
         let is_granted = probe.verb.is_indispensable() || granted.contains(&(probe.owner, probe.verb));
         if let Some(wrong) = broken(&op, probe, is_granted) {
-            // The worst first: access to another tenant's secrets, then hints about them, then refusals of a tenant's own.
+            // The worst first: access to another tenant's secrets, then hints about them, then refusals of a
+            // tenant's own.
             found.push((probe.is_own(), !op.is_ok(), at), wrong);
         }
     }

@@ -1,6 +1,7 @@
-//! Known findings: documented differences of a server, each with a command that shows it. A violation that matches an
-//! entry, in the same circumstances, does not fail the run. An entry marked `always` that is not seen fails it,
-//! because the file is then out of date. If the server only inherits the entry, it is reported as fixed instead.
+//! Known findings: documented differences of a server, each with a command that shows it. A violation that
+//! matches an entry, in the same circumstances, does not fail the run. An entry marked `always` that is not
+//! seen fails it, because the file is then out of date. If the server only inherits the entry, it is reported
+//! as fixed instead.
 
 use super::{Checked, finding_conditions};
 use crate::facts::Facts;
@@ -139,7 +140,8 @@ pub fn judged(id: &str, gating: bool, found: Checked, knowledge: &KnownFindings)
     (uncut.cut(), unknown)
 }
 
-/// Names the finding of each violation that has one. Returns a note for each finding that has too many to be the known one.
+/// Names the finding of each violation that has one. Returns a note for each finding that has too many to be
+/// the known one.
 fn mark_known(
     violations: &mut [Violation],
     findings: &[&KnownFinding],

@@ -1,5 +1,5 @@
-//! What the value of a key proves in KV version 1, which keeps only the newest one. The load never uses a value twice,
-//! so the value says which write stored it. Nothing else of the key's history is left.
+//! What the value of a key proves in KV version 1, which keeps only the newest one. The load never uses a
+//! value twice, so the value says which write stored it. Nothing else of the key's history is left.
 
 use crate::facts::{Facts, KeyOp};
 use crate::history::{KeyHistory, SentValue, value_of};

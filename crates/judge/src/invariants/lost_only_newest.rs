@@ -1,10 +1,10 @@
 //! `lost-only-newest`: after the permanent loss of a majority, only the most recent writes may be lost.
 //!
-//! The surviving nodes may lack acknowledged writes, because the lost majority could acknowledge them alone. But a
-//! node always holds an unbroken beginning of the Raft log. So if a write is missing, all later ones must be missing
-//! too. A loss is a violation if a write that was sent after its acknowledgement still exists, or if the lost write
-//! itself was sent after the nodes were lost, or if the only survivor had returned it. The number of lost writes is reported
-//! as a metric.
+//! The surviving nodes may lack acknowledged writes, because the lost majority could acknowledge them alone.
+//! But a node always holds an unbroken beginning of the Raft log. So if a write is missing, all later ones
+//! must be missing too. A loss is a violation if a write that was sent after its acknowledgement still
+//! exists, or if the lost write itself was sent after the nodes were lost, or if the only survivor had
+//! returned it. The number of lost writes is reported as a metric.
 
 use super::no_lost_writes::{self, Loss};
 use super::{Checked, line, line_at, sentences, through, violation};
@@ -48,8 +48,8 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: found.checked, coverage, note, violations }
 }
 
-/// Whether the fault can explain the loss. Writes that were sent later were acknowledged by the survivors, who must
-/// still have them.
+/// Whether the fault can explain the loss. Writes that were sent later were acknowledged by the survivors,
+/// who must still have them.
 fn may_have_been_lost_by(fault: &FaultFact, op: &KeyOp) -> bool {
     fault.applied_ms().is_some_and(|applied_ms| op.sent_ms() < applied_ms)
         && was_done_before_repair(op, fault)
@@ -59,14 +59,15 @@ fn was_done_before_repair(op: &KeyOp, fault: &FaultFact) -> bool {
     fault.heal_requested_ms.is_none_or(|repair_ms| op.done_ms() < repair_ms)
 }
 
-/// The newest write that still exists, was sent after the lost one was acknowledged, and was acknowledged before the
-/// repair.
+/// The newest write that still exists, was sent after the lost one was acknowledged, and was acknowledged
+/// before the repair.
 fn newer_and_kept<'a>(loss: &Loss, kept: &'a [KeyOp], fault: &FaultFact) -> Option<&'a KeyOp> {
     let newer = |op: &&KeyOp| op.sent_us > loss.op.done_us && was_done_before_repair(op, fault);
     kept.iter().filter(newer).max_by_key(|op| (op.sent_us, op.at))
 }
 
-/// A node that has returned a value from its own store has it in its log, and so has the cluster that it founds again.
+/// A node that has returned a value from its own store has it in its log, and so has the cluster that it
+/// founds again.
 fn served_by_the_survivor(facts: &Facts, lost: &[(KeyOp, &FaultFact)]) -> Vec<Violation> {
     let alone = lost.iter().filter(|(_, fault)| fault.nodes.len() + 1 == facts.nodes());
     let by_value: BTreeMap<u64, _> = alone.filter_map(|loss| Some((loss.0.sent_value()?, loss))).collect();
@@ -129,7 +130,8 @@ mod tests {
     use vaultquake_model::testing::*;
     use vaultquake_model::{Event, NodeId, Operation};
 
-    /// Ten writes a second, each acknowledged after 2 ms. `nodes` are lost at 5 s, and the repair starts at 15 s.
+    /// Ten writes a second, each acknowledged after 2 ms. `nodes` are lost at 5 s, and the repair starts at
+    /// 15 s.
     fn lost_run(nodes: &[&str]) -> SavedRun {
         RunBuilder::new()
             .load("kv2.write", "leader", 10.0)

@@ -14,8 +14,9 @@ const WORDS: Labels = Labels {
     nobody: "no node was cut off from the majority",
 };
 
-/// A hook can return before its cut is in force: Kubernetes accepts a network policy, and the nodes apply it later. A leader
-/// that is cut off leads for longer than this at the default timing, so a wrong acknowledgement still shows.
+/// A hook can return before its cut is in force: Kubernetes accepts a network policy, and the nodes apply it
+/// later. A leader that is cut off leads for longer than this at the default timing, so a wrong
+/// acknowledgement still shows.
 const HOOK_TAKES_EFFECT_MS: f64 = 1_000.0;
 
 pub fn has_data(facts: &Facts) -> bool {

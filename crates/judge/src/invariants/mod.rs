@@ -1,6 +1,6 @@
-//! Checkers for invariants. Each judges one invariant from the saved run, and reports what it found and how much it
-//! could check. A violation is proof. No violation is a pass only if enough was checked. This module uses no clock,
-//! files or network.
+//! Checkers for invariants. Each judges one invariant from the saved run, and reports what it found and how
+//! much it could check. A violation is proof. No violation is a pass only if enough was checked. This module
+//! uses no clock, files or network.
 //!
 //! * **Nodes that are cut off from the majority** must acknowledge no write (`minority-silent`), and do not
 //!   count as survivors of a failover.
@@ -186,8 +186,8 @@ pub fn invalidated_by_restore(facts: &Facts, id: &str) -> bool {
     is_invalidated_by_restore(&facts.run.info.scenario, id)
 }
 
-/// The rows that only this scenario has: one for its actions, and one for each expectation of its own. They decide the
-/// verdict.
+/// The rows that only this scenario has: one for its actions, and one for each expectation of its own. They
+/// decide the verdict.
 pub fn of_the_scenario(facts: &Facts) -> Vec<(String, Checked)> {
     let scenario = &facts.run.info.scenario;
     let actions = (!scenario.actions.is_empty()).then(|| (ACTIONS_ROW.to_owned(), actions::check(facts)));

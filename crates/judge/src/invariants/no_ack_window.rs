@@ -1,7 +1,7 @@
 //! Nodes that must acknowledge nothing for some time.
 //!
-//! A request proves a violation if it was sent to the node after that time had begun and acknowledged before it
-//! ended. Requests that were under way at either end prove nothing.
+//! A request proves a violation if it was sent to the node after that time had begun and acknowledged before
+//! it ended. Requests that were under way at either end prove nothing.
 
 use super::{Checked, line_at, listed, sentences, violation, when};
 use crate::facts::Facts;
@@ -55,8 +55,9 @@ impl<'f> Sent<'f> {
         Self { sources: vec![facts.history().writes()], counts: |_| true }
     }
 
-    /// Leaves out client programs, which may have been redirected to another node, requests for which this machine
-    /// had no free socket or connection, those that a quota refused, and those of remote runners, whose clocks are not exact enough.
+    /// Leaves out client programs, which may have been redirected to another node, requests for which this
+    /// machine had no free socket or connection, those that a quota refused, and those of remote runners,
+    /// whose clocks are not exact enough.
     fn by(facts: &'f Facts, is_wanted: impl Fn(&Load) -> bool) -> Self {
         let loads =
             facts.loads.iter().filter(|load| load.load.workload != Workload::Program && is_wanted(load.load));
@@ -83,7 +84,8 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
     let mut attempts = 0;
     let mut tried = BTreeSet::new();
     for (place, Silenced { node, times, .. }) in silenced.iter().enumerate() {
-        // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among them.
+        // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among
+        // them.
         let counts =
             |op: &Request| op.node.as_ref() == Some(node) && !op.op.is_user_defined() && (sent.counts)(op);
         for (source, requests) in sent.sources.iter().enumerate() {

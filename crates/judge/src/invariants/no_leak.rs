@@ -1,4 +1,5 @@
-//! `no-leak`: nothing that a server uses grows steadily towards a limit. The module `growth` judges the trends.
+//! `no-leak`: nothing that a server uses grows steadily towards a limit. The module `growth` judges the
+//! trends.
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
@@ -32,7 +33,8 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: samples(facts).count() as u64, coverage, note, violations }
 }
 
-/// Adds the series to the row. With `--for`, a leak that went on for long decides the verdict, whatever the scenario expects.
+/// Adds the series to the row. With `--for`, a leak that went on for long decides the verdict, whatever the
+/// scenario expects.
 pub fn complete(facts: &Facts, row: &mut InvariantRow) {
     let growth = &assessment(facts).growth;
     let mut leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);

@@ -1,8 +1,8 @@
 //! `no-plaintext`: audit files, server logs and stored data contain no secret in plaintext.
 //!
-//! All values of a run start with the same canary. The harness searches for the canary, the tokens and the keys in
-//! all usual encodings. It also searches for words that must be there. If it does not find them in a kind of file,
-//! that kind was not really searched.
+//! All values of a run start with the same canary. The harness searches for the canary, the tokens and the
+//! keys in all usual encodings. It also searches for words that must be there. If it does not find them in a
+//! kind of file, that kind was not really searched.
 
 use super::{Checked, line, violation};
 use crate::facts::Facts;
@@ -17,7 +17,8 @@ pub fn check(facts: &Facts) -> Checked {
         return Checked::undecided("nothing was searched");
     };
     let doubts = facts.doubts_of(search);
-    // A secret in Vaultquake's own files is not the server's failure. It ends the run with an error of the harness.
+    // A secret in Vaultquake's own files is not the server's failure. It ends the run with an error of the
+    // harness.
     let of_servers = search.hits.iter().filter(|hit| hit.kind != PlaceKind::RunFolder);
     let files: u64 = search.places.iter().map(|place| place.files).sum();
     let bytes: u64 = search.places.iter().map(|place| place.bytes).sum();

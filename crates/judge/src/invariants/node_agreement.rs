@@ -1,12 +1,12 @@
 //! `node-agreement`: all nodes return the same data once replication has caught up.
 //!
-//! Standbys respond from their own caches. A standby that missed a change returns old data to every client that queries
-//! it. So the harness reads everything readable from every node, and repeats for a few seconds what differs. A
-//! difference that remains is a violation. The note lists the responses that agreed late. A standby may be behind for a
-//! moment, but a leader never.
+//! Standbys respond from their own caches. A standby that missed a change returns old data to every client
+//! that queries it. So the harness reads everything readable from every node, and repeats for a few seconds
+//! what differs. A difference that remains is a violation. The note lists the responses that agreed late. A
+//! standby may be behind for a moment, but a leader never.
 //!
-//! Standbys of Vault's community edition forward every request to the leader, so their responses always agree. For them
-//! the applied Raft index is compared: it must reach the index that the leader had committed.
+//! Standbys of Vault's community edition forward every request to the leader, so their responses always
+//! agree. For them the applied Raft index is compared: it must reach the index that the leader had committed.
 
 use super::{Checked, line, line_at, violation};
 use crate::facts::{AppliedIndex, Facts, KeyOp};
@@ -18,7 +18,8 @@ use vaultquake_model::{
 
 /// With fewer responses, most of the server's paths were not read.
 const COMPARED_MIN: u32 = 50;
-/// The load has ended, and a standby receives a change within a tenth of a second. The documents allow one second.
+/// The load has ended, and a standby receives a change within a tenth of a second. The documents allow one
+/// second.
 const BEHIND_MAX_MS: f64 = 2_000.0;
 /// The note names this many late responses.
 const NAMED_MAX: usize = 3;

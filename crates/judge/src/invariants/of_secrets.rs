@@ -1,4 +1,5 @@
-//! The checkers that look at every secret, in one pass. Reading the history by secret takes longer than any of them.
+//! The checkers that look at every secret, in one pass. Reading the history by secret takes longer than any
+//! of them.
 
 use super::no_lost_writes::{self, Compared};
 use super::{Checked, cas_exclusive, linearizable, responses_genuine, why_incomplete};

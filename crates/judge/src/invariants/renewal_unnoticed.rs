@@ -1,8 +1,8 @@
 //! `renewal-unnoticed`: no request fails while a node's certificate is renewed.
 //!
-//! Operators renew certificates during the day, because a server loads a new certificate without closing connections.
-//! So the node must serve every request that is under way at that moment or comes right after it, over open
-//! connections and over new ones.
+//! Operators renew certificates during the day, because a server loads a new certificate without closing
+//! connections. So the node must serve every request that is under way at that moment or comes right after
+//! it, over open connections and over new ones.
 
 use super::no_ack_window::Sent;
 use super::{Checked, line_at, violation};

@@ -1,7 +1,7 @@
 //! `replicas-equal`: at the end of the run, all nodes have the same entries on disk.
 //!
-//! A difference fails every run, whatever it tests. A pass needs the store of every node that should run. The store of a
-//! node that is down for good is compared if that is possible.
+//! A difference fails every run, whatever it tests. A pass needs the store of every node that should run. The
+//! store of a node that is down for good is compared if that is possible.
 
 use super::damage::{damaged_by, records};
 use super::{Checked, line, violation};
@@ -93,7 +93,8 @@ pub fn check(facts: &Facts) -> Checked {
     Checked::new(checked, doubts, violations).noted(notes)
 }
 
-/// Names the odd nodes: those with a bit that a fault has flipped, or else those that differ from the majority.
+/// Names the odd nodes: those with a bit that a fault has flipped, or else those that differ from the
+/// majority.
 fn describe(facts: &Facts, EntryDifference { key_prefix, values }: &EntryDifference) -> (Code, String) {
     let mut by_digest: BTreeMap<Option<&str>, Vec<&str>> = BTreeMap::new();
     for (node, value) in values {

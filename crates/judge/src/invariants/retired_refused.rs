@@ -1,5 +1,6 @@
-//! `retired-refused`: replaced key shares unseal no node, and a revoked root token is rejected. The run tries the key
-//! shares on a node that was started after a `rekey`, and the root token on every node after `revoke-root`.
+//! `retired-refused`: replaced key shares unseal no node, and a revoked root token is rejected. The run tries
+//! the key shares on a node that was started after a `rekey`, and the root token on every node after
+//! `revoke-root`.
 
 use super::{Checked, line, violation};
 use crate::facts::Facts;

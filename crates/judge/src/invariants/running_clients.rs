@@ -1,5 +1,6 @@
-//! The part of `clients-recover` for clients that run for the whole scenario: each still runs at the end, and delivers a
-//! value that was written after the recovery. Every pod that started during a fault gets its secret in the end.
+//! The part of `clients-recover` for clients that run for the whole scenario: each still runs at the end, and
+//! delivers a value that was written after the recovery. Every pod that started during a fault gets its
+//! secret in the end.
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Deliveries, Facts, PodEnd, deliveries};
@@ -118,7 +119,8 @@ fn gave_up(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
     ))
 }
 
-/// By the same rule: it was awaited for the whole time, and both it and the cluster ran for at least half of it.
+/// By the same rule: it was awaited for the whole time, and both it and the cluster ran for at least half of
+/// it.
 fn pod_without_secret(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
     let awaited_ms = seen.end.as_ref()?.awaited_ms;
     let (written_ms, _) = seen.last_wait()?;

@@ -1,7 +1,7 @@
 //! `sealed-silent`: a sealed node serves no request.
 //!
-//! A sealed node cannot decrypt its data, so any response would bypass the seal. A node counts as sealed from the first
-//! to the last poll that saw it sealed, whether a fault or a restart sealed it.
+//! A sealed node cannot decrypt its data, so any response would bypass the seal. A node counts as sealed from
+//! the first to the last poll that saw it sealed, whether a fault or a restart sealed it.
 
 use super::Checked;
 use super::no_ack_window::{self, Labels, Sent, Silenced};

@@ -1,8 +1,8 @@
 //! `sealed-unhealthy`: a sealed node never passes its health check.
 //!
-//! Load balancers and readiness probes send clients to every node that returns 200 for `sys/health?standbyok=true`. A
-//! node counts as sealed from the first to the last poll that saw it sealed. Checks that were under way at either end
-//! prove nothing.
+//! Load balancers and readiness probes send clients to every node that returns 200 for
+//! `sys/health?standbyok=true`. A node counts as sealed from the first to the last poll that saw it sealed.
+//! Checks that were under way at either end prove nothing.
 
 use super::{Checked, line, violation, when};
 use crate::facts::{Facts, HealthCheck, RoleTrack, Spans};
@@ -37,7 +37,8 @@ pub fn check(facts: &Facts) -> Checked {
     Checked::new(checked, [when(checked < RESPONSES_MIN, few)], violations)
 }
 
-/// A node's checks are sent one after the other, so each was certainly sent after the one before was recorded.
+/// A node's checks are sent one after the other, so each was certainly sent after the one before was
+/// recorded.
 fn responses_while_sealed(facts: &Facts, track: &RoleTrack) -> Vec<HealthCheck> {
     let sealed: Spans<()> =
         track.seen_as(Role::Sealed).map(|(from_ms, to_ms)| (from_ms, to_ms, ())).collect();

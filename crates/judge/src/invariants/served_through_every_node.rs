@@ -1,8 +1,8 @@
 //! `served-through-every-node`: between the steps of an upgrade, every node serves every kind of request.
 //!
-//! Two versions side by side can pass every health check although one of them no longer handles what the other
-//! forwards to it. Standbys still serve what they can serve alone, but forwarded requests fail. So each kind of
-//! request is counted separately, on each node, in each pause between the steps.
+//! Two versions side by side can pass every health check although one of them no longer handles what the
+//! other forwards to it. Standbys still serve what they can serve alone, but forwarded requests fail. So each
+//! kind of request is counted separately, on each node, in each pause between the steps.
 
 use super::Checked;
 use super::no_ack_window::Sent;

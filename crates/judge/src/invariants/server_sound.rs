@@ -1,9 +1,11 @@
-//! `server-sound`: no server panics or exits on its own, and every server serves requests again after a fault.
+//! `server-sound`: no server panics or exits on its own, and every server serves requests again after a
+//! fault.
 //!
-//! Panics, fatal errors of the runtime and data races are defects of the server, so they fail every run, whatever it
-//! tests. A fault may take away something that no server can do without: a server has to stop if its data disk is
-//! full, the kernel may end it if memory runs out, and it may exit if it cannot reach the key of its seal. None of
-//! these is a violation. A programming error is one even then. On a file that a fault has truncated, a server may end in any way.
+//! Panics, fatal errors of the runtime and data races are defects of the server, so they fail every run,
+//! whatever it tests. A fault may take away something that no server can do without: a server has to stop if
+//! its data disk is full, the kernel may end it if memory runs out, and it may exit if it cannot reach the
+//! key of its seal. None of these is a violation. A programming error is one even then. On a file that a
+//! fault has truncated, a server may end in any way.
 
 use super::damage::damaged_by;
 use super::{Checked, line, violation};
@@ -145,7 +147,8 @@ fn taken_from(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
     at_work(facts, t_ms, 0.0, takes_it)
 }
 
-/// The same, or a fault that damaged its store or blocked the key of the seal. A server that starts then has to exit.
+/// The same, or a fault that damaged its store or blocked the key of the seal. A server that starts then has
+/// to exit.
 fn ended_under(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
     let keeps_the_key = |fault: &FaultFact| fault.target == Target::Kms;
     taken_from(facts, node, t_ms)

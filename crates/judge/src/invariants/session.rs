@@ -1,10 +1,10 @@
 //! `session`: a client always reads its own writes and never an older value than before, on any node.
 //!
-//! Standbys serve reads themselves. A read without the index header may therefore return old data, which is how they
-//! are meant to work. So old responses are measured, and they are violations only if a document limits their age
-//! (objective `staleness`). A scenario that expects this row and has no such limit allows none. Otherwise the row is
-//! inconclusive and shows the metrics. If the writes of one
-//! client are stored in the wrong order, that is always a violation. KV version 1 does not show the order of writes.
+//! Standbys serve reads themselves. A read without the index header may therefore return old data, which is
+//! how they are meant to work. So old responses are measured, and they are violations only if a document
+//! limits their age (objective `staleness`). A scenario that expects this row and has no such limit allows
+//! none. Otherwise the row is inconclusive and shows the metrics. If the writes of one client are stored in
+//! the wrong order, that is always a violation. KV version 1 does not show the order of writes.
 
 use super::{Checked, line, line_at, listed, sentences, through, violation, when};
 use crate::facts::Facts;

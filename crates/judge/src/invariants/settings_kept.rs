@@ -1,13 +1,16 @@
 //! `settings-kept`: every node learns of every changed setting, and keeps it until it is changed again.
 //!
-//! An action changes many settings and queries every node for each. A node may need a moment to learn of a change, so only
-//! responses that were still wrong when the time was over count. The worst differences come first:
+//! An action changes many settings and queries every node for each. A node may need a moment to learn of a
+//! change, so only responses that were still wrong when the time was over count. The worst differences come
+//! first:
 //!
 //! * A setting **was lost** if the node had it, and no longer has it although nobody changed it.
 //! * It **is still there** if the node that removed it still has it, or if it came back.
-//! * It **was not kept** if the node that wrote it returns something else, for example because it dropped a field.
+//! * It **was not kept** if the node that wrote it returns something else, for example because it dropped a
+//!   field.
 //! * It **was never written** if another node returns a value that the setting has never had.
-//! * It **did not reach** a node if only nodes that did not receive the request return an earlier value, or none.
+//! * It **did not reach** a node if only nodes that did not receive the request return an earlier value, or
+//!   none.
 
 use super::{Checked, line, violation};
 use crate::facts::Facts;

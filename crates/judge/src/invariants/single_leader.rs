@@ -1,14 +1,14 @@
 //! `single-leader`: two nodes never act as leader at the same time.
 //!
-//! An isolated old leader may claim to lead for a while, but it cannot commit anything. So as long as an election can
-//! explain the two claims, a violation needs acknowledged writes:
+//! An isolated old leader may claim to lead for a while, but it cannot commit anything. So as long as an
+//! election can explain the two claims, a violation needs acknowledged writes:
 //!
-//! * Both nodes acknowledged writes while polls saw both of them active. In addition, this lasted too long for a
-//!   change of leaders, or the Raft indices of the writes cannot come from one log.
+//! * Both nodes acknowledged writes while polls saw both of them active. In addition, this lasted too long
+//!   for a change of leaders, or the Raft indices of the writes cannot come from one log.
 //! * Or both nodes acknowledged the same version of the same key, in a run without `force-restore`.
 //!
-//! Two claims that last longer than an election are a violation without any write: the old leader has not noticed its
-//! successor, and clients that use it are not served.
+//! Two claims that last longer than an election are a violation without any write: the old leader has not
+//! noticed its successor, and clients that use it are not served.
 
 use super::{Checked, line, line_at, listed, violation};
 use crate::facts::{Facts, POLL_GAP_MIN_MS, RoleTrack};
@@ -16,17 +16,17 @@ use crate::history::{First, Request};
 use std::collections::BTreeMap;
 use vaultquake_model::{Entry, Event, FaultKind, NodeId, Role, Violation, ViolationCode as Code};
 
-/// A change of leaders can make two nodes look active for a moment. Above this limit, several polls have seen both of
-/// them active.
+/// A change of leaders can make two nodes look active for a moment. Above this limit, several polls have seen
+/// both of them active.
 const OVERLAP_MAX_MS: f64 = 100.0;
-/// The election timeout at the fastest timing. An old leader gives up if it has not heard from a majority for half of
-/// it. So two claims for the whole time are no change of leaders, however slow the machine is.
+/// The election timeout at the fastest timing. An old leader gives up if it has not heard from a majority for
+/// half of it. So two claims for the whole time are no change of leaders, however slow the machine is.
 const ELECTION_MS: f64 = 1_000.0;
 const CLAIMS_MIN_MS: f64 = 3_000.0;
 /// The server's default, if the scenario sets none.
 const MULTIPLIER: u8 = 5;
-/// If a running node was not polled for longer than this, it may have led unseen. Polls are recorded about once a
-/// second.
+/// If a running node was not polled for longer than this, it may have led unseen. Polls are recorded about
+/// once a second.
 const UNWATCHED_MAX_MS: f64 = 3_000.0;
 const _: () = assert!(UNWATCHED_MAX_MS >= POLL_GAP_MIN_MS);
 
@@ -139,8 +139,8 @@ fn judge_overlap(facts: &Facts, a: &NodeId, b: &NodeId, start_ms: f64, end_ms: f
     ))
 }
 
-/// Two writes that cannot come from one log: they have the same index, or the later one does not have the higher
-/// index.
+/// Two writes that cannot come from one log: they have the same index, or the later one does not have the
+/// higher index.
 fn contradicting_indices<'o>(
     by_a: &'o [Request<'o>],
     by_b: &'o [Request<'o>],
@@ -156,7 +156,8 @@ fn contradicting_indices<'o>(
             _ => {}
         }
     }
-    // Go through the writes by time and keep the highest index that each node acknowledged before a write was sent.
+    // Go through the writes by time and keep the highest index that each node acknowledged before a write was
+    // sent.
     let mut by_sent = indexed.clone();
     by_sent.sort_by_key(|(op, ..)| (op.sent_us, op.id));
     let mut by_done = indexed;

@@ -1,10 +1,11 @@
-//! `snapshot-equal`: a snapshot taken under load contains exactly what was acknowledged before it. To check this, the
-//! run restores it into a new cluster.
+//! `snapshot-equal`: a snapshot taken under load contains exactly what was acknowledged before it. To check
+//! this, the run restores it into a new cluster.
 //!
-//! The snapshot must contain every write that was acknowledged before it was requested, with the acknowledged value.
-//! Writes that were under way may be missing. Every version in the snapshot must come from a request of the load,
-//! with the value of that request, and must have been sent before the snapshot was complete. KV version 1 keeps only the
-//! newest value of a key, so nothing is concluded about writes that another one may have replaced.
+//! The snapshot must contain every write that was acknowledged before it was requested, with the acknowledged
+//! value. Writes that were under way may be missing. Every version in the snapshot must come from a request
+//! of the load, with the value of that request, and must have been sent before the snapshot was complete. KV
+//! version 1 keeps only the newest value of a key, so nothing is concluded about writes that another one may
+//! have replaced.
 
 use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
 use super::no_lost_writes::{RETAINED_VERSIONS, is_emptied};
@@ -260,8 +261,8 @@ mod tests {
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
 
-    /// Writes until 5 s. A snapshot is requested at 3 s and complete at 3.2 s. It holds the versions that `keeps`
-    /// selects.
+    /// Writes until 5 s. A snapshot is requested at 3 s and complete at 3.2 s. It holds the versions that
+    /// `keeps` selects.
     fn run(keeps: impl Fn(&Operation) -> Option<String>) -> SavedRun {
         let mut run = RunBuilder::new()
             .load("kv2.write", "leader", 10.0)

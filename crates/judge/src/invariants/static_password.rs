@@ -1,7 +1,8 @@
-//! `static-password`: the password that the server hands out for a static role works on the database, and is rotated on time.
+//! `static-password`: the password that the server hands out for a static role works on the database, and is
+//! rotated on time.
 //!
-//! A rotation changes the database first and the store afterwards, so a password may be rejected for a moment. The run passes
-//! only if a password that is new since the last fault has worked.
+//! A rotation changes the database first and the store afterwards, so a password may be rejected for a
+//! moment. The run passes only if a password that is new since the last fault has worked.
 
 use super::{Checked, line, violation, when};
 use crate::facts::{Facts, seconds};
@@ -10,7 +11,8 @@ use vaultquake_model::{Entry, Event, STATIC_ROTATION, Violation, ViolationCode a
 
 /// From the database's new password to the server's, also on a standby.
 const STORED_WITHIN_MS: f64 = 2_000.0;
-/// The server looks for due rotations every 5 s, and repeats a failed one after 10 s. The rest is for an election.
+/// The server looks for due rotations every 5 s, and repeats a failed one after 10 s. The rest is for an
+/// election.
 const ROTATED_WITHIN_MS: f64 = 30_000.0;
 
 /// A read of the password, and the login with it.

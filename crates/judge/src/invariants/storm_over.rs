@@ -1,5 +1,5 @@
-//! `storm-over`: all leases of a storm end when they expire or are revoked, and no other lease does. Logins keep
-//! working.
+//! `storm-over`: all leases of a storm end when they expire or are revoked, and no other lease does. Logins
+//! keep working.
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, seconds};

@@ -6,7 +6,8 @@ use vaultquake_model::record::SavedRun;
 use vaultquake_model::testing::{RunBuilder, node};
 use vaultquake_model::*;
 
-/// The verdict and the result of a checker for a run. Judging all of it compares that with the result in tiny pieces.
+/// The verdict and the result of a checker for a run. Judging all of it compares that with the result in tiny
+/// pieces.
 pub fn verdict(check: fn(&Facts) -> Checked, run: &SavedRun) -> (Verdict, Checked) {
     let found = check(&Facts::of(run));
     crate::verdict::judge(run);

@@ -1,9 +1,9 @@
 //! `transit-decrypts`: every ciphertext can be decrypted on every node and gives the original plaintext.
 //!
-//! This covers every ciphertext that an encryption or a rewrap acknowledged. At the end of the run each node must
-//! decrypt all of them. During the load, a wrong plaintext is a violation on any node. A refusal is one only on the
-//! leader, because a standby may not have received the newest version of the key yet. The version of the key must
-//! never go back, neither on a node at the end nor through the leader.
+//! This covers every ciphertext that an encryption or a rewrap acknowledged. At the end of the run each node
+//! must decrypt all of them. During the load, a wrong plaintext is a violation on any node. A refusal is one
+//! only on the leader, because a standby may not have received the newest version of the key yet. The version
+//! of the key must never go back, neither on a node at the end nor through the leader.
 
 use super::{Checked, line_at, listed, violation, when};
 use crate::facts::{Facts, KeyOp};
@@ -77,8 +77,8 @@ impl Rotations {
         Self(all)
     }
 
-    /// Marks a version of the key that no acknowledged rotation can have created before the response. A leader can hold a
-    /// version that it never shared with the other nodes.
+    /// Marks a version of the key that no acknowledged rotation can have created before the response. A
+    /// leader can hold a version that it never shared with the other nodes.
     fn doubt(&self, op: Named) -> &'static str {
         let newer = self.0.get(self.0.partition_point(|(version, _)| *version < op.version));
         let by_a_rotation =

@@ -1,4 +1,5 @@
-//! What a night lets pass however often it occurs: what the team has accepted, and limits that it has not promised.
+//! What a night lets pass however often it occurs: what the team has accepted, and limits that it has not
+//! promised.
 
 use super::evidence::Night;
 use super::tallies::{RUNS_TO_CONFIRM, Tally};

@@ -3,7 +3,8 @@
 //! * **An outage** comes from timers, so it can be compared with that of earlier nights on another machine.
 //! * **A latency** belongs to its machine, so it is compared only with runs that took turns with it.
 //! * **The baseline keeps its first values,** because one that moved along would hide a slow decline.
-//! * **An outage is tested every night,** so one night may err only rarely. `regression_tests` measures how rarely.
+//! * **An outage is tested every night,** so one night may err only rarely. `regression_tests` measures how
+//!   rarely.
 
 use super::evidence::{ItemRuns, Measured, Night};
 use super::sightings::Sighting;
@@ -19,14 +20,15 @@ const CONFIRMING_RUNS_MIN: usize = 5;
 pub(super) const CONFIRMING_RUNS_MAX: usize = 7;
 /// In place of [`CHANCE_MAX`], for a test that every night repeats.
 const NIGHTLY_CHANCE_MAX: f64 = 0.0025;
-/// The few runs of a young baseline cannot reach that. A median that is so many times the baseline's does not need to.
+/// The few runs of a young baseline cannot reach that. A median that is so many times the baseline's does not
+/// need to.
 const PLAIN_MULTIPLE: f64 = 1.75;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Measure {
     Outage,
-    /// The part of an outage in which the cluster serves again, and the balancer has not noticed. Elections vary so much that
-    /// they would hide it.
+    /// The part of an outage in which the cluster serves again, and the balancer has not noticed. Elections
+    /// vary so much that they would hide it.
     Rerouting,
     ReadLatency,
 }

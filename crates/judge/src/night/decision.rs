@@ -1,4 +1,5 @@
-//! Lists what a night has seen for the policy, with the excuses that it claims, and takes the policy's verdict.
+//! Lists what a night has seen for the policy, with the excuses that it claims, and takes the policy's
+//! verdict.
 
 use super::allowance::allowance;
 use super::benchmark;
@@ -117,13 +118,15 @@ fn is_only_undecided(night: &Night, item: &ItemRuns, finding: &NightFinding) -> 
     finding.key.kind == FindingKind::Inconclusive && !is_news
 }
 
-/// How much of its plan the night has decided. What takes turns, is unsupported, or only fills spare time is not in the plan.
+/// How much of its plan the night has decided. What takes turns, is unsupported, or only fills spare time is
+/// not in the plan.
 struct Coverage<'n> {
     night: &'n Night<'n>,
     planned: usize,
     undecided: Vec<&'n SuiteItem>,
     not_started: Vec<&'n SuiteItem>,
-    /// Those that failed in runs that left something undecided. A known failure must not hide that the rest was not tested.
+    /// Those that failed in runs that left something undecided. A known failure must not hide that the rest
+    /// was not tested.
     derailed: Vec<&'n SuiteItem>,
 }
 
@@ -243,8 +246,8 @@ fn crowded_out_runs(night: &Night) -> Vec<Observation> {
     night.replaced.iter().map(observe).collect()
 }
 
-/// The excuses of the runs themselves that can cover a safety violation, each from the first run that used it. The page of
-/// each run has all others.
+/// The excuses of the runs themselves that can cover a safety violation, each from the first run that used
+/// it. The page of each run has all others.
 fn excused_violations(item: &ItemRuns) -> Vec<UsedExcuse> {
     let mut all: Vec<UsedExcuse> = Vec::new();
     for run in item.runs.iter().flat_map(|run| &run.measured) {

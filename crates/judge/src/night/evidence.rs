@@ -10,7 +10,8 @@ use vaultquake_model::{
     needs_the_whole_machine,
 };
 
-/// The words of a balancer's file that are followed by a number that times its health checks. No other part is recorded.
+/// The words of a balancer's file that are followed by a number that times its health checks. No other part
+/// is recorded.
 const CHECK_TIMING: [&str; 7] =
     ["inter", "fastinter", "downinter", "fall", "rise", "max_fails", "fail_timeout"];
 
@@ -21,7 +22,8 @@ pub(super) const VERSION: &str = "version";
 pub struct NightEvidence {
     pub fail_on: FailOn,
     pub promises: Vec<Objective>,
-    /// Otherwise they are those of a built-in blueprint, and only a scenario that expects one can fail for it.
+    /// Otherwise they are those of a built-in blueprint, and only a scenario that expects one can fail for
+    /// it.
     pub are_promises_own: bool,
     pub failures_per_month: f64,
     /// The name of the suite's first group.
@@ -57,7 +59,8 @@ pub struct NightRun {
 pub struct Measured {
     pub result: RunResult,
     pub settings: Settings,
-    /// The clients' route, and what the faults cost it. `None` unless the scenario expects the service to go on.
+    /// The clients' route, and what the faults cost it. `None` unless the scenario expects the service to go
+    /// on.
     pub cost: Option<(String, Disruption)>,
     /// The median read of a calm second on the slowest route. `None` for a run with faults.
     pub calm_read_ms: Option<f64>,
@@ -112,8 +115,8 @@ impl Measured {
     }
 }
 
-/// Other work only adds time, and comes in bursts. So the second that nine in ten are slower than varies less between runs than
-/// the whole phase does.
+/// Other work only adds time, and comes in bursts. So the second that nine in ten are slower than varies less
+/// between runs than the whole phase does.
 fn calm_read_ms(result: &RunResult, charts: &ChartData) -> Option<f64> {
     let steady =
         result.phases.iter().find(|row| row.phase == Phase::Steady.name() && result.faults.is_empty())?;
@@ -170,8 +173,8 @@ fn cluster_settings(scenario: &Scenario, run: &SavedRun, result: &RunResult) -> 
 }
 
 impl NightRun {
-    /// Whether parallel runs may be why it has no verdict. They excuse no failure, because the run's own verdict has allowed
-    /// for the time that its servers waited.
+    /// Whether parallel runs may be why it has no verdict. They excuse no failure, because the run's own
+    /// verdict has allowed for the time that its servers waited.
     pub(super) fn is_crowded_out(&self) -> bool {
         let item =
             ItemRuns { name: String::new(), item: &self.listed.item, is_benchmark: false, runs: Vec::new() };
@@ -197,7 +200,8 @@ pub(super) struct ItemRuns<'n> {
 }
 
 impl<'n> ItemRuns<'n> {
-    /// On a small machine its verdict comes and goes, so a run without one is neither news nor worth a repeat.
+    /// On a small machine its verdict comes and goes, so a run without one is neither news nor worth a
+    /// repeat.
     pub fn judges_latency(&self) -> bool {
         let mut rows = self.runs.iter().flat_map(|run| &run.measured).flat_map(|run| &run.result.objectives);
         rows.any(|row| row.gating && needs_the_whole_machine(&row.id))
@@ -250,8 +254,8 @@ impl<'n> Night<'n> {
         self.evidence.history.items.get(item).is_some_and(|item| item.was_decided)
     }
 
-    /// The runs that can refute a finding. The name of an upgrade has its versions, so the next upgrade on the same
-    /// backend inherits a violation.
+    /// The runs that can refute a finding. The name of an upgrade has its versions, so the next upgrade on
+    /// the same backend inherits a violation.
     pub fn heir(&self, key: &FindingKey) -> Option<&ItemRuns<'n>> {
         let is_orphan = key.kind == FindingKind::Violation
             && self.suite.left_out.iter().all(|left| left.item.to_string() != key.item);

@@ -1,10 +1,10 @@
 //! Tells news from what earlier nights have reported.
 //!
-//! * **A failure** that a repeat does not show is flaky, once. A known one is gone after two passes. It is new again if it
-//!   grows by half, spreads to another load or alert rule, or is no longer accepted.
-//! * **A safety violation** needs no confirmation, and passes do not refute it: a race is rarely hit twice. It is gone only
-//!   once its scenario passes on another version, or after the team has accepted it. If every run showed it, a changed
-//!   setting suffices.
+//! * **A failure** that a repeat does not show is flaky, once. A known one is gone after two passes. It is
+//!   new again if it grows by half, spreads to another load or alert rule, or is no longer accepted.
+//! * **A safety violation** needs no confirmation, and passes do not refute it: a race is rarely hit twice.
+//!   It is gone only once its scenario passes on another version, or after the team has accepted it. If every
+//!   run showed it, a changed setting suffices.
 //! * **A night that is run again** has the same news, so that retrying a job does not turn it green.
 
 use super::allowance::{Claim, allowance};
@@ -185,7 +185,8 @@ fn is_flaky(night: &Night, key: &FindingKey, tally: &Tally) -> bool {
     can_be_flaky && tally.refuted > 0
 }
 
-/// A failure that comes and goes can depend on which node wins the election. Only the benchmark has the time to find out.
+/// A failure that comes and goes can depend on which node wins the election. Only the benchmark has the time
+/// to find out.
 pub(super) fn runs_to_refute(finding: &NightFinding, item: Option<&ItemRuns>) -> usize {
     let is_intermittent = finding.key.kind == Failure && !finding.is_reproducible;
     if is_intermittent && item.is_some_and(|item| item.is_benchmark) {

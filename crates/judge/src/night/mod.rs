@@ -107,7 +107,8 @@ impl NightEvidence {
             || benchmark::wants_repeat(&night, item)
     }
 
-    /// The history for the next night. Nobody may have read a night that did not end, so it adds only its safety violations.
+    /// The history for the next night. Nobody may have read a night that did not end, so it adds only its
+    /// safety violations.
     pub fn remember(&self, suite: &SuiteReport, report: &SloReport) -> NightHistory {
         let mut history = self.history.clone();
         let open = report.findings.iter().filter(|finding| is_open(finding)).cloned();

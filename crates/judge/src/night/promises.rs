@@ -1,7 +1,7 @@
 //! One row for each promise, from all runs of the night.
 //!
-//! The runs that expect a promise decide it. If none does, those of the benchmark do, because other scenarios break promises on
-//! purpose. A promise of availability is about a month, so it is judged as an error budget.
+//! The runs that expect a promise decide it. If none does, those of the benchmark do, because other scenarios
+//! break promises on purpose. A promise of availability is about a month, so it is judged as an error budget.
 
 use super::evidence::{ItemRuns, Measured, Night};
 use super::sightings::Sighting;
@@ -13,7 +13,8 @@ use vaultquake_model::{
     Unit, Verdict, counted, needs_the_whole_machine,
 };
 
-/// These are about an event that a benchmark need not have. Every run that has it and expects the service to go on decides them.
+/// These are about an event that a benchmark need not have. Every run that has it and expects the service to
+/// go on decides them.
 const OF_ONE_EVENT: [ObjectiveId; 3] =
     [ObjectiveId::UpgradeRolling, ObjectiveId::Quorum, ObjectiveId::BackupEncrypted];
 
@@ -43,7 +44,8 @@ fn mean_cost_s<'n>(runs: impl Iterator<Item = &'n Measured>) -> Option<f64> {
     (!costs.is_empty()).then(|| costs.iter().sum::<f64>() / costs.len() as f64)
 }
 
-/// A run without a verdict counts if it costs more than the others or its outage did not end. A cheap one may have had no fault.
+/// A run without a verdict counts if it costs more than the others or its outage did not end. A cheap one may
+/// have had no fault.
 fn charged<'n>(item: &ItemRuns<'n>) -> Vec<&'n Measured> {
     let usual_s = mean_cost_s(item.decided()).unwrap_or(f64::INFINITY);
     let is_charged = |run: &&Measured| {
@@ -129,7 +131,8 @@ struct Reading<'n> {
 }
 
 impl Reading<'_> {
-    /// The first clause of the row's note that is not the name of a load or a fault. The run's report has the rest.
+    /// The first clause of the row's note that is not the name of a load or a fault. The run's report has the
+    /// rest.
     fn cause(&self) -> Option<&str> {
         if self.verdict() != self.row.verdict {
             return Some("the run did not go as planned");
@@ -138,7 +141,8 @@ impl Reading<'_> {
         self.row.note.split("; ").flat_map(|part| part.split(": ")).find(|clause| !is_name(clause))
     }
 
-    /// A row can pass although the fault had no effect, or the user's files did not run. So only a valid run keeps a promise.
+    /// A row can pass although the fault had no effect, or the user's files did not run. So only a valid run
+    /// keeps a promise.
     fn verdict(&self) -> Verdict {
         let has_failed = self.row.verdict == Verdict::Fail && self.run.result.verdict == Verdict::Fail;
         if self.run.is_valid || has_failed { self.row.verdict } else { Verdict::Inconclusive }

@@ -232,7 +232,8 @@ fn a_night_of_three_scenarios_never_passes_without_one_of_them() {
     });
 }
 
-/// A run that has seen something bad takes that with it. So does the outage of a run, unless it is the shortest.
+/// A run that has seen something bad takes that with it. So does the outage of a run, unless it is the
+/// shortest.
 #[test]
 fn removing_the_best_run_of_a_scenario_never_makes_a_night_pass() {
     for_each_case(|seed, _, team, night| {

@@ -1,5 +1,5 @@
-//! How often the benchmark errs, and what it finds, for simulated teams. docs/nightly.md has these figures, which
-//! `--nocapture` prints.
+//! How often the benchmark errs, and what it finds, for simulated teams. docs/nightly.md has these figures,
+//! which `--nocapture` prints.
 
 use super::NightRun;
 use super::benchmark::{CONFIRMING_RUNS_MAX, compare, update_baseline, wants_repeat};
@@ -12,7 +12,8 @@ use vaultquake_model::BenchmarkOutcome;
 /// As in the built-in suite.
 const PLANNED_RUNS: usize = 3;
 
-/// With Raft's default timers, it lasts until both followers have noticed 5 s of silence. Each looks every 5 to 10 s.
+/// With Raft's default timers, it lasts until both followers have noticed 5 s of silence. Each looks every 5
+/// to 10 s.
 fn outage_s(random: &mut ChaCha12Rng) -> f64 {
     let mut notices = || {
         let mut at_s: f64 = -random.random_range(20.0..40.0);

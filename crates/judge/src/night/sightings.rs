@@ -31,7 +31,8 @@ impl Sighting {
     }
 }
 
-/// What was measured against an upper limit, what a share lacks of 100 %, and otherwise the distance from the target.
+/// What was measured against an upper limit, what a share lacks of 100 %, and otherwise the distance from the
+/// target.
 fn size_of_miss(row: &ObjectiveRow) -> Option<f64> {
     let measured = row.measured?;
     let target: Bound = row.target.parse().ok()?;

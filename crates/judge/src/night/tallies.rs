@@ -44,8 +44,8 @@ pub(super) fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> Talli
     all
 }
 
-/// A finding of Vaultquake 0.1 has no subject, so it stands for all that tonight has of its code. That release also took
-/// some codes for safety violations that are only about service.
+/// A finding of Vaultquake 0.1 has no subject, so it stands for all that tonight has of its code. That
+/// release also took some codes for safety violations that are only about service.
 fn present_keys(earlier: &NightFinding, tonight: &Tallies) -> Vec<FindingKey> {
     let mut key = earlier.key.clone();
     if earlier.has_details {
@@ -60,7 +60,8 @@ fn present_keys(earlier: &NightFinding, tonight: &Tallies) -> Vec<FindingKey> {
     if with_subjects.is_empty() { vec![key] } else { with_subjects }
 }
 
-/// A scenario that no longer runs must not just vanish, as a failover does from a cluster that has shrunk to one node.
+/// A scenario that no longer runs must not just vanish, as a failover does from a cluster that has shrunk to
+/// one node.
 fn add_vanished_scenarios(night: &Night, all: &mut Tallies) {
     for left in &night.suite.left_out {
         let name = left.item.to_string();

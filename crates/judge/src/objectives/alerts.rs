@@ -10,8 +10,8 @@ use vaultquake_model::{Account, AlertRow, Bound, IncidentRow, Unit, Verdict};
 /// The note names so many findings. The parts of the row have all.
 const NOTES_MAX: usize = 6;
 
-/// The share of the rules and incidents that were shown harmless. An incident that was missed fails the row, whatever
-/// the share.
+/// The share of the rules and incidents that were shown harmless. An incident that was missed fails the row,
+/// whatever the share.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     judge_except(facts, bound, &|_| false)
 }
@@ -78,8 +78,8 @@ fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) ->
     }
 }
 
-/// If the documented expression of an alert is known not to work, the working one is judged, and `asides` gets what the
-/// documented one did. `is_complete` says whether Prometheus was watched without a gap.
+/// If the documented expression of an alert is known not to work, the working one is judged, and `asides`
+/// gets what the documented one did. `is_complete` says whether Prometheus was watched without a gap.
 fn judge_rule(
     facts: &Facts,
     (rule, documented): (&RuleSeen, Option<&RuleSeen>),
@@ -130,7 +130,8 @@ fn silent(row: &AlertRow) -> (Verdict, String) {
     }
 }
 
-/// Compares what an alert did with what it should do. Only a firing that a fault can have caused meets `fires`.
+/// Compares what an alert did with what it should do. Only a firing that a fault can have caused meets
+/// `fires`.
 fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRow]) -> (Verdict, String) {
     let name = &row.alert;
     let all = rule.fired();

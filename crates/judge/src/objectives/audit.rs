@@ -7,8 +7,8 @@ use vaultquake_model::{Bound, PlaceKind, Unit};
 const NOT_READ: &str = "the files were not searched, because the run ended early, or because they exceed \
                         256 MiB and the scenario does not expect this check";
 
-/// The share of acknowledged requests that are in an audit file, of those that could be searched for. A missing one
-/// is proof. If some could not be searched for, finding all others says little.
+/// The share of acknowledged requests that are in an audit file, of those that could be searched for. A
+/// missing one is proof. If some could not be searched for, finding all others says little.
 pub fn coverage(facts: &Facts, bound: Bound) -> Judged {
     let Some(read) = facts.audit_read() else { return Measurement::unknown(NOT_READ).into() };
     let mut doubts = audit_doubts(facts, read);

@@ -1,7 +1,8 @@
 //! Ratios of served or failed to attempted requests.
 //!
-//! Wilson's interval needs independent samples, and the failures of one outage are a single event. So a share with an outage
-//! in it has no interval. It is a fact of this run, and misses the promise if it is beyond the limit.
+//! Wilson's interval needs independent samples, and the failures of one outage are a single event. So a share
+//! with an outage in it has no interval. It is a fact of this run, and misses the promise if it is beyond the
+//! limit.
 
 use super::measurement::{Judged, Measurement, via};
 use super::{undecided, verdict_of};
@@ -24,8 +25,8 @@ enum Counted {
     Errors,
 }
 
-/// The ratio over the whole run, from the end of the warm-up on. `workload` limits it to one kind of request. The
-/// breakdown also shows the fault phase alone, which does not count for the row.
+/// The ratio over the whole run, from the end of the warm-up on. `workload` limits it to one kind of request.
+/// The breakdown also shows the fault phase alone, which does not count for the row.
 pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>, route: Option<&Route>) -> Judged {
     let parts = facts
         .parts_via(route)
@@ -38,7 +39,8 @@ pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>, route: Opt
     over_the_run(facts, Share { bound: &bound, of: Counted::Served, route }, parts, &(none + &via(route)))
 }
 
-/// The share of correct responses or of errors for a service level: in its phase, or like [`judge`] over the whole run.
+/// The share of correct responses or of errors for a service level: in its phase, or like [`judge`] over the
+/// whole run.
 pub fn of_level(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
     let of = match level.figure {
         LevelFigure::Errors => Counted::Errors,

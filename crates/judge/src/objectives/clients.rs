@@ -1,4 +1,5 @@
-//! `client.staleness` and `client.lost-tokens`, for clients that run for the whole scenario. The worst client counts.
+//! `client.staleness` and `client.lost-tokens`, for clients that run for the whole scenario. The worst client
+//! counts.
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use crate::facts::{Deliveries, Facts, deliveries};

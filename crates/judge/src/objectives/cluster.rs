@@ -1,4 +1,5 @@
-//! Promises about the cluster itself: start, joining nodes, health checks, time to live of tokens, TLS versions.
+//! Promises about the cluster itself: start, joining nodes, health checks, time to live of tokens, TLS
+//! versions.
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use super::{undecided, verdict_of};
@@ -80,7 +81,8 @@ pub fn health(facts: &Facts, bound: Bound) -> Judged {
     Judged::worst(&bound, parts, "the cluster has no node")
 }
 
-/// Whether a health check got a response with a bad status. Slowness delays a response, but does not change its status.
+/// Whether a health check got a response with a bad status. Slowness delays a response, but does not change
+/// its status.
 pub(crate) fn has_bad_health_status(facts: &Facts) -> bool {
     facts.run.info.nodes.iter().any(|node| {
         let polls = polls_while_up(facts, &node.id, facts.loaded_from_ms(), facts.watched_until_ms());

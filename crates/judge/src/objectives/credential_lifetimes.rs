@@ -26,7 +26,8 @@ pub fn overstay(facts: &Facts, bound: Bound) -> Judged {
     Measurement { samples: all.len() as u64, ..measurement }.into()
 }
 
-/// How long each certificate was valid after it was issued, which happened between the request and its response.
+/// How long each certificate was valid after it was issued, which happened between the request and its
+/// response.
 pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let ends_ms: BTreeMap<&str, f64> = facts
@@ -64,8 +65,8 @@ pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
     Measurement { measured, interval, samples, verdict, note: String::new() }.into()
 }
 
-/// The time to live of the issued credentials. One that misses the promise counts first, then the one furthest from it.
-/// Not judged if the scenario sets another time to live.
+/// The time to live of the issued credentials. One that misses the promise counts first, then the one
+/// furthest from it. Not judged if the scenario sets another time to live.
 pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
     if ms_in(bound.unit, 1.0).is_none() {
         return not_a_time(&bound);

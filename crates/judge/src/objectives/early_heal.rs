@@ -1,5 +1,6 @@
-//! A heal that comes before the failover. The healed node may then have led again, given the deciding vote, or served a
-//! balancer that knows no other node. So the measured time is a lower limit: it can break a promise, but cannot keep one.
+//! A heal that comes before the failover. The healed node may then have led again, given the deciding vote,
+//! or served a balancer that knows no other node. So the measured time is a lower limit: it can break a
+//! promise, but cannot keep one.
 
 use super::measurement::Measurement;
 use crate::facts::{Facts, FaultFact, RouteRecovery};
@@ -64,7 +65,8 @@ impl<'f> Heal<'f> {
     }
 
     fn precedes_writes(&self, first_write_ms: Option<f64>, counts: impl Fn(&Route) -> bool) -> bool {
-        // `first_write_ms` leaves out writes from before a relapse, and from before a poll saw the new leader.
+        // `first_write_ms` leaves out writes from before a relapse, and from before a poll saw the new
+        // leader.
         let writes = self.facts.history().writes();
         let recently = self.requested_ms - RECENT_MS..=self.requested_ms;
         first_write_ms.is_some_and(|first_ms| self.applied_ms + first_ms > self.requested_ms)
@@ -98,7 +100,8 @@ pub fn cut_short(figure: Measurement, bound: &Bound, early_heal: Option<Heal>) -
     Measurement { verdict: Verdict::Inconclusive, ..figure }.noted(&why)
 }
 
-/// The same for an outage that lasted until a follower was back. The cluster served meanwhile, so the route never left that node.
+/// The same for an outage that lasted until a follower was back. The cluster served meanwhile, so the route
+/// never left that node.
 pub fn cut_short_by_a_follower(
     figure: Measurement,
     bound: &Bound,

@@ -1,5 +1,5 @@
-//! The error budget of a month: what the faults cost, and whether that cost is known. It is known only if every route
-//! and every client came back.
+//! The error budget of a month: what the faults cost, and whether that cost is known. It is known only if
+//! every route and every client came back.
 
 use super::measurement::Measurement;
 use crate::disruption::disruption;
@@ -12,8 +12,8 @@ use vaultquake_model::{
 /// A route is back if none of its requests failed for this long before its last one.
 const BACK_FOR_MS: f64 = 2_000.0;
 
-/// What the faults of this run cost, and what that means for the promised month. `None` without a fault, because an
-/// undisturbed run says nothing about failures.
+/// What the faults of this run cost, and what that means for the promised month. `None` without a fault,
+/// because an undisturbed run says nothing about failures.
 pub fn budget(facts: &Facts) -> Option<Budget> {
     let blueprint = &facts.run.info.scenario.blueprint;
     let objective = blueprint.objective(ObjectiveId::Availability)?;
@@ -60,8 +60,8 @@ fn burned_ms(facts: &Facts, part: &Part) -> f64 {
     disruption(&seconds.iter().collect::<Vec<_>>(), &pauses, &causes_ms, None).seconds * 1e3
 }
 
-/// Why the projected month of [`budget`] does not show that the promise is kept; `None` if nothing speaks against it.
-/// `is_valid` says whether the run can have a verdict.
+/// Why the projected month of [`budget`] does not show that the promise is kept; `None` if nothing speaks
+/// against it. `is_valid` says whether the run can have a verdict.
 pub(crate) fn error_budget_row(
     facts: &Facts,
     invariants: &[InvariantRow],

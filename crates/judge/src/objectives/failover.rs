@@ -24,7 +24,8 @@ pub struct LostWrites<'a> {
     pub lost: u64,
 }
 
-/// The longest outage that a fault explains, for the worst operation and route. It lasts until requests stop failing.
+/// The longest outage that a fault explains, for the worst operation and route. It lasts until requests stop
+/// failing.
 pub fn rto(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     longest_outage(facts, bound, route, |_| true, "no fault was applied")
 }
@@ -159,7 +160,8 @@ pub fn rpo(writes: &LostWrites, bound: Bound) -> Judged {
     }
     let figure = match bound.unit {
         Unit::Count => Measurement { samples, ..Measurement::exact(&bound, *lost as f64) },
-        // A promise in seconds holds if nothing is lost. If writes are lost, their number says nothing about seconds.
+        // A promise in seconds holds if nothing is lost. If writes are lost, their number says nothing about
+        // seconds.
         _ if *lost == 0 => Measurement { samples, ..Measurement::exact(&bound, 0.0) },
         _ => {
             let why = format!("{lost} acknowledged writes are lost");
@@ -183,8 +185,8 @@ fn repair(facts: &Facts, from_ms: f64) -> String {
     })
 }
 
-/// The time until every voter was healthy again, from the end of the last fault. After a permanent loss, from the
-/// start of the repair.
+/// The time until every voter was healthy again, from the end of the last fault. After a permanent loss, from
+/// the start of the repair.
 pub fn recovery(facts: &Facts, redundancy: &Redundancy, bound: Bound) -> Measurement {
     if facts.disturbing_faults().next().is_none() {
         return Measurement::unknown("no fault was applied");

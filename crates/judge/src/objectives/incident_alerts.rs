@@ -1,4 +1,5 @@
-//! Judges each incident by the alerts that reported it: which, for which instance, how late, and whether they lasted.
+//! Judges each incident by the alerts that reported it: which, for which instance, how late, and whether they
+//! lasted.
 
 use crate::facts::{Activation, ELECTION_MS, Facts, RuleSeen, seconds};
 use vaultquake_model::{
@@ -6,7 +7,8 @@ use vaultquake_model::{
     Role, Verdict, Violation,
 };
 
-/// Prometheus notices a change within this time: a scrape, its timeout, an evaluation, and one second to spare.
+/// Prometheus notices a change within this time: a scrape, its timeout, an evaluation, and one second to
+/// spare.
 const NOTICE_MS: f64 = 4_000.0;
 
 /// `None` if no alerts were watched, or if nothing happened and nothing fired.
@@ -69,7 +71,8 @@ struct Case<'c, 'f> {
     incident: &'c Incident,
     /// Pending or firing during the incident, for an instance that it concerns.
     reactions: Vec<Alert<'c>>,
-    /// The same for those that may have another cause, with the reason. They can only make the incident undecided.
+    /// The same for those that may have another cause, with the reason. They can only make the incident
+    /// undecided.
     doubtful: Vec<(Alert<'c>, &'static str)>,
 }
 
@@ -138,7 +141,8 @@ impl<'c, 'f> Case<'c, 'f> {
             .min_by(|a, b| a.loaded.wait_ms.total_cmp(&b.loaded.wait_ms))
     }
 
-    /// The rules that might have fired. If one is known to wait for such an incident, rules about other things are left out.
+    /// The rules that might have fired. If one is known to wait for such an incident, rules about other
+    /// things are left out.
     fn candidates(&self) -> Vec<&'c RuleSeen<'c>> {
         let topics: &[&str] = match self.incident.kind {
             IncidentKind::Outage { .. } => &["active", "leader"],
@@ -194,7 +198,8 @@ impl<'c, 'f> Case<'c, 'f> {
         (Verdict::Fail, format!("it paged nobody{pending}, although it was long enough: {}", waits(surest)))
     }
 
-    /// Whether the condition of this alert did not hold for so long that the alert could have fired in that time.
+    /// Whether the condition of this alert did not hold for so long that the alert could have fired in that
+    /// time.
     fn is_late(&self, (rule, activation): Alert) -> bool {
         // Autopilot needs time of its own to notice a lost node.
         let grace_ms = ELECTION_MS * if rule.is_about_peers() { 2.0 } else { 1.0 };

@@ -1,5 +1,5 @@
-//! Latency objectives: a percentile for each operation and route, from the planned send time. Without another phase in
-//! the id, the steady phase is judged.
+//! Latency objectives: a percentile for each operation and route, from the planned send time. Without another
+//! phase in the id, the steady phase is judged.
 //!
 //! **Requests that failed at once** are left out. A refusal takes no time, so a dead node or a quota
 //! would make the cluster look fast. `errors` counts them. Requests that timed out, or failed
@@ -55,7 +55,8 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             bound_us,
             kept,
         );
-        // A busy machine only adds time, so a limit that was met on it is met. A miss is for the policy to excuse.
+        // A busy machine only adds time, so a limit that was met on it is met. A miss is for the policy to
+        // excuse.
         if let Some(late) = late {
             figure = figure.doubted(late);
         } else if let Some(doubt) = &doubt

@@ -1,4 +1,5 @@
-//! The latency during each fault and action. One figure for the whole fault phase hides which of them was costly.
+//! The latency during each fault and action. One figure for the whole fault phase hides which of them was
+//! costly.
 
 use crate::facts::{Facts, Latencies, PhaseSpan};
 use vaultquake_model::Event;

@@ -78,8 +78,8 @@ impl Judged {
         Self { figure: self.figure.doubted(why), ..self }
     }
 
-    /// The worst part gives the row its value, by verdict and then by value. Unless the row simply passes, its note
-    /// names the part.
+    /// The worst part gives the row its value, by verdict and then by value. Unless the row simply passes,
+    /// its note names the part.
     pub fn worst(bound: &Bound, parts: Vec<(String, Measurement)>, none: &str) -> Self {
         Self::of_parts(bound, parts, none, false)
     }

@@ -1,6 +1,6 @@
-//! Objectives: compares what was promised with what was measured, and decides whether that is enough for a verdict.
-//! Verdicts are pass, fail or inconclusive, with 95 % intervals. If the promised value lies within the interval, the
-//! row says what would decide it. This module uses no clock, files or network.
+//! Objectives: compares what was promised with what was measured, and decides whether that is enough for a
+//! verdict. Verdicts are pass, fail or inconclusive, with 95 % intervals. If the promised value lies within
+//! the interval, the row says what would decide it. This module uses no clock, files or network.
 //!
 //! * **Some promises cannot be measured by a run**, such as how often backups are made or how long files are
 //!   kept. That is up to people. The row says so, and names the test of the part that can be tested.

@@ -1,7 +1,9 @@
-//! `client.startup`: how long pods that started during a fault waited for their secret. The worst fault counts.
+//! `client.startup`: how long pods that started during a fault waited for their secret. The worst fault
+//! counts.
 //!
-//! Pods start only every few seconds, and Kubernetes may delay or refuse them. One that started between two of them could
-//! have waited longer. So the interval reaches up to the longest time of the fault in which no pod got its secret.
+//! Pods start only every few seconds, and Kubernetes may delay or refuse them. One that started between two
+//! of them could have waited longer. So the interval reaches up to the longest time of the fault in which no
+//! pod got its secret.
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use super::verdict_of;

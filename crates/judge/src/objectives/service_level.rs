@@ -1,4 +1,5 @@
-//! Service levels that people name themselves: a percentile, an error rate or the availability of one operation.
+//! Service levels that people name themselves: a percentile, an error rate or the availability of one
+//! operation.
 
 use super::measurement::Judged;
 use super::{availability, latency};

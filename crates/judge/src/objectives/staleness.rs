@@ -4,8 +4,8 @@ use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use crate::facts::Facts;
 use vaultquake_model::Bound;
 
-/// The oldest response, counted from the acknowledgement of the first newer version. The real age can only be higher,
-/// so a broken promise is certainly broken.
+/// The oldest response, counted from the acknowledgement of the first newer version. The real age can only be
+/// higher, so a broken promise is certainly broken.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let sessions = &facts.survey().staleness;

@@ -1,5 +1,6 @@
-//! `failover.takeover`: how long a new leader needs after its election. The election depends on timers, and this time on
-//! what the store holds. A leader serves while it still loads its leases, but lets none expire until it has all.
+//! `failover.takeover`: how long a new leader needs after its election. The election depends on timers, and
+//! this time on what the store holds. A leader serves while it still loads its leases, but lets none expire
+//! until it has all.
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use crate::facts::Facts;

@@ -1,12 +1,13 @@
-//! Throughput from the stages of a ramp: the limit of the cluster, and the highest rate that one node sustained.
+//! Throughput from the stages of a ramp: the limit of the cluster, and the highest rate that one node
+//! sustained.
 
 use super::latency::cpu;
 use super::measurement::{Judged, Measurement};
 use crate::facts::{Facts, StageFact};
 use vaultquake_model::{Bound, Unit, Verdict};
 
-/// The highest rate that was sustained, and the lowest rate above it at which the server certainly failed: of one node
-/// or of the whole cluster. A lower rate that failed was not too high, but disturbed.
+/// The highest rate that was sustained, and the lowest rate above it at which the server certainly failed: of
+/// one node or of the whole cluster. A lower rate that failed was not too high, but disturbed.
 struct Knee {
     held: Option<f64>,
     broken: Option<f64>,

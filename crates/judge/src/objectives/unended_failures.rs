@@ -1,9 +1,9 @@
-//! Failures whose end the run does not show, because they went on until the heal or until the load ended. Their measured
-//! length is only a lower limit.
+//! Failures whose end the run does not show, because they went on until the heal or until the load ended.
+//! Their measured length is only a lower limit.
 //!
-//! They miss the promise if the cluster had long had a leader, because nothing but the heal was then left to end them.
-//! Otherwise the run was too short to tell. Whether a leader was there comes from the polls as well as from writes, so more
-//! failed requests cannot turn a miss into a doubt.
+//! They miss the promise if the cluster had long had a leader, because nothing but the heal was then left to
+//! end them. Otherwise the run was too short to tell. Whether a leader was there comes from the polls as well
+//! as from writes, so more failed requests cannot turn a miss into a doubt.
 
 use super::early_heal::needs_the_end;
 use super::measurement::Measurement;

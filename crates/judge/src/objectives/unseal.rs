@@ -15,8 +15,8 @@ struct NodeRestart<'f> {
     hung: bool,
 }
 
-/// How often a person had to unseal a restarted node. The harness sends no unseal request here, so a node that did
-/// not unseal itself would have needed a person.
+/// How often a person had to unseal a restarted node. The harness sends no unseal request here, so a node
+/// that did not unseal itself would have needed a person.
 pub fn auto(facts: &Facts, bound: Bound) -> Judged {
     let scenario = &facts.run.info.scenario;
     if !scenario.blueprint.seal.kind.opens_itself()

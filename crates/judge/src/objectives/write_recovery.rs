@@ -1,6 +1,6 @@
-//! `failover.mttr`: the time from a fault on the leader until writes stop failing. The cluster can be back long before a
-//! load balancer notices it, so every route that writes is measured, and the worst one counts. The time in which
-//! an evicted or stopped leader still acknowledges writes does not count.
+//! `failover.mttr`: the time from a fault on the leader until writes stop failing. The cluster can be back
+//! long before a load balancer notices it, so every route that writes is measured, and the worst one counts.
+//! The time in which an evicted or stopped leader still acknowledges writes does not count.
 
 use super::early_heal::{Heal, cut_short};
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
@@ -77,8 +77,8 @@ fn other_routes(routes: &[&RouteRecovery]) -> String {
     routes.iter().filter_map(worked).collect()
 }
 
-/// Without a quorum no node can take over. The time until writes work again is then the scenario's `heal_after`, and says
-/// nothing about the cluster. A restart ends by itself, so it is measured.
+/// Without a quorum no node can take over. The time until writes work again is then the scenario's
+/// `heal_after`, and says nothing about the cluster. A restart ends by itself, so it is measured.
 fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
     let fault = facts.fault_of(failover)?;
     let lost = facts.lost_quorum(fault).filter(|_| fault.kind.heals_itself_after().is_none())?;
@@ -89,8 +89,8 @@ fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
     Some(Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(why) })
 }
 
-/// Whether a fault left no node that could take over, or the writes of a route failed until its heal. Such a failover has no
-/// length, so no speed of the machine changes it.
+/// Whether a fault left no node that could take over, or the writes of a route failed until its heal. Such a
+/// failover has no length, so no speed of the machine changes it.
 pub fn had_no_failover(facts: &Facts) -> bool {
     let never_ended = |failover: &Failover| {
         let mut routes = facts.route_recoveries.iter().filter(|it| it.fault == failover.fault);
@@ -119,8 +119,8 @@ fn of_cluster(
     without_served(between(bound, first_ms, ends, unit, doubt), served_ms)
 }
 
-/// The cluster's figure stands for every route to nodes, so the least of theirs counts. Without one, any service shows
-/// that the leader served.
+/// The cluster's figure stands for every route to nodes, so the least of theirs counts. Without one, any
+/// service shows that the leader served.
 fn served_by_the_old_leader_ms(routes: &[&RouteRecovery]) -> f64 {
     let to_nodes = routes.iter().filter(|it| !it.route.is_service()).map(|it| it.served_ms).reduce(f64::min);
     to_nodes.unwrap_or_else(|| routes.iter().map(|it| it.served_ms).fold(0.0, f64::max))
@@ -166,7 +166,8 @@ fn between(bound: &Bound, measured_ms: f64, ends_ms: [f64; 2], unit: f64, doubt:
     Measurement { measured: Some(measured_ms * unit), interval: Some(interval), samples: 1, verdict, note }
 }
 
-/// If no write was acknowledged after the fault, the row fails only if the run waited longer than the promised time.
+/// If no write was acknowledged after the fault, the row fails only if the run waited longer than the
+/// promised time.
 fn never_again(facts: &Facts, bound: &Bound, failover: &Failover, served_ms: f64, unit: f64) -> Measurement {
     let applied_ms = facts.fault_of(failover).and_then(FaultFact::applied_ms).unwrap_or(facts.load_end_ms);
     let waited_ms = (facts.load_end_ms - applied_ms - served_ms).max(0.0);

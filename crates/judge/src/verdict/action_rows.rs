@@ -1,4 +1,5 @@
-//! Lists what each action of the timeline did and what came of it. Whether that is right is judged by `invariants`.
+//! Lists what each action of the timeline did and what came of it. Whether that is right is judged by
+//! `invariants`.
 
 use crate::facts::Facts;
 use crate::invariants::action_end;

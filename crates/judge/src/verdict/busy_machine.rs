@@ -1,5 +1,5 @@
-//! The evidence for the excuse `busy-machine`. It needs an overload that the servers did not cause themselves, and it
-//! explains no more than the time for which they waited for a core.
+//! The evidence for the excuse `busy-machine`. It needs an overload that the servers did not cause
+//! themselves, and it explains no more than the time for which they waited for a core.
 
 use super::missed_shares::is_missed_without;
 use crate::facts::leadership_from_logs::{Mark, marks};
@@ -14,11 +14,13 @@ use vaultquake_model::{
     ServiceLevel, Unit, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
-/// A request wakes about so many threads one after the other. Each can be as late as the timer of the control probe.
+/// A request wakes about so many threads one after the other. Each can be as late as the timer of the control
+/// probe.
 const WAKE_UPS_PER_REQUEST: f64 = 4.0;
 /// Without waiting, a follower has learnt of a change and a lease has ended after this time.
 const USUAL_LAG_MS: f64 = 2_000.0;
-/// Servers that wait for more of the time never catch up with their requests. Only a recorded wait can exceed this.
+/// Servers that wait for more of the time never catch up with their requests. Only a recorded wait can exceed
+/// this.
 const STARVED_SHARE: f64 = 0.8;
 /// Less waiting than this share of the time explains no timeout, and no count of what clients lost.
 const NOTICEABLE_SHARE: f64 = 0.1;
@@ -66,7 +68,8 @@ impl<'f> BusyMachine<'f> {
         self.facts.alerts()?.rows.iter().find_map(|row| self.explains_firing(row))
     }
 
-    /// For an alert that fired late, or although it should not. A busy machine lets scrapes time out and responses be slow.
+    /// For an alert that fired late, or although it should not. A busy machine lets scrapes time out and
+    /// responses be slow.
     fn explains_firing(&self, row: &AlertRow) -> Option<String> {
         let firing_ms = row.firing_ms?;
         if let Some((fault_ms, within_ms)) = row.fault_ms.zip(row.within_ms)
@@ -115,8 +118,8 @@ impl<'f> BusyMachine<'f> {
         })
     }
 
-    /// For a share of requests, or a count of what clients lost. Waiting for a part of the time fails at most that part of
-    /// the requests.
+    /// For a share of requests, or a count of what clients lost. Waiting for a part of the time fails at most
+    /// that part of the requests.
     fn explains_errors(&self, promise: &Promise) -> Option<String> {
         let facts = self.facts;
         let overload = self.overload.as_ref()?;
@@ -273,8 +276,8 @@ fn unprovoked_elections(facts: &Facts, faults: &Spans<&FaultFact>) -> Spans<()> 
         .collect()
 }
 
-/// A busy machine prolongs the redirects and refused connections that a fault causes. By itself it causes only the
-/// redirects of an election, during which standbys cannot forward.
+/// A busy machine prolongs the redirects and refused connections that a fault causes. By itself it causes
+/// only the redirects of an election, during which standbys cannot forward.
 fn can_come_from_slowness(faults: &Spans<&FaultFact>, elections: &Spans<()>, op: &Request) -> bool {
     let of_a_fault = || is_of_a_fault(faults, op.sent_ms(), op.done_ms());
     match op.error {

@@ -1,4 +1,5 @@
-//! Catches panics of checkers and objectives. A panic then costs only its own row. Nothing else catches panics.
+//! Catches panics of checkers and objectives. A panic then costs only its own row. Nothing else catches
+//! panics.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use vaultquake_model::error::Result;

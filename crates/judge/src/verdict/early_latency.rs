@@ -2,7 +2,8 @@
 
 use vaultquake_model::{Phase, Scenario, ServiceLevel};
 
-/// One sentence for each expected percentile that no action can affect, unless its counterpart is expected too.
+/// One sentence for each expected percentile that no action can affect, unless its counterpart is expected
+/// too.
 pub fn latencies_before_actions(scenario: &Scenario) -> Vec<String> {
     if scenario.actions.is_empty() {
         return Vec::new();

@@ -1,5 +1,5 @@
-//! The rows of invariants, and what the policy is told of them. Every violation counts, whether or not the scenario expects
-//! its row. `expect` only says which rows must have been decided.
+//! The rows of invariants, and what the policy is told of them. Every violation counts, whether or not the
+//! scenario expects its row. `expect` only says which rows must have been decided.
 
 use super::busy_machine::BusyMachine;
 use super::catch_panic::guarded;
@@ -125,7 +125,8 @@ fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
         .collect()
 }
 
-/// A restore does not take back a wrong response that clients had got before it, nor one that no earlier state explains.
+/// A restore does not take back a wrong response that clients had got before it, nor one that no earlier
+/// state explains.
 fn check_despite_restore(facts: &Facts, id: InvariantId) -> Found {
     let restore_ms = facts.first_restore_ms();
     let mut found = (Checker::new(id).check)(facts);

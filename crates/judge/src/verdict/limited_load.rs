@@ -1,5 +1,5 @@
-//! Requests of the load that a quota refused, or that the limit of connections cut off. Each gets a row that does not
-//! decide the verdict, and only if there were any.
+//! Requests of the load that a quota refused, or that the limit of connections cut off. Each gets a row that
+//! does not decide the verdict, and only if there were any.
 
 use super::missed_shares::is_missed_without;
 use crate::facts::Facts;
@@ -64,8 +64,8 @@ pub(super) fn shut_out(facts: &Facts) -> Vec<String> {
     reasons.collect()
 }
 
-/// The evidence, if the limit of connections can explain a miss. A silent node would not have served the requests that were
-/// cut off, but its return may be noticed late.
+/// The evidence, if the limit of connections can explain a miss. A silent node would not have served the
+/// requests that were cut off, but its return may be noticed late.
 pub(super) fn explains_miss(facts: &Facts, promise: &Promise, row: &ObjectiveRow) -> Option<String> {
     let requests = facts.of_loads(|_| true);
     let bound = promise.target?;

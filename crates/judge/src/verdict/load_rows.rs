@@ -33,7 +33,8 @@ fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
     rows
 }
 
-/// How many operations the load's rate plans for a phase. `None` for phases after the ramp, and for the requests of a log.
+/// How many operations the load's rate plans for a phase. `None` for phases after the ramp, and for the
+/// requests of a log.
 pub fn planned(facts: &Facts, index: usize, span: &PhaseSpan) -> Option<f64> {
     let length_s = (span.end_ms - span.start_ms).max(0.0) / 1e3;
     match (&facts.loads[index].load.rate, span.phase) {

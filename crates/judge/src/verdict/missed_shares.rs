@@ -5,8 +5,8 @@ use crate::history::Request;
 use crate::objectives::Promise;
 use vaultquake_model::{LevelFigure, ObjectiveId, RoutedObjective, ServiceLevel};
 
-/// `None` if the promise is no share of requests. `excusable_share` limits the excused errors of a time, from its start and
-/// its end, to a share of all its requests.
+/// `None` if the promise is no share of requests. `excusable_share` limits the excused errors of a time, from
+/// its start and its end, to a share of all its requests.
 pub(super) fn is_missed_without(
     facts: &Facts,
     promise: &Promise,

@@ -1,9 +1,10 @@
-//! Judges a saved run: makes every metric, row and verdict of `result.json`, and the data for the charts of a report.
-//! It depends on the run folder alone, so judging twice gives the same bytes. The metrics come from facts, checkers
-//! and objectives.
+//! Judges a saved run: makes every metric, row and verdict of `result.json`, and the data for the charts of a
+//! report. It depends on the run folder alone, so judging twice gives the same bytes. The metrics come from
+//! facts, checkers and objectives.
 //!
-//! * **Checkers and objectives say what they saw.** `invariant_rows`, `objective_rows` and `recovery` turn that into
-//!   observations, and claim the excuses for which the run has evidence. The crate `policy` decides.
+//! * **Checkers and objectives say what they saw.** `invariant_rows`, `objective_rows` and `recovery` turn
+//!   that into observations, and claim the excuses for which the run has evidence. The crate `policy`
+//!   decides.
 //! * **A single stall** does not invalidate a run. The harness has failed to keep its schedule when more than
 //!   a tenth of all operations were sent late. Latencies and outages, which a stall would falsify, are
 //!   checked where they are judged.

@@ -1,4 +1,5 @@
-//! The evidence for the excuse `nature-of-fault`: which violations the descriptors of a run's faults account for.
+//! The evidence for the excuse `nature-of-fault`: which violations the descriptors of a run's faults account
+//! for.
 
 use crate::facts::{ELECTION_MS, Facts, FaultFact};
 use crate::invariants::time_span_ms;

@@ -1,4 +1,5 @@
-//! A run with the user's configuration, snapshot or rules: it has the user's promises or none, and says what ran.
+//! A run with the user's configuration, snapshot or rules: it has the user's promises or none, and says what
+//! ran.
 
 use crate::compare::metrics::counts;
 use crate::facts::Facts;

@@ -1,5 +1,5 @@
-//! Whether the user's own requests were a load at all. A request that is always refused costs the server nothing, and
-//! tests nothing.
+//! Whether the user's own requests were a load at all. A request that is always refused costs the server
+//! nothing, and tests nothing.
 
 use crate::facts::Facts;
 use vaultquake_model::Phase;

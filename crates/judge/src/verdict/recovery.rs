@@ -1,4 +1,5 @@
-//! A cluster that was healthy, was healed, and does not recover in time has failed, whatever its scenario expects.
+//! A cluster that was healthy, was healed, and does not recover in time has failed, whatever its scenario
+//! expects.
 
 use super::objective_rows::Circumstances;
 use crate::facts::Facts;
@@ -6,8 +7,8 @@ use crate::objectives::recovery_of_running_nodes;
 use vaultquake_model::{CheckOutcome, Excuse, Load, ObjectiveId, ObjectiveRow, SUCCESSES_MIN, Verdict};
 use vaultquake_policy::Observation;
 
-/// `None` unless the run shows that the cluster did not recover in time. The row of the redundancy then decides, if it has
-/// failed. `run_validity` has the sentences.
+/// `None` unless the run shows that the cluster did not recover in time. The row of the redundancy then
+/// decides, if it has failed. `run_validity` has the sentences.
 pub(super) fn observe(circumstances: &Circumstances, objectives: &mut [ObjectiveRow]) -> Option<Observation> {
     let facts = circumstances.facts;
     let took_ms = least_recovery_ms(facts)?;

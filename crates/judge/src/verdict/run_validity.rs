@@ -1,5 +1,5 @@
-//! Whether the run itself can have a verdict: whether the faults took effect, the cluster was healthy before and
-//! after them, the folder is complete, and the harness worked. Does not judge the server.
+//! Whether the run itself can have a verdict: whether the faults took effect, the cluster was healthy before
+//! and after them, the folder is complete, and the harness worked. Does not judge the server.
 
 use super::limited_load::shut_out;
 use super::load_rows::planned;
@@ -12,8 +12,8 @@ use vaultquake_model::{Arrivals, Event, FaultKind, Load, Phase, SUCCESSES_MIN, S
 
 /// If a smaller share of a load was recorded, it did not run as planned.
 const RECORDED_SHARE_MIN: f64 = 0.95;
-/// If more operations were late, the harness did not keep its schedule. A single stall of the machine stays below
-/// this. It would falsify latencies, so those are checked where they are judged.
+/// If more operations were late, the harness did not keep its schedule. A single stall of the machine stays
+/// below this. It would falsify latencies, so those are checked where they are judged.
 const LATE_SHARE_MAX: f64 = 0.1;
 
 /// A cluster that serves nothing for this long at the end of the load has not stayed recovered.
@@ -158,7 +158,8 @@ fn stops(facts: &Facts) -> Vec<String> {
 
 fn faults(facts: &Facts) -> Vec<String> {
     let mut reasons: Vec<String> = facts.faults.iter().filter_map(why_invalid).collect();
-    // A long run begins no fault after its time is over. Every other cause of a missing fault is a reason of its own.
+    // A long run begins no fault after its time is over. Every other cause of a missing fault is a reason of
+    // its own.
     if facts.run.info.scenario.stretched_to().is_some() && !facts.faults.is_empty() {
         return reasons;
     }
@@ -213,15 +214,15 @@ fn why_invalid(fault: &FaultFact) -> Option<String> {
         .then(|| format!("there is no evidence that fault {id} ({kind} {target}) was healed"))
 }
 
-/// Checks the health before the first fault, the recovery after the last one, and the number of operations before and
-/// after.
+/// Checks the health before the first fault, the recovery after the last one, and the number of operations
+/// before and after.
 fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
     let mut reasons = Vec::new();
     let Some(first_ms) = facts.first_fault_ms() else {
         return reasons;
     };
-    // Followers fall behind in a storm, and autopilot reports them as unhealthy. So the state before the storm
-    // counts.
+    // Followers fall behind in a storm, and autopilot reports them as unhealthy. So the state before the
+    // storm counts.
     let storms = facts.faults.iter().filter(|fault| fault.kind == FaultKind::Storm);
     let first_ms = storms.map(|fault| fault.requested_ms).fold(first_ms, f64::min);
     match facts.settled.full_at(first_ms) {

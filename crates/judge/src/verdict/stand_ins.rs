@@ -1,4 +1,5 @@
-//! Where the nodes differ so much from the user's configuration that a pass would not be true of the user's cluster.
+//! Where the nodes differ so much from the user's configuration that a pass would not be true of the user's
+//! cluster.
 
 use vaultquake_model::{Placement, RunInfo, Server};
 

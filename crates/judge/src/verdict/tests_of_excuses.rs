@@ -28,7 +28,8 @@ fn losing_writes(kind: FaultKind, nodes: &[&str]) -> SavedRun {
     run
 }
 
-/// Other processes take so many of two cores, and the servers wait for so many seconds of each, if that is recorded.
+/// Other processes take so many of two cores, and the servers wait for so many seconds of each, if that is
+/// recorded.
 fn beside(mut run: SavedRun, other_cores: f64, waited_s: Option<f64>) -> SavedRun {
     run.info.machine.cores = 2;
     for mut entry in std::mem::take(&mut run.journal) {

@@ -1,4 +1,5 @@
-//! The result must not depend on how the history is cut into blocks and chunks, nor on whether it is read from a folder.
+//! The result must not depend on how the history is cut into blocks and chunks, nor on whether it is read
+//! from a folder.
 
 use super::*;
 use rand::rngs::ChaCha12Rng;

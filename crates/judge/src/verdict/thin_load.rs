@@ -1,4 +1,5 @@
-//! Predicts from a scenario alone that its load sends too few requests for a verdict, with the limits by which a run is judged.
+//! Predicts from a scenario alone that its load sends too few requests for a verdict, with the limits by
+//! which a run is judged.
 
 use crate::facts::confidence_interval::{samples_for_quantile, samples_for_ratio};
 use crate::objectives::OPERATIONS_MIN;
@@ -6,14 +7,16 @@ use vaultquake_model::{
     Arrivals, LevelFigure, Load, ObjectiveId, Phase, SUCCESSES_MIN, Scenario, ServiceLevel,
 };
 
-/// One sentence for each reason why even a faultless server would get no verdict. Random faults must have been drawn.
+/// One sentence for each reason why even a faultless server would get no verdict. Random faults must have
+/// been drawn.
 pub fn thin_load(scenario: &Scenario) -> Vec<String> {
     let promises = scenario.blueprint.objectives.iter().filter(|promise| scenario.expects(&promise.id));
     let of_promises = promises.filter_map(|promise| for_promise(scenario, &promise.id, promise.target.value));
     around_faults(scenario).into_iter().chain(of_promises).collect()
 }
 
-/// The number of requests on which a run can count. With Poisson arrivals, it is two standard deviations below the mean.
+/// The number of requests on which a run can count. With Poisson arrivals, it is two standard deviations
+/// below the mean.
 fn sent(loads: &[&Load], seconds: f64) -> f64 {
     let count = |load: &&Load| load.rate.highest() * seconds;
     let random: f64 = loads.iter().filter(|load| load.arrivals == Arrivals::Poisson).map(count).sum();

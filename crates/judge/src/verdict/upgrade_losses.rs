@@ -1,5 +1,5 @@
-//! What an upgrade has lost of the cluster's configuration. A new version changes and drops many paths of its own, so only
-//! what an operator has made counts.
+//! What an upgrade has lost of the cluster's configuration. A new version changes and drops many paths of its
+//! own, so only what an operator has made counts.
 
 use crate::facts::Facts;
 use vaultquake_model::{ConfigurationChange, Event};

@@ -1,5 +1,5 @@
-//! What will go wrong with a cluster of Vault or OpenBao in Kubernetes, judged from its objects alone. The rules only read, so
-//! they also work on a saved `kubectl get -o yaml` and on the output of `helm template`.
+//! What will go wrong with a cluster of Vault or OpenBao in Kubernetes, judged from its objects alone. The
+//! rules only read, so they also work on a saved `kubectl get -o yaml` and on the output of `helm template`.
 //!
 //! A rule that lacks an object says so. It never reports what it did not see.
 

@@ -1,5 +1,5 @@
-//! Advice for manifests that no official chart has made. Such a chart ignores the official keys, so each is replaced by the
-//! field of the manifests that it sets.
+//! Advice for manifests that no official chart has made. Such a chart ignores the official keys, so each is
+//! replaced by the field of the manifests that it sets.
 
 use super::finding::{Change, Edit, Fix};
 use crate::installation::Installation;
@@ -53,7 +53,8 @@ const FIELDS: [(&str, &str); 39] = [
     ("ui.publishNotReadyAddresses", "publishNotReadyAddresses of that Service"),
 ];
 
-/// Only the charts of HashiCorp and OpenBao label the pods like this, and name the headless service like this.
+/// Only the charts of HashiCorp and OpenBao label the pods like this, and name the headless service like
+/// this.
 pub fn is_official(installation: &Installation) -> bool {
     installation.pod_labels().get("component").is_some_and(|it| it == "server")
         && installation.headless_service().ends_with("-internal")

@@ -1,4 +1,5 @@
-//! A finding as an assessment shows it: ranked by its harm, in sentences that need no heading, and with the field that causes it.
+//! A finding as an assessment shows it: ranked by its harm, in sentences that need no heading, and with the
+//! field that causes it.
 
 use super::finding::{Change, Code, Edit, Finding, Fix, Severity};
 use super::rules::is_ready_when_sealed;

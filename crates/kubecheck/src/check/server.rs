@@ -217,8 +217,8 @@ impl<'s> Server<'s> {
         selector.as_ref().is_some_and(|selector| selects(selector, self.pod_labels()))
     }
 
-    /// Whether all objects of a kind were read. If not, `what` is noted as unknown. Without the kinds that every chart makes and
-    /// most findings depend on, the check is incomplete.
+    /// Whether all objects of a kind were read. If not, `what` is noted as unknown. Without the kinds that
+    /// every chart makes and most findings depend on, the check is incomplete.
     pub fn has_read<K: Resource>(&self, what: &str, checked: &mut Checked) -> bool {
         let is_known = self.resources.knows::<K>();
         if !is_known && self.resources.is_live {

@@ -1,5 +1,6 @@
-//! An application's pod as the Agent injector lays it out: an init container that waits for the first secret, a sidecar that
-//! keeps it current, and the application, which share a volume in memory. All three have the servers' image.
+//! An application's pod as the Agent injector lays it out: an init container that waits for the first secret,
+//! a sidecar that keeps it current, and the application, which share a volume in memory. All three have the
+//! servers' image.
 
 use crate::hook::{OURS, Owner, uid};
 use crate::rbac_role::{APPLICATION, application_pod};
@@ -108,7 +109,8 @@ pub fn numbered(template: &Pod, slot: u8, config: &str) -> Pod {
     pod
 }
 
-/// For the application container: prints the token and the secret for each line of its input. No log has them.
+/// For the application container: prints the token and the secret for each line of its input. No log has
+/// them.
 pub fn read_files() -> String {
     format!(
         "while read -r _; do t= s=; read -r t < {SECRETS}/{TOKEN_FILE}; read -r s < {SECRETS}/{SECRET_FILE}; \

@@ -1,5 +1,6 @@
-//! Pods of applications that get their secret from an Agent. A run orders them through the hook `run-applications`, and
-//! this module creates, watches and removes them. It knows nothing of faults or verdicts.
+//! Pods of applications that get their secret from an Agent. A run orders them through the hook
+//! `run-applications`, and this module creates, watches and removes them. It knows nothing of faults or
+//! verdicts.
 //!
 //! * **They belong to the runner pod,** if there is one, so Kubernetes removes them with it.
 //! * **Their names are numbered,** so a role can limit commands, logs and deletions to them.
@@ -25,8 +26,8 @@ use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubecheck::resources::{Resources, items};
 use vaultquake_model::{PodCommand, PodReport};
 
-/// Carries out the commands in `input` until it ends, and then removes everything. `server` is one of the servers' pods, and
-/// `runner` the pod that this program is in.
+/// Carries out the commands in `input` until it ends, and then removes everything. `server` is one of the
+/// servers' pods, and `runner` the pod that this program is in.
 pub async fn serve(
     api: &KubeApi,
     server: &str,

@@ -103,7 +103,8 @@ impl PodWatch {
         }
     }
 
-    /// A log that can be read shows that the pod's node is alive. Otherwise its silence would count against the servers.
+    /// A log that can be read shows that the pod's node is alive. Otherwise its silence would count against
+    /// the servers.
     async fn last_look(&self) -> Result<(), String> {
         let looked = async {
             let Seen { has_secret, has_exited, .. } = *self.seen.borrow();
@@ -195,7 +196,8 @@ impl PodWatch {
         }
     }
 
-    /// Each look is a request, so a slow connection cannot pass off an old state as the present one. Ends with the connection.
+    /// Each look is a request, so a slow connection cannot pass off an old state as the present one. Ends
+    /// with the connection.
     async fn read_files(&self) -> Result<(), Failure> {
         let params = AttachParams::default().container(APP).stdin(true).stderr(false);
         let pods = self.api.namespaced::<Pod>();

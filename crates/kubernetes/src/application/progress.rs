@@ -1,4 +1,5 @@
-//! Reads from a pod's status and log how far it is, and tells what Kubernetes did to it from what the Agent did.
+//! Reads from a pod's status and log how far it is, and tells what Kubernetes did to it from what the Agent
+//! did.
 
 use crate::runner::pod_state::phrase;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, ContainerStatus, Pod};

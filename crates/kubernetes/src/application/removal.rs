@@ -1,4 +1,5 @@
-//! Removes the pods of applications, their service account and their Secret. Only what has our label is touched.
+//! Removes the pods of applications, their service account and their Secret. Only what has our label is
+//! touched.
 
 use super::manifest::KIND;
 use crate::api::{KubeApi, KubeError};

@@ -1,5 +1,5 @@
-//! Cuts a pod off from the other servers with Chaos Mesh. It drops packets inside the pods, so it works with every network
-//! plugin, on open connections, and beside the network policies of others.
+//! Cuts a pod off from the other servers with Chaos Mesh. It drops packets inside the pods, so it works with
+//! every network plugin, on open connections, and beside the network policies of others.
 //!
 //! Its status only says when to look. The proof of a cut and of its end is what the servers show afterwards.
 
@@ -83,7 +83,8 @@ pub(super) async fn heal(api: &KubeApi, pod: &str) -> Result<String, KubeError> 
     Ok("Chaos Mesh has removed its rules".to_owned())
 }
 
-/// The object stays until its rules are gone. It is never removed by force, because the rules would stay without it.
+/// The object stays until its rules are gone. It is never removed by force, because the rules would stay
+/// without it.
 pub async fn remove(api: &KubeApi, name: &str) -> Result<(), KubeError> {
     let cuts = cuts(api);
     cuts.delete(name).await?;

@@ -1,4 +1,5 @@
-//! Deletes a pod with the volume of its data, as when a disk is lost for good. Other volumes stay, such as that of the audit log.
+//! Deletes a pod with the volume of its data, as when a disk is lost for good. Other volumes stay, such as
+//! that of the audit log.
 
 use super::{container_of, only, pod, uid, watch};
 use crate::api::{KubeApi, KubeError};

@@ -1,5 +1,5 @@
-//! Drains a node as `kubectl drain --ignore-daemonsets` does it, but only one that the user has named. What that command
-//! refuses is refused before the node is cordoned.
+//! Drains a node as `kubectl drain --ignore-daemonsets` does it, but only one that the user has named. What
+//! that command refuses is refused before the node is cordoned.
 
 use super::{OURS, Order, SEEN_WITHIN, controller, pod, replaced, request_eviction, uid};
 use crate::api::{KubeApi, KubeError};
@@ -21,7 +21,8 @@ const AGAIN_AFTER: Duration = Duration::from_secs(1);
 /// What the user has allowed a drain to lose.
 #[derive(Clone, Copy)]
 pub struct DrainConsent<'c> {
-    /// The UID of the servers' StatefulSet. Its pods may be harmed anyway, and the charts give each an emptyDir as its home.
+    /// The UID of the servers' StatefulSet. Its pods may be harmed anyway, and the charts give each an
+    /// emptyDir as its home.
     pub servers: &'c str,
     /// The data in the emptyDir volumes of other pods.
     pub emptydir_data: bool,

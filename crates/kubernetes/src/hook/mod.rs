@@ -195,8 +195,8 @@ async fn watch_for<T>(within: Duration, mut look: impl AsyncFnMut() -> Option<T>
     None
 }
 
-/// Ends or signals the server in its container. The first process of a container ignores SIGKILL from inside. SIGABRT ends
-/// a Go program as abruptly.
+/// Ends or signals the server in its container. The first process of a container ignores SIGKILL from inside.
+/// SIGABRT ends a Go program as abruptly.
 fn to_server(signal: &str) -> String {
     let first = match signal {
         "KILL" => "kill -ABRT 1",

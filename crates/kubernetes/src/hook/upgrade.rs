@@ -44,8 +44,8 @@ pub fn servers_in(set: &Resources) -> Result<Installation<'_>, KubeError> {
     Installation::find(set, name).map_err(|why| KubeError::failed("nothing is upgraded", why))
 }
 
-/// Leaves the field without a manager. Otherwise Helm 4, which applies on the server, would report a conflict whenever it changes
-/// the image later.
+/// Leaves the field without a manager. Otherwise Helm 4, which applies on the server, would report a conflict
+/// whenever it changes the image later.
 async fn set_image(api: &KubeApi, servers: &Installation<'_>, image: &str) -> Result<(), KubeError> {
     let sets = api.namespaced::<StatefulSet>();
     let name = servers.name();

@@ -1,4 +1,5 @@
-//! The service account of the runner pods, with its role. They belong to the first pod, so Kubernetes removes them with it.
+//! The service account of the runner pods, with its role. They belong to the first pod, so Kubernetes removes
+//! them with it.
 
 use crate::api::{Handle, Kind, KubeApi, KubeError};
 use crate::hook::OURS;
@@ -19,8 +20,8 @@ pub(super) struct Account {
 }
 
 impl Account {
-    /// `None` if there is one already, which belongs to somebody who chose its rights. After an error nothing is left. What reaches
-    /// beyond the namespace is for its owner to allow.
+    /// `None` if there is one already, which belongs to somebody who chose its rights. After an error nothing
+    /// is left. What reaches beyond the namespace is for its owner to allow.
     pub async fn create(
         api: &KubeApi,
         scope: &Scope<'_>,
@@ -71,8 +72,8 @@ async fn remove_own<K: Kind>(objects: &Handle<K>) -> Result<(), KubeError> {
     }
 }
 
-/// Creates an object, in the place of one from an earlier run. That cannot be used again: it may have other rights, and Kubernetes
-/// may be about to remove it with that run's pod.
+/// Creates an object, in the place of one from an earlier run. That cannot be used again: it may have other
+/// rights, and Kubernetes may be about to remove it with that run's pod.
 async fn replace<K: Kind>(objects: &Handle<K>, mut object: K) -> Result<(), KubeError> {
     object.labels_mut().insert(OURS.to_owned(), "runner".to_owned());
     match objects.create(&object).await {

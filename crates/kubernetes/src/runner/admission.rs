@@ -28,8 +28,8 @@ pub struct Size {
     pub storage: Wanted,
 }
 
-/// Gives the pod and its containers what Pod Security `restricted` demands, and a read-only root. They run as the servers'
-/// user, because some clusters allow each namespace only a range of ids.
+/// Gives the pod and its containers what Pod Security `restricted` demands, and a read-only root. They run as
+/// the servers' user, because some clusters allow each namespace only a range of ids.
 pub fn restrict(spec: &mut PodSpec, servers: &Installation) {
     // Only a pod has the ids that admission has filled in.
     let theirs = servers.pods().into_iter().find_map(|pod| pod.spec.as_ref()).unwrap_or(servers.pod_spec());
@@ -58,8 +58,9 @@ fn containers(spec: &mut PodSpec) -> impl Iterator<Item = &mut Container> {
     spec.containers.iter_mut().chain(spec.init_containers.iter_mut().flatten())
 }
 
-/// Fills in the requests and limits that the containers lack, as near to `size` as the namespace allows. `pods` such pods share
-/// what its quotas have left. Where that is next to nothing, the pod asks for more, so that Kubernetes says which quota is full.
+/// Fills in the requests and limits that the containers lack, as near to `size` as the namespace allows.
+/// `pods` such pods share what its quotas have left. Where that is next to nothing, the pod asks for more, so
+/// that Kubernetes says which quota is full.
 pub fn fit(spec: &mut PodSpec, size: &Size, namespace: &Resources, pods: u64) {
     let count = containers(spec).count().max(1) as u64;
     let quotas: Vec<_> = namespace.quotas.iter().filter(|quota| covers(quota, spec)).collect();

@@ -1,12 +1,13 @@
 //! The runner pod: the whole program runs where clients are, next to the servers.
 //!
-//! The pod needs no image of its own. It has the image of the servers, and gets this program copied in, with the libraries
-//! that it needs. So it also works where no other image can be pulled.
+//! The pod needs no image of its own. It has the image of the servers, and gets this program copied in, with
+//! the libraries that it needs. So it also works where no other image can be pulled.
 //!
-//! * **If the command that started it dies,** nobody renews the file `alive` any more. The run is stopped gracefully,
-//!   which heals the cluster, and the pod deletes itself.
+//! * **If the command that started it dies,** nobody renews the file `alive` any more. The run is stopped
+//!   gracefully, which heals the cluster, and the pod deletes itself.
 //! * **If the pod dies,** the command heals the cluster from outside.
-//! * **Further runner pods** only share the reads. They belong to the first, so Kubernetes removes them with it.
+//! * **Further runner pods** only share the reads. They belong to the first, so Kubernetes removes them with
+//!   it.
 
 mod account;
 pub mod admission;
@@ -334,7 +335,8 @@ impl Runner {
         self.shell(&format!(": > {HOME}/alive; : > {HOME}/go"), None, SAYS_WITHIN).await.map(drop)
     }
 
-    /// Tells the pod that this command is alive, and reads what the run has printed after the first `known` bytes.
+    /// Tells the pod that this command is alive, and reads what the run has printed after the first `known`
+    /// bytes.
     pub async fn news(&self, known: u64) -> Result<PodOutput, KubeError> {
         let script = format!(
             "cd {HOME}; : > alive; for a in {ASKS}/*; do [ ! -e \"$a\" ] || echo \"ask ${{a#{ASKS}/}} $(cat \

@@ -9,8 +9,8 @@ use std::net::{IpAddr, SocketAddr};
 use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubecheck::resources::{Labels, items, label, labels, name, selects};
 
-/// Says which policies keep the runner pod in, and ends with the command that lets it through. `service` is the address at which
-/// it expects the API server.
+/// Says which policies keep the runner pod in, and ends with the command that lets it through. `service` is
+/// the address at which it expects the API server.
 pub async fn advice(
     api: &KubeApi,
     context: &str,
@@ -62,7 +62,8 @@ fn advice_for(
     if present.is_none() || !outgoing.is_empty() {
         needed.push(from_runner(servers, api_servers));
     }
-    // The first policy that selects a pod closes it to everybody else, which would cut the servers off from their clients.
+    // The first policy that selects a pod closes it to everybody else, which would cut the servers off from
+    // their clients.
     if !incoming.is_empty() && incoming.iter().all(|policies| !policies.is_empty()) {
         needed.push(to_servers(servers));
     }

@@ -33,7 +33,8 @@ pub struct Placement<'p> {
     pub pods: u64,
 }
 
-/// Waits for the program, for ten minutes at most. If nobody starts the run by then, the program only removes the pod.
+/// Waits for the program, for ten minutes at most. If nobody starts the run by then, the program only removes
+/// the pod.
 const WAITS: &str = "i=0; until [ -e /vaultquake/go ]; do i=$((i + 1)); if [ $i -ge 600 ]; then rm -f \
                      /vaultquake/arguments.json; : > /vaultquake/alive; break; fi; sleep 1; done; exec \
                      /vaultquake/vaultquake kube-runner";
@@ -59,7 +60,8 @@ pub fn manifest(name: &str, servers: &Installation, placement: &Placement) -> Re
     let mut affinity =
         json!({ "podAntiAffinity": { "preferredDuringSchedulingIgnoredDuringExecution": apart } });
     if !placement.avoid.is_empty() {
-        // A node's label `kubernetes.io/hostname` need not be its name. A field is compared with only one value.
+        // A node's label `kubernetes.io/hostname` need not be its name. A field is compared with only one
+        // value.
         let not_on = |node| json!({ "key": "metadata.name", "operator": "NotIn", "values": [node] });
         let elsewhere: Vec<_> = placement.avoid.iter().map(not_on).collect();
         affinity["nodeAffinity"] = json!({ "requiredDuringSchedulingIgnoredDuringExecution": {

@@ -6,7 +6,8 @@ use vaultquake_kubecheck::manifests;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
-/// The lists of a pod that are merged item by item, and the field that identifies an item. Other lists are replaced.
+/// The lists of a pod that are merged item by item, and the field that identifies an item. Other lists are
+/// replaced.
 const MERGE_KEYS: [(&str, &str); 13] = [
     ("containers", "name"),
     ("initContainers", "name"),

@@ -78,7 +78,8 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
     }
 }
 
-/// The sentence for a pod that asks for a processor that none of the nodes has. `nodes` is empty if they may not be read.
+/// The sentence for a pod that asks for a processor that none of the nodes has. `nodes` is empty if they may
+/// not be read.
 pub fn lacking_processor(pod: &Pod, nodes: &[Node]) -> Option<String> {
     let wanted = pod.spec.as_ref()?.node_selector.as_ref()?.get(ARCH)?;
     let present: BTreeSet<_> = nodes.iter().filter_map(|node| label(node, ARCH)).collect();

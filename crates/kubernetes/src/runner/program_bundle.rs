@@ -1,4 +1,5 @@
-//! This program as files that run in any container of the same processor: with the libraries that it uses here.
+//! This program as files that run in any container of the same processor: with the libraries that it uses
+//! here.
 
 use super::pod_manifest::HOME;
 use elf::ElfBytes;
@@ -32,7 +33,8 @@ fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// The name by which the loader looks for a library. The file often has a longer one, such as `libgcc_s-11-20231218.so.1`.
+/// The name by which the loader looks for a library. The file often has a longer one, such as
+/// `libgcc_s-11-20231218.so.1`.
 fn soname(library: &[u8]) -> Option<&str> {
     let parts = ElfBytes::<AnyEndian>::minimal_parse(library).ok()?.find_common_data().ok()?;
     let entry = parts.dynamic?.iter().find(|entry| entry.d_tag == DT_SONAME)?;

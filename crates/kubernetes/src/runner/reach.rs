@@ -1,10 +1,11 @@
-//! Tries from the runner pod's shell whether any server can be reached. That takes seconds, and copying the program may take minutes.
+//! Tries from the runner pod's shell whether any server can be reached. That takes seconds, and copying the
+//! program may take minutes.
 
 use super::{Runner, SAYS_WITHIN};
 use std::net::SocketAddr;
 
-/// Its arguments are addresses with their ports. It prints a line only if every attempt failed to connect, so not without BusyBox.
-/// A network plugin may need some seconds to learn of a new pod.
+/// Its arguments are addresses with their ports. It prints a line only if every attempt failed to connect, so
+/// not without BusyBox. A network plugin may need some seconds to learn of a new pod.
 const SCRIPT: &str = r#"
 for server; do (
     for attempt in 1 2 3; do

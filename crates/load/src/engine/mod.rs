@@ -48,7 +48,8 @@ const CLIENTS: u64 = 8;
 /// The requests per second for which another thread is started. One thread can send twice as many.
 const PER_THREAD: f64 = 2_000.0;
 
-/// In a long run the failover probes use this many keys in turn, so that the store does not grow with the faults.
+/// In a long run the failover probes use this many keys in turn, so that the store does not grow with the
+/// faults.
 const LONG_RUN_PROBE_KEYS: u32 = 1024;
 
 /// The part that the loads and the failover probe share.
@@ -115,7 +116,8 @@ struct Lane {
 }
 
 impl Lane {
-    /// Sends one request when the limit of its node allows it. The deadline counts from the intended start, like the latency.
+    /// Sends one request when the limit of its node allows it. The deadline counts from the intended start,
+    /// like the latency.
     async fn send(
         &self,
         node: usize,
@@ -174,8 +176,8 @@ impl LoadEngine {
         })
     }
 
-    /// Keeps the load from piling up anything in memory or on the server. `private` is a folder for secrets. Returns a copy
-    /// of each operation that is recorded from now on.
+    /// Keeps the load from piling up anything in memory or on the server. `private` is a folder for secrets.
+    /// Returns a copy of each operation that is recorded from now on.
     #[doc(hidden)]
     pub fn begin_long_run(&self, private: &Path) -> io::Result<mpsc::Receiver<Operation>> {
         self.ciphertexts.keep_older_ones_in(private.join("ciphertexts.jsonl"))?;
@@ -412,7 +414,8 @@ impl LoadEngine {
         }
         self.in_flight.fetch_sub(1, Ordering::Relaxed);
         if let Some((token, client)) = issued.zip(client).filter(|_| self.long_run.get().is_some()) {
-            // A token that cannot be revoked expires. Boxed, so that the task of every other request stays small.
+            // A token that cannot be revoked expires. Boxed, so that the task of every other request stays
+            // small.
             let _ = Box::pin(client.post("auth/token/revoke-self", Some(&token), "{}", DEADLINE)).await;
         }
     }

@@ -1,4 +1,5 @@
-//! The wait between two requests. A thread sleeps through a short one, and reads its responses only after several.
+//! The wait between two requests. A thread sleeps through a short one, and reads its responses only after
+//! several.
 
 use crate::timer::Timer;
 use std::io;

@@ -1,4 +1,5 @@
-//! The worker in a remote runner: sends its share of the reads with an engine of its own, and reports every request.
+//! The worker in a remote runner: sends its share of the reads with an engine of its own, and reports every
+//! request.
 
 use super::remote::Shares;
 use super::remote::protocol::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
@@ -24,7 +25,8 @@ use vaultquake_model::{Arrivals, Operation, Rate, RatePlan, Route};
 
 const REPORT_EVERY: Duration = Duration::from_millis(100);
 
-/// Works for the run at the other end until that ends. `nodes` and `services` are as this machine reaches them.
+/// Works for the run at the other end until that ends. `nodes` and `services` are as this machine reaches
+/// them.
 pub async fn serve_run(
     nodes: &[Node],
     services: &[Node],

@@ -12,10 +12,11 @@ use tokio::runtime::Handle;
 use tokio::sync::{oneshot, watch};
 use vaultquake_model::{Event, Rate};
 
-/// The pause after a rate that was too high. Otherwise its backlog would spoil the next stage, and the knee would seem
-/// lower than it is. It is longer than the deadline of a request.
+/// The pause after a rate that was too high. Otherwise its backlog would spoil the next stage, and the knee
+/// would seem lower than it is. It is longer than the deadline of a request.
 const REST: Duration = Duration::from_secs(15);
-/// The stages of the closer look decide the knee, so they last this many times as long. A single stall then counts less.
+/// The stages of the closer look decide the knee, so they last this many times as long. A single stall then
+/// counts less.
 const STRETCH: u32 = 2;
 
 /// The longest time that a ramp can take, if its stages are planned to take `planned`.

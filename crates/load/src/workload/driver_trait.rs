@@ -10,15 +10,16 @@ pub const DEADLINE: Duration = Duration::from_secs(10);
 
 #[async_trait]
 pub trait WorkloadDriver: Send + Sync {
-    /// Sends one operation through `client`. `draw` makes all random choices. Returns `None` when nothing could
-    /// be sent because no key was free. That is no operation.
+    /// Sends one operation through `client`. `draw` makes all random choices. Returns `None` when nothing
+    /// could be sent because no key was free. That is no operation.
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult>;
 
     fn deadline(&self) -> Duration {
         DEADLINE
     }
 
-    /// Whether an operation ends with the response to its first request. Only then may that response be read late.
+    /// Whether an operation ends with the response to its first request. Only then may that response be read
+    /// late.
     fn is_one_request(&self) -> bool {
         false
     }

@@ -1,5 +1,5 @@
-//! `kv1.write`: a new value for a tenant's credential in a mount of KV version 1. The response has no body, and the
-//! old value is gone.
+//! `kv1.write`: a new value for a tenant's credential in a mount of KV version 1. The response has no body,
+//! and the old value is gone.
 
 use super::driver_trait::WorkloadDriver;
 use super::secret_owner::api_key;

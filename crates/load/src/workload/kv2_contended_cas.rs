@@ -14,7 +14,8 @@ use vaultquake_client::LoadClient;
 
 pub struct Kv2ContendedCas {
     pub keys: Arc<Keyspace>,
-    /// The key of an operation that is under way without a rival. Among many keys, two would rarely meet by chance.
+    /// The key of an operation that is under way without a rival. Among many keys, two would rarely meet by
+    /// chance.
     pub uncontended: Mutex<Option<u32>>,
 }
 

@@ -94,8 +94,8 @@ impl ProgramPlan {
         Self { proxies, ..self }
     }
 
-    /// Gives a program the address of a node, a token, the certificates and the proxies. It gets no other variable
-    /// of the user, because a token there would change its behaviour.
+    /// Gives a program the address of a node, a token, the certificates and the proxies. It gets no other
+    /// variable of the user, because a token there would change its behaviour.
     pub fn set_client_env(&self, command: &mut Command, url: &str, token: &str) {
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
         command.env("HOME", &self.home).env("LANG", "C.UTF-8").env("TZ", "UTC").envs(NO_CALLS_OUT);

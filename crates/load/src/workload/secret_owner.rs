@@ -1,5 +1,5 @@
-//! Each secret of the load names its key in the field `api_key`. That shows whose secret a response contains, also
-//! for reads whose values are not in the history.
+//! Each secret of the load names its key in the field `api_key`. That shows whose secret a response contains,
+//! also for reads whose values are not in the history.
 
 use serde_json::Value;
 use vaultquake_client::RawResponse;

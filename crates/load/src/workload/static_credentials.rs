@@ -1,5 +1,6 @@
-//! `database.static-creds` reads the password of a static role, and logs in to the database with it, as an application does.
-//! Passwords stay in memory. The journal has their numbers, in the order in which they were first seen.
+//! `database.static-creds` reads the password of a static role, and logs in to the database with it, as an
+//! application does. Passwords stay in memory. The journal has their numbers, in the order in which they were
+//! first seen.
 
 use super::database::{DatabasePlan, read};
 use super::driver_trait::WorkloadDriver;

@@ -32,8 +32,8 @@ struct Body<T> {
 }
 
 impl Transit {
-    /// Sends a request. Returns the outcome and the response's `data`, which is `None` if it is missing or not
-    /// as documented.
+    /// Sends a request. Returns the outcome and the response's `data`, which is `None` if it is missing or
+    /// not as documented.
     pub async fn ask<T: DeserializeOwned>(
         &self,
         client: &LoadClient,

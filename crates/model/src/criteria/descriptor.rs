@@ -1,4 +1,5 @@
-//! What an objective or invariant says about itself. Validation, plans, the judge and reports read it from here.
+//! What an objective or invariant says about itself. Validation, plans, the judge and reports read it from
+//! here.
 
 use super::features::ScenarioFeatures;
 use super::scenario_requirements::Precondition;
@@ -86,7 +87,8 @@ fn first_missing(all: &'static [Precondition], features: &ScenarioFeatures) -> O
     all.iter().find(|precondition| (precondition.is_missing)(features))
 }
 
-/// Declares an enum of ids with the fields of each [`Criterion`]. Fields that are left out have their default.
+/// Declares an enum of ids with the fields of each [`Criterion`]. Fields that are left out have their
+/// default.
 macro_rules! criteria {
     ($(#[$doc:meta])* $name:ident: $($variant:ident { $($field:ident: $value:expr,)* })*) => {
         $(#[$doc])*

@@ -39,11 +39,12 @@ macro_rules! first_of {
 /// [`ObjectiveId::ALL`].
 pub const OBJECTIVE_IDS: [(&str, &str); 35] = first_of!(ObjectiveId, 35);
 
-/// Invariants with what each says. The length is part of the type, so newer ones are only in [`InvariantId::ALL`].
+/// Invariants with what each says. The length is part of the type, so newer ones are only in
+/// [`InvariantId::ALL`].
 pub const INVARIANT_IDS: [(&str, &str); 26] = first_of!(InvariantId, 26);
 
-/// Objectives that need the whole machine for the run. Percentiles that people name themselves need it too: see
-/// [`needs_the_whole_machine`].
+/// Objectives that need the whole machine for the run. Percentiles that people name themselves need it too:
+/// see [`needs_the_whole_machine`].
 pub const LATENCY_OBJECTIVES: [&str; 7] = [
     ObjectiveId::ReadP50.name(),
     ObjectiveId::ReadP99.name(),
@@ -89,8 +90,9 @@ impl Scenario {
         self.expect.iter().any(|id| needs_the_whole_machine(id))
     }
 
-    /// How long the fault phase goes on after the last action. The server may still work when it has responded, so a
-    /// scenario that judges this phase without any fault watches it for as long as the steady one.
+    /// How long the fault phase goes on after the last action. The server may still work when it has
+    /// responded, so a scenario that judges this phase without any fault watches it for as long as the steady
+    /// one.
     pub fn hold_after_actions(&self) -> crate::Span {
         let mut levels = self.expect.iter().filter_map(|id| ServiceLevel::of(id));
         let has_only_actions = self.timeline.is_empty() && self.random.is_none() && !self.actions.is_empty();
@@ -138,8 +140,8 @@ pub fn is_invalidated_by_restore(scenario: &Scenario, id: &str) -> bool {
     restores && Criterion::find(id).is_some_and(|criterion| criterion.invalidated_by_restore)
 }
 
-/// Whether a run of the scenario should produce data for a criterion or service level. If not, missing data is no gap in
-/// its evidence.
+/// Whether a run of the scenario should produce data for a criterion or service level. If not, missing data
+/// is no gap in its evidence.
 pub fn is_exercised(scenario: &Scenario, backend: BackendKind, id: &str) -> bool {
     if RoutedObjective::from_id(id)
         .is_some_and(|routed| !scenario.load.iter().any(|load| routed.includes(load)))
@@ -155,7 +157,8 @@ pub fn is_exercised(scenario: &Scenario, backend: BackendKind, id: &str) -> bool
     }
 }
 
-/// Whether a load sends such requests in the phase that counts. A ramp has no steady rate, so it shows no latency.
+/// Whether a load sends such requests in the phase that counts. A ramp has no steady rate, so it shows no
+/// latency.
 fn has_requests_for(scenario: &Scenario, level: &ServiceLevel) -> bool {
     let counts = |load: &Load| {
         level.includes(load.workload, &load.route) && !(features::is_ramp(load) && level.is_latency())

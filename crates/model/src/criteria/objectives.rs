@@ -7,8 +7,9 @@ use super::scenario_requirements::*;
 use crate::{BackendKind, Load, Scenario, Unit, Workload};
 
 criteria! {
-    /// What a blueprint may promise. What no run can measure is here all the same: a report must not look as if it
-    /// had not been promised. The first three are service levels too, and are judged as such. New ones go to the end.
+    /// What a blueprint may promise. What no run can measure is here all the same: a report must not look as
+    /// if it had not been promised. The first three are service levels too, and are judged as such. New ones
+    /// go to the end.
     ObjectiveId:
 
     ReadP50 {

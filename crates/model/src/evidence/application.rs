@@ -1,4 +1,5 @@
-//! What the recorder saw of an application. Its tokens and leases are numbered, and no body, header or query is kept.
+//! What the recorder saw of an application. Its tokens and leases are numbered, and no body, header or query
+//! is kept.
 
 use crate::names::names;
 use serde::{Deserialize, Serialize};
@@ -31,7 +32,8 @@ pub enum ApplicationEvent {
         credential: u32,
         by_fault: bool,
     },
-    /// Whether Vaultquake can renew a token of its own at the application's address. Written when that changes.
+    /// Whether Vaultquake can renew a token of its own at the application's address. Written when that
+    /// changes.
     Route {
         serves: bool,
     },

@@ -1,5 +1,5 @@
-//! What was seen of a client that runs for the whole scenario. Values of its secret are numbered in the order in which
-//! they were sent. Neither a value nor a token is recorded.
+//! What was seen of a client that runs for the whole scenario. Values of its secret are numbered in the order
+//! in which they were sent. Neither a value nor a token is recorded.
 
 use crate::counted;
 use serde::{Deserialize, Serialize};
@@ -16,8 +16,8 @@ pub enum ClientSeen {
     NewToken,
     /// The process ended by itself. `errors` are the last ones in the log of an Agent or Proxy.
     Exited { how: String, errors: String },
-    /// The last look. The client had from `awaited_ms` until now to deliver a value that was written in this time.
-    /// `token_valid` is `None` if its token is unknown, or if the cluster gave no clear response.
+    /// The last look. The client had from `awaited_ms` until now to deliver a value that was written in this
+    /// time. `token_valid` is `None` if its token is unknown, or if the cluster gave no clear response.
     Watched { awaited_ms: f64, token_valid: Option<bool>, errors: String },
     /// The client could not be watched to the end, for example because its pod was evicted.
     Unwatched { reason: String },
@@ -50,7 +50,8 @@ impl std::fmt::Display for Repetition {
 pub enum PodStep {
     /// Kubernetes is asked for the pod, during this fault or before all faults.
     Requested { fault: Option<String> },
-    /// Its init container was seen to run. `started_ms` is when it started, converted from the clock of its node.
+    /// Its init container was seen to run. `started_ms` is when it started, converted from the clock of its
+    /// node.
     Started { started_ms: f64 },
     /// It has its secret, this long after the start of its init container.
     HasSecret { waited_ms: f64, restarts: u32 },

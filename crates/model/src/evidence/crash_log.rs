@@ -48,8 +48,8 @@ pub struct Defect {
     pub lines: Vec<String>,
 }
 
-/// The messages from which the steps of a failover are timed: the node won the election, begins to take over, serves, and
-/// has loaded its leases. A log that a long run shortens keeps them.
+/// The messages from which the steps of a failover are timed: the node won the election, begins to take over,
+/// serves, and has loaded its leases. A log that a long run shortens keeps them.
 pub const LEADERSHIP_MESSAGES: [&str; 4] = [
     "storage.raft: entering leader state",
     "core: acquired lock, enabling active operation",

@@ -18,7 +18,8 @@ pub enum DamageEvent {
     Monitored {
         symptoms: Vec<Symptom>,
     },
-    /// The secret was requested from a node that served an undamaged one. `logged` is what its log says about it.
+    /// The secret was requested from a node that served an undamaged one. `logged` is what its log says about
+    /// it.
     Read {
         is_leader: bool,
         outcome: SecretRead,

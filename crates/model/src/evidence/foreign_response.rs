@@ -1,4 +1,5 @@
-//! A response with content that belongs to another request. The load finds it itself where the history has no values.
+//! A response with content that belongs to another request. The load finds it itself where the history has no
+//! values.
 
 use crate::NodeId;
 use serde::{Deserialize, Serialize};

@@ -128,7 +128,8 @@ pub enum Event {
     },
     /// The action succeeded, or was given up.
     ActionEnded(Box<ActionEnded>),
-    /// A node responded to an expectation of the scenario's own. Written when the response changes, and for the last one.
+    /// A node responded to an expectation of the scenario's own. Written when the response changes, and for
+    /// the last one.
     NodeAnswered(Box<NodeAnswered>),
     /// Every node was queried about every setting that an action had changed.
     SettingsRead(Box<SettingsRead>),
@@ -227,8 +228,8 @@ pub enum Event {
         term: u64,
         leader: NodeId,
     },
-    /// The cluster's redundancy, as autopilot reports it; written when it changes. Without autopilot every node counts as
-    /// a voter, and it is also written once a second.
+    /// The cluster's redundancy, as autopilot reports it; written when it changes. Without autopilot every
+    /// node counts as a voter, and it is also written once a second.
     Redundancy {
         voters: u8,
         healthy: u8,
@@ -282,7 +283,8 @@ pub enum Event {
     IdleCpu {
         seconds: f64,
     },
-    /// How long the servers' threads waited for a core in the window of the next [`Event::Cpu`]. Only on a busy machine.
+    /// How long the servers' threads waited for a core in the window of the next [`Event::Cpu`]. Only on a
+    /// busy machine.
     CpuWait {
         seconds: f64,
     },
@@ -314,7 +316,8 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         status: Option<u16>,
     },
-    /// A node was asked whether a credential is valid. `alive` is `None` when the node gave no clear response.
+    /// A node was asked whether a credential is valid. `alive` is `None` when the node gave no clear
+    /// response.
     Sighting {
         fault: String,
         subject: String,
@@ -334,8 +337,8 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         others: Vec<(u64, u64)>,
     },
-    /// The same for a mount of KV version 1, which keeps only the newest value. `digest` is `None` when the key
-    /// does not exist.
+    /// The same for a mount of KV version 1, which keeps only the newest value. `digest` is `None` when the
+    /// key does not exist.
     ValueReadBack {
         key: u32,
         node: NodeId,
@@ -512,8 +515,8 @@ pub enum Event {
         state: AlertState,
         previous_ms: f64,
     },
-    /// The alerts are no longer watched. `missing` lists metrics and selectors of the rules without any series.
-    /// `troubles` lists problems with the rules or with querying Prometheus.
+    /// The alerts are no longer watched. `missing` lists metrics and selectors of the rules without any
+    /// series. `troubles` lists problems with the rules or with querying Prometheus.
     AlertsWatched {
         looks: u64,
         longest_gap_ms: f64,
@@ -547,7 +550,8 @@ pub enum Event {
     LeftDown {
         fault: String,
     },
-    /// The voters as autopilot reports them; written when they change, in runs with nodes that stay down or join.
+    /// The voters as autopilot reports them; written when they change, in runs with nodes that stay down or
+    /// join.
     Voters {
         healthy: Vec<NodeId>,
         unhealthy: Vec<NodeId>,
@@ -559,8 +563,8 @@ pub enum Event {
     ReplicasCompared(Box<crate::ReplicaComparison>),
     /// A step of the fault `corrupt`.
     Damage(Box<crate::DamageRecord>),
-    /// A login with the password of the static role that a request at `read_ms` got. Passwords are numbered from 1. `worked`
-    /// is absent where the database could not be queried.
+    /// A login with the password of the static role that a request at `read_ms` got. Passwords are numbered
+    /// from 1. `worked` is absent where the database could not be queried.
     StaticPasswordTried {
         password: u32,
         read_ms: f64,

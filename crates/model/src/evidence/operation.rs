@@ -79,7 +79,8 @@ impl ErrorKind {
     }
 }
 
-/// Why a request waited for a connection until its deadline, and was never sent. Its error is `ConnectTimeout`.
+/// Why a request waited for a connection until its deadline, and was never sent. Its error is
+/// `ConnectTimeout`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CutOff {
     /// The node responded to none of the requests that it had.
@@ -97,7 +98,8 @@ impl CutOff {
         }
     }
 
-    /// The time between the requests to a node that is silent. The end of an outage can be noticed that much too late.
+    /// The time between the requests to a node that is silent. The end of an outage can be noticed that much
+    /// too late.
     pub fn trial_gap(silence: Duration) -> Duration {
         (silence / 50).clamp(Duration::from_millis(100), Duration::from_secs(1))
     }
@@ -154,8 +156,8 @@ pub struct Operation {
     /// The time to live of what the server issued, according to the response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl_s: Option<u64>,
-    /// The remote runner that sent it, counted from 2. Its times were taken on another clock, so they prove nothing
-    /// about the order of events.
+    /// The remote runner that sent it, counted from 2. Its times were taken on another clock, so they prove
+    /// nothing about the order of events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runner: Option<u8>,
 }

@@ -96,7 +96,8 @@ pub fn enterprise_edition(version: &str) -> Option<&str> {
     (edition.split('.').next() == Some("ent")).then_some(edition)
 }
 
-/// Whether the body of `sys/leader` is that of the active node. A server without high availability is always active.
+/// Whether the body of `sys/leader` is that of the active node. A server without high availability is always
+/// active.
 pub fn is_active(leader: &Value) -> bool {
     leader["is_self"] == true || leader["ha_enabled"] == false
 }

@@ -1,4 +1,5 @@
-//! The comparison of the nodes' stores on disk. It holds no value and no whole key, because keys name secrets.
+//! The comparison of the nodes' stores on disk. It holds no value and no whole key, because keys name
+//! secrets.
 
 use crate::NodeId;
 use serde::{Deserialize, Serialize};

@@ -42,7 +42,8 @@ pub enum BackendKind {
 }
 
 impl BackendKind {
-    /// The kind for the name in a run folder. A backend that a caller of the library wrote counts as `Process`.
+    /// The kind for the name in a run folder. A backend that a caller of the library wrote counts as
+    /// `Process`.
     pub fn from_name(name: &str) -> Self {
         match name {
             "attach" => Self::Attach,
@@ -97,8 +98,8 @@ impl Server {
     }
 
     /// Whether an entry in a list of known differences or findings concerns this server. `1.21` means every
-    /// release of that series, and `1.21.1` only that one. The version may begin with `v`, as in a tag. An entry
-    /// without an edition such as `+ent` concerns all editions.
+    /// release of that series, and `1.21.1` only that one. The version may begin with `v`, as in a tag. An
+    /// entry without an edition such as `+ent` concerns all editions.
     pub fn is_release(&self, product: &str, named: &str) -> bool {
         fn plain(version: &str) -> &str {
             version.strip_prefix('v').unwrap_or(version)

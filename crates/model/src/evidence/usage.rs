@@ -55,8 +55,8 @@ impl Gauge {
 pub struct NodeUsage {
     pub node: NodeId,
     pub role: Role,
-    /// When the process started, on the run's clock. It is the same in all samples of a process, and negative for
-    /// one that is older than the run.
+    /// When the process started, on the run's clock. It is the same in all samples of a process, and negative
+    /// for one that is older than the run.
     pub started_ms: f64,
     /// What could not be measured is missing.
     pub used: BTreeMap<Gauge, u64>,

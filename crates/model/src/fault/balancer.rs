@@ -41,7 +41,8 @@ impl BalancerHandling {
 #[derive(Clone)]
 pub struct DrainCommands {
     pub server: String,
-    /// A standby that is forced up meanwhile, because the health check admits no other node. It forwards to the leader.
+    /// A standby that is forced up meanwhile, because the health check admits no other node. It forwards to
+    /// the leader.
     pub substitute: Option<String>,
 }
 

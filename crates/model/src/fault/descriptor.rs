@@ -26,7 +26,8 @@ pub struct Descriptor {
 pub enum Breakage {
     /// While it is felt, nodes fall behind, and return old data for longer than usual.
     Freshness,
-    /// If it leaves no majority, the survivors may lack the newest changes. `lost-only-newest` judges how many.
+    /// If it leaves no majority, the survivors may lack the newest changes. `lost-only-newest` judges how
+    /// many.
     NewestChanges,
     /// Every change after the snapshot is taken back.
     LaterChanges,

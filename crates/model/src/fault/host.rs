@@ -1,4 +1,5 @@
-//! Faults of the host of a node. Every backend has clocks, but only attached clusters have hosts that can be taken away.
+//! Faults of the host of a node. Every backend has clocks, but only attached clusters have hosts that can be
+//! taken away.
 
 use super::allowed_targets;
 use super::descriptor::{Breakage, Descriptor, Effect, End};

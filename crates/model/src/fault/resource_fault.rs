@@ -1,4 +1,5 @@
-//! Limits on the resources of a node: disk space, disk writes, processor time, memory, network and the right time.
+//! Limits on the resources of a node: disk space, disk writes, processor time, memory, network and the right
+//! time.
 
 use crate::{ByteCount, Rate, Span};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,5 @@
-//! The operations that change how a cluster is unsealed: a seal migration, and the restore of another cluster's snapshot.
+//! The operations that change how a cluster is unsealed: a seal migration, and the restore of another
+//! cluster's snapshot.
 
 use super::allowed_targets::{self, AllowedTargets, NodeIds};
 use super::descriptor::{Breakage, Descriptor, Effect, End};

@@ -45,8 +45,8 @@ pub enum Target {
 const AND: &str = "+";
 
 impl Target {
-    /// The words that a scenario may use in place of node names. The length is part of the type, so `storage` is
-    /// missing.
+    /// The words that a scenario may use in place of node names. The length is part of the type, so `storage`
+    /// is missing.
     pub const WORDS: [&'static str; 11] = [
         "leader",
         "follower",

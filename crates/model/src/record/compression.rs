@@ -1,5 +1,6 @@
-//! The compressed history of a long run: one Zstandard frame for each batch of lines. The frames are independent of
-//! each other, so the file can be read while it grows and after a SIGKILL, and `zstdcat` reads it too.
+//! The compressed history of a long run: one Zstandard frame for each batch of lines. The frames are
+//! independent of each other, so the file can be read while it grows and after a SIGKILL, and `zstdcat` reads
+//! it too.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Take};
@@ -8,7 +9,8 @@ use zstd::bulk::Compressor;
 use zstd::stream::raw::{Decoder, Operation};
 use zstd::zstd_safe::CParameter;
 
-/// The fastest regular level. Higher ones make a history hardly smaller, because most of it is numbers and digests.
+/// The fastest regular level. Higher ones make a history hardly smaller, because most of it is numbers and
+/// digests.
 const LEVEL: i32 = 1;
 const BUFFER_BYTES: usize = 1 << 15;
 
@@ -31,8 +33,8 @@ impl FrameEncoder {
     }
 }
 
-/// Opens a file of the run folder as text. A name that ends in `.zst` is decompressed, and a frame that is cut off
-/// reads as a last line that is cut off.
+/// Opens a file of the run folder as text. A name that ends in `.zst` is decompressed, and a frame that is
+/// cut off reads as a last line that is cut off.
 pub fn open_text(path: &Path) -> io::Result<Box<dyn Read + Send>> {
     Ok(Box::new(Text::open(path)?))
 }
@@ -110,7 +112,8 @@ impl Read for Text {
                 }
             };
             if read + written == 0 && std::mem::take(&mut self.is_in_frame) {
-                // The text so far may end with a whole line. The beginning of another one shows that more was written.
+                // The text so far may end with a whole line. The beginning of another one shows that more was
+                // written.
                 (room[0], written) = (b'{', 1);
             }
             self.position.in_file += read as u64;

@@ -1,16 +1,17 @@
-//! Reads JSON in the one form in which it is written here. A run can have millions of lines, and the general parser takes several
-//! times as long. `None` means that the general parser has to decide, so exactly the same lines are accepted and refused.
+//! Reads JSON in the one form in which it is written here. A run can have millions of lines, and the general
+//! parser takes several times as long. `None` means that the general parser has to decide, so exactly the
+//! same lines are accepted and refused.
 //!
-//! Numbers and texts are read eight bytes at a time, because no processor can predict their lengths. That looks beyond the end of a
-//! line, so the last line of a text may be left to the general parser too.
+//! Numbers and texts are read eight bytes at a time, because no processor can predict their lengths. That
+//! looks beyond the end of a line, so the last line of a text may be left to the general parser too.
 
 use crate::Workload;
 use serde::Deserialize;
 use serde::de::IntoDeserializer;
 use serde::de::value::{Error, StrDeserializer};
 
-/// Reads a value after the text that comes before it, or returns `None` from the caller. A method would call the reader of the
-/// value through a shim, which a release build does not always inline.
+/// Reads a value after the text that comes before it, or returns `None` from the caller. A method would call
+/// the reader of the value through a shim, which a release build does not always inline.
 macro_rules! field {
     ($rest:ident, $before:literal, $value:ident) => {
         if $rest.skip($before) { $rest.$value()? } else { return None }
@@ -48,8 +49,8 @@ fn non_digits(word: u64) -> u64 {
     (word | word.wrapping_add(each(0x80 - 10))) & each(0x80)
 }
 
-/// Marks the first byte that is no plain ASCII text. A space and an exclamation mark count as special too, so that one subtraction
-/// finds the quote.
+/// Marks the first byte that is no plain ASCII text. A space and an exclamation mark count as special too, so
+/// that one subtraction finds the quote.
 #[inline(always)]
 fn special(word: u64) -> u64 {
     (word | word.wrapping_sub(each(b'#')) | (word ^ each(b'\\')).wrapping_sub(each(1))) & each(0x80)
@@ -87,7 +88,8 @@ impl<'l> Cursor<'l> {
         let next = self.0.first_chunk()?;
         let first = word_at(next, 0) ^ each(b'0');
         let (value, count) = match non_digits(first) {
-            // A long number has the same length for many lines, so the processor can go on to the next field meanwhile.
+            // A long number has the same length for many lines, so the processor can go on to the next field
+            // meanwhile.
             0 => {
                 let mut value = of_digits(first);
                 let mut count = 8;

@@ -1,5 +1,5 @@
-//! The history of a run folder, for readers that cannot hold it in memory. They scan it once and remember the number of each
-//! line, by which they get the few operations back that they need as evidence.
+//! The history of a run folder, for readers that cannot hold it in memory. They scan it once and remember the
+//! number of each line, by which they get the few operations back that they need as evidence.
 
 use super::ReadProblem;
 use super::history_line_parser::{OperationRef, with_next_operation};
@@ -52,9 +52,9 @@ impl HistoryFile {
         self.bytes() / self.usual_line_bytes
     }
 
-    /// Reads every operation on several threads, each block into a `W`. `parse` gets an operation and its line within a
-    /// block. After each block, `take` gets the number of lines before it and the share of the file that they are, in the
-    /// order of the file. Returns what could not be read.
+    /// Reads every operation on several threads, each block into a `W`. `parse` gets an operation and its
+    /// line within a block. After each block, `take` gets the number of lines before it and the share of the
+    /// file that they are, in the order of the file. Returns what could not be read.
     pub fn scan<W: Default + Send>(
         &mut self,
         parse: impl Fn(&mut W, u32, &OperationRef) + Sync,

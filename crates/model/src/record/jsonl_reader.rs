@@ -1,5 +1,5 @@
-//! Reads a file with one JSON object per line. It is read in blocks, so that the text of a long run is never in memory
-//! as a whole, and several cores parse.
+//! Reads a file with one JSON object per line. It is read in blocks, so that the text of a long run is never
+//! in memory as a whole, and several cores parse.
 
 use super::ReadProblem;
 use super::compression::{Start, Text};
@@ -73,7 +73,8 @@ pub(super) struct LineFile {
 struct Unread<'t> {
     text: &'t mut Text,
     number: usize,
-    /// The beginning of the next line, and a start before it. At the end of the file: a line that was cut off.
+    /// The beginning of the next line, and a start before it. At the end of the file: a line that was cut
+    /// off.
     rest: (Vec<u8>, Start),
     error: Option<io::Error>,
 }
@@ -113,8 +114,9 @@ impl LineFile {
         self.scan(parse, |values, _| values.drain(..).for_each(&mut take))
     }
 
-    /// `parse` puts the first line of a text into a `W`, on any thread. `take` empties the `W` of each block, in the order of the
-    /// file. It runs on the calling thread, so that its data stay in the cache of one core. Returns what could not be read.
+    /// `parse` puts the first line of a text into a `W`, on any thread. `take` empties the `W` of each block,
+    /// in the order of the file. It runs on the calling thread, so that its data stay in the cache of one
+    /// core. Returns what could not be read.
     pub fn scan<W: Default + Send>(
         &mut self,
         parse: impl Fn(&mut W, &mut Lines, &mut &[u8]) + Sync,

@@ -46,7 +46,8 @@ pub enum ReadError {
     OtherVersion { path: PathBuf, version: u32 },
 }
 
-/// Reads all of a run into memory, which takes about 300 bytes for each operation. [`RunSource`] is for runs of any length.
+/// Reads all of a run into memory, which takes about 300 bytes for each operation. [`RunSource`] is for runs
+/// of any length.
 pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> {
     let info = read_info(folder)?;
     let mut journal = Vec::new();
@@ -66,7 +67,8 @@ pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> {
 pub struct RunSource {
     folder: RunFolder,
     pub info: RunInfo,
-    /// It is opened before the journal is read. So the journal of a run in progress covers all its operations.
+    /// It is opened before the journal is read. So the journal of a run in progress covers all its
+    /// operations.
     pub history: HistoryFile,
 }
 

@@ -61,7 +61,8 @@ impl RunFolder {
         self.root.join("journal.jsonl")
     }
 
-    /// The compressed history if the folder has one, and otherwise the plain one. [`super::open_text`] reads both.
+    /// The compressed history if the folder has one, and otherwise the plain one. [`super::open_text`] reads
+    /// both.
     pub fn history(&self) -> PathBuf {
         Some(self.compressed_history())
             .filter(|path| path.exists())

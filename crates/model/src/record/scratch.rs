@@ -1,5 +1,5 @@
-//! Room for what a reader sorts out of a long history: memory at first, and then a temporary file. The file has no name, so
-//! it disappears with the process, however that ends.
+//! Room for what a reader sorts out of a long history: memory at first, and then a temporary file. The file
+//! has no name, so it disappears with the process, however that ends.
 
 use std::fs::File;
 use std::io::Write;
@@ -22,8 +22,8 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// Beyond `memory_bytes` it uses a file in `folder`, whose disk has room for a history. If the folder is read-only, the
-    /// file is among the system's temporary files.
+    /// Beyond `memory_bytes` it uses a file in `folder`, whose disk has room for a history. If the folder is
+    /// read-only, the file is among the system's temporary files.
     pub fn in_folder(folder: &Path, memory_bytes: usize) -> Self {
         Self { folder: Some(folder.to_owned()), memory_bytes, ..Self::default() }
     }

@@ -1,4 +1,5 @@
-//! The calendar of a cluster: what ends on which day if nobody acts. It contains no token, accessor or secret id.
+//! The calendar of a cluster: what ends on which day if nobody acts. It contains no token, accessor or secret
+//! id.
 
 use crate::{CopyServer, ResponseSeen, Verdict};
 use jiff::Timestamp;
@@ -60,7 +61,8 @@ pub struct CalendarEntry {
     pub ending: Ending,
 }
 
-/// One thing that ends, or several alike that end on the same day. The times and the proof are those of the first.
+/// One thing that ends, or several alike that end on the same day. The times and the proof are those of the
+/// first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Ending {
     pub kind: EndingKind,

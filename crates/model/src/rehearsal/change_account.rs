@@ -55,8 +55,8 @@ pub enum SettingValue {
     Unset,
     /// It may be a secret.
     Withheld,
-    /// A statement or document that may contain a secret. It is never shown, and only serves to recognise the fingerprints
-    /// in stored accept files that cover it.
+    /// A statement or document that may contain a secret. It is never shown, and only serves to recognise the
+    /// fingerprints in stored accept files that cover it.
     Concealed(String),
     /// A number, a duration or a switch.
     Plain(String),

@@ -1,4 +1,5 @@
-//! What the clients of a copied cluster got before and after an upgrade or a change. Facts only; the upgrade report judges them.
+//! What the clients of a copied cluster got before and after an upgrade or a change. Facts only; the upgrade
+//! report judges them.
 
 use crate::{Aborted, ChangeFacts, ClientName, KmsOpening};
 use serde::{Deserialize, Serialize};
@@ -62,7 +63,8 @@ pub struct ClientFacts {
     pub clients: u64,
     /// The number of requests that went to both sides.
     pub requests: u64,
-    /// Requests that were left out, because other clients with the same rules sent them and got the same responses.
+    /// Requests that were left out, because other clients with the same rules sent them and got the same
+    /// responses.
     pub represented: u64,
     pub differences: Vec<Difference>,
     /// The mounts and auth methods that did their job on both sides, such as `kv/` and `auth/jwt/`.
@@ -109,7 +111,8 @@ pub struct Difference {
     /// For example `read` or `log in at`.
     pub operation: &'static str,
     pub path: String,
-    /// What tells this request from others to the same path, for example `with a wrong password`. It contains no value.
+    /// What tells this request from others to the same path, for example `with a wrong password`. It contains
+    /// no value.
     pub variant: String,
     pub before: ResponseSeen,
     pub after: ResponseSeen,
@@ -178,7 +181,8 @@ pub struct LogShare {
 pub enum LogFate {
     /// The old version of the copy responded as production did.
     Replayed,
-    /// The policies allowed it, but it needs a hashed value or another machine, or would have disturbed the copy.
+    /// The policies allowed it, but it needs a hashed value or another machine, or would have disturbed the
+    /// copy.
     PermissionOnly,
     /// The copy allowed what production denied, or the other way round.
     NotAsInProduction,

@@ -112,7 +112,8 @@ pub enum Accepted {
 }
 
 impl Accepted {
-    /// Whether it accepts a defect of the cluster. `*` was written for differences in responses, so the entry must begin with the name.
+    /// Whether it accepts a defect of the cluster. `*` was written for differences in responses, so the entry
+    /// must begin with the name.
     pub fn names_obstacle(&self, name: &str) -> bool {
         matches!(self, Self::Difference { name: pattern } if !pattern.starts_with('*') && fits_glob(pattern, name))
     }

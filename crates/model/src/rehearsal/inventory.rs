@@ -1,7 +1,7 @@
 //! What a cluster holds: mounts, logins, policies, secrets and so on, as read through its API.
 //!
-//! An inventory contains no value of a secret. It does contain paths and the text of policies, so it belongs into
-//! `private/`; the upgrade report that is made from it can be shared.
+//! An inventory contains no value of a secret. It does contain paths and the text of policies, so it belongs
+//! into `private/`; the upgrade report that is made from it can be shared.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -1,4 +1,5 @@
-//! What was seen while a copy of a cluster was restored and upgraded in a sandbox. Facts only; the upgrade report judges them.
+//! What was seen while a copy of a cluster was restored and upgraded in a sandbox. Facts only; the upgrade
+//! report judges them.
 
 use crate::{Inventory, NodeId, Verdict};
 use jiff::Timestamp;
@@ -19,7 +20,8 @@ pub struct CopyFacts {
     pub isolation: Vec<IsolationProof>,
     /// On the old version, right after the restore.
     pub before: Option<Inventory>,
-    /// On the old version, after its nodes were restarted. What differs from `before` is not due to the upgrade.
+    /// On the old version, after its nodes were restarted. What differs from `before` is not due to the
+    /// upgrade.
     pub control: Option<Inventory>,
     /// On the new version, when every node runs it.
     pub after: Option<Inventory>,

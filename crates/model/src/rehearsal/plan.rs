@@ -76,7 +76,8 @@ impl PlannedNode {
     }
 }
 
-/// What ran. It names nodes by their turn, so that it can be written down for whichever node leads on the day.
+/// What ran. It names nodes by their turn, so that it can be written down for whichever node leads on the
+/// day.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Procedure {
     /// That of the snapshot.

@@ -1,5 +1,5 @@
-//! The report of a restore drill: whether a snapshot restores, how fast, and what would be lost. It contains no key, no
-//! token, and no name or value of a secret.
+//! The report of a restore drill: whether a snapshot restores, how fast, and what would be lost. It contains
+//! no key, no token, and no name or value of a secret.
 
 use crate::{CopyServer, Verdict};
 use jiff::Timestamp;
@@ -48,7 +48,8 @@ pub struct RestoreReport {
     pub entries: u64,
     /// The restored server decrypted them.
     pub readable: u64,
-    /// Keys and settings of the seal, which no API returns. The server needed them to unseal, or they are not encrypted.
+    /// Keys and settings of the seal, which no API returns. The server needed them to unseal, or they are not
+    /// encrypted.
     pub of_the_seal: u64,
     pub unreadable: u64,
     /// They could not be checked.
@@ -97,7 +98,8 @@ pub enum SnapshotTimeSource {
 pub enum WriteRateSource {
     /// Requests in the audit log that change the store, logins included.
     AuditLog,
-    /// Entries of the Raft log between the two snapshots. One request may make several, and an idle server makes some.
+    /// Entries of the Raft log between the two snapshots. One request may make several, and an idle server
+    /// makes some.
     RaftIndex,
 }
 

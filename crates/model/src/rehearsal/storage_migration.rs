@@ -1,4 +1,5 @@
-//! The report of a rehearsed `operator migrate`. It contains no key, no token, and no name or value of a secret.
+//! The report of a rehearsed `operator migrate`. It contains no key, no token, and no name or value of a
+//! secret.
 
 use crate::{CopyServer, RestoreCheck, RestoreStep, Verdict};
 use jiff::Timestamp;

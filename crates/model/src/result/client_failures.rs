@@ -1,4 +1,5 @@
-//! What a list of outages does not say about the clients' requests: which went on failing, and which were bound to fail.
+//! What a list of outages does not say about the clients' requests: which went on failing, and which were
+//! bound to fail.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +16,8 @@ impl ClientFailures {
     }
 }
 
-/// A time after a fault in which requests of one operation and route failed, although one had succeeded again.
+/// A time after a fault in which requests of one operation and route failed, although one had succeeded
+/// again.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LastingFailure {
     pub operation: String,
@@ -39,7 +41,8 @@ impl LastingFailure {
     }
 }
 
-/// The requests of one operation and route that failed because they were aimed at a node that a fault held down.
+/// The requests of one operation and route that failed because they were aimed at a node that a fault held
+/// down.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AimedRequests {
     pub operation: String,

@@ -67,8 +67,8 @@ pub struct FigureComparison {
     pub direction: Direction,
     pub a: Sample,
     pub b: Sample,
-    /// Per set, the runs whose metric is inconclusive, and not only because it lies close to its promise. They
-    /// are in no sample.
+    /// Per set, the runs whose metric is inconclusive, and not only because it lies close to its promise.
+    /// They are in no sample.
     pub not_counted: [usize; 2],
     /// The probability of a difference at least this large if nothing had changed, corrected for the number
     /// of metrics; null where there are too few runs.
@@ -113,7 +113,8 @@ impl RunComparison {
         self.scenarios.iter().any(|scenario| scenario.figures.iter().any(|figure| figure.change == change))
     }
 
-    /// The metrics, and the verdicts of a scenario that fails only in B. A metric that counted in no run is left out.
+    /// The metrics, and the verdicts of a scenario that fails only in B. A metric that counted in no run is
+    /// left out.
     pub fn account(&self) -> Account {
         let figures = self.scenarios.iter().flat_map(|scenario| &scenario.figures);
         let figures =

@@ -35,7 +35,8 @@ pub struct CaseResult {
     pub source: String,
     #[serde(flatten)]
     pub outcome: CaseOutcome,
-    /// Why the divergence is known; from the committed file of known divergences. See [`Self::inherited_from`].
+    /// Why the divergence is known; from the committed file of known divergences. See
+    /// [`Self::inherited_from`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<String>,
     pub took_ms: f64,

@@ -1,4 +1,5 @@
-//! A promise of availability as the seconds that a month may lose. Runs, nights and assessments all calculate with it.
+//! A promise of availability as the seconds that a month may lose. Runs, nights and assessments all calculate
+//! with it.
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct ErrorBudget {

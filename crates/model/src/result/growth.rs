@@ -12,8 +12,8 @@ pub struct Growth {
     pub series: Vec<GrowthSeries>,
     /// What could not be measured, each with the reason.
     pub not_measured: Vec<String>,
-    /// The median of the active node in the second half of the load, for comparisons of runs. A process that is older
-    /// than the run has none.
+    /// The median of the active node in the second half of the load, for comparisons of runs. A process that
+    /// is older than the run has none.
     pub levels: BTreeMap<Gauge, u64>,
     /// Present when nodes were upgraded.
     #[serde(skip_serializing_if = "Option::is_none")]

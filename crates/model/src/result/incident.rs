@@ -1,10 +1,11 @@
-//! What happened to the cluster while Prometheus watched, and what each alert did. It is in the metrics of the row
-//! [`ALERTED_ROW`].
+//! What happened to the cluster while Prometheus watched, and what each alert did. It is in the metrics of
+//! the row [`ALERTED_ROW`].
 
 use crate::{AlertForm, NodeId, RunResult, Verdict};
 use serde::{Deserialize, Serialize};
 
-/// The id of the row with the incidents. The objective `alerts` counts them, so this row decides nothing itself.
+/// The id of the row with the incidents. The objective `alerts` counts them, so this row decides nothing
+/// itself.
 pub const ALERTED_ROW: &str = "incidents-alerted";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

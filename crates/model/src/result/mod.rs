@@ -100,8 +100,8 @@ pub struct ObjectiveRow {
 }
 
 impl ObjectiveRow {
-    /// The `target` of a metric that nobody has promised. Its verdict is inconclusive, and it has a note only if its value
-    /// is uncertain.
+    /// The `target` of a metric that nobody has promised. Its verdict is inconclusive, and it has a note only
+    /// if its value is uncertain.
     pub const NO_LIMIT: &'static str = "none";
 
     pub fn has_limit(&self) -> bool {
@@ -174,7 +174,8 @@ pub struct Violation {
     pub summary: String,
     /// The id of the known finding that matches.
     pub known: Option<String>,
-    /// The name of its [`crate::ViolationCode`]. Older results have none, and newer ones may have an unknown one.
+    /// The name of its [`crate::ViolationCode`]. Older results have none, and newer ones may have an unknown
+    /// one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
     /// Lines of the journal or history that prove it.
@@ -186,11 +187,13 @@ pub struct Violation {
     pub details: ViolationDetails,
 }
 
-/// What the policy, known findings and nights need to know of a violation, so that none of them reads its summary.
+/// What the policy, known findings and nights need to know of a violation, so that none of them reads its
+/// summary.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ViolationDetails {
-    /// What tells it from other violations with its code, and is the same in every run: an action, a path or a setting.
+    /// What tells it from other violations with its code, and is the same in every run: an action, a path or
+    /// a setting.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
     /// The fields of a response that are wrong.
@@ -379,8 +382,8 @@ pub struct LoadRow {
     pub sent: u64,
     pub ok: u64,
     pub failed: u64,
-    /// The part of `failed` that was rejected because another version was current. That is a correct response,
-    /// not a failure.
+    /// The part of `failed` that was rejected because another version was current. That is a correct
+    /// response, not a failure.
     #[serde(default)]
     pub conflicts: u64,
     pub unknown: u64,

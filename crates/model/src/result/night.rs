@@ -18,7 +18,8 @@ pub struct SloReport {
     pub promises: Vec<PromiseRow>,
     /// Those that decide the verdict come first.
     pub findings: Vec<NightFinding>,
-    /// How the cluster differs from that of the last night or of `--against`, such as `nodes: 3 → 5` or `haproxy.cfg:10`.
+    /// How the cluster differs from that of the last night or of `--against`, such as `nodes: 3 → 5` or
+    /// `haproxy.cfg:10`.
     pub changes: Vec<String>,
     pub benchmarks: Vec<BenchmarkRow>,
     pub costs: Vec<FaultCost>,

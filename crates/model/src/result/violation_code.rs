@@ -1,5 +1,5 @@
-//! The stable code of each kind of violation. Known findings name codes, so that a summary can be reworded. A code is
-//! never renamed, removed or given to another kind.
+//! The stable code of each kind of violation. Known findings name codes, so that a summary can be reworded. A
+//! code is never renamed, removed or given to another kind.
 
 use crate::{
     ACTIONS_ROW, Assertion, FindingBounds, InvariantId, KnownFinding, Span, Violation, ViolationDetails,
@@ -161,7 +161,7 @@ violation_codes! {
         AcceptedAfterExpiry = "accepted-after-expiry",
         /// A token, lease or secret id was accepted after its revocation.
         AcceptedAfterRevocation = "accepted-after-revocation",
-        /// A revoked token or lease was accepted by a node that was cut off or down since its revocation, and had not caught up.
+        /// A node that was cut off or down accepted a revoked token or lease before it had caught up.
         AcceptedAfterMissedRevocation = "accepted-after-missed-revocation",
         /// A renewal was granted after the maximum TTL.
         RenewedPastMaxTtl = "renewed-past-max-ttl",
@@ -179,7 +179,7 @@ violation_codes! {
         DatabaseUserNeverCreated = "database-user-never-created",
         /// A database user was removed before its lease ended.
         DatabaseUserRemovedEarly = "database-user-removed-early",
-        /// A database user was removed before its lease ended, because the token that had requested it expired.
+        /// A database user was removed early, because the token that had requested it expired.
         DatabaseUserRemovedWithToken = "database-user-removed-with-token",
         /// A database user was removed after a renewal that was granted as its lease ran out.
         DatabaseUserRemovedAfterLateRenewal = "database-user-removed-after-late-renewal",
@@ -404,7 +404,8 @@ impl Violation {
 }
 
 impl KnownFinding {
-    /// Whether the violation has the code and the text that the finding names. One that names neither describes nothing.
+    /// Whether the violation has the code and the text that the finding names. One that names neither
+    /// describes nothing.
     pub fn describes(&self, violation: &Violation) -> bool {
         let has_text = |text: &String| violation.summary.contains(text);
         match self.code {

@@ -21,8 +21,8 @@ pub struct Action {
     /// The expected status of the response; `None` for any success.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
-    /// The action is repeated for this long until it succeeds. For settings: how long a node may take to learn
-    /// of a change.
+    /// The action is repeated for this long until it succeeds. For settings: how long a node may take to
+    /// learn of a change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub within: Option<Span>,
 }

@@ -130,7 +130,8 @@ pub struct AlertRow {
     pub resolved_ms: Option<f64>,
     /// The instance of the first alert that fired, such as `n2`; empty where the expression has none.
     pub instance: String,
-    /// Metrics of the expression that no node exported during the run, and selectors whose labels matched no series.
+    /// Metrics of the expression that no node exported during the run, and selectors whose labels matched no
+    /// series.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_metrics: Vec<String>,
 }

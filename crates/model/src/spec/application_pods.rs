@@ -1,5 +1,5 @@
-//! What a run and the hook `run-applications` say to each other: one JSON object per line, on the hook's standard input and
-//! output. When its input ends, the hook removes everything that it has created.
+//! What a run and the hook `run-applications` say to each other: one JSON object per line, on the hook's
+//! standard input and output. When its input ends, the hook removes everything that it has created.
 //!
 //! The messages hold keys, tokens and secrets, so they have no `Debug`.
 

@@ -49,7 +49,8 @@ pub struct AttachFile {
     /// Shell commands that start remote runners, which share the reads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub runners: Vec<String>,
-    /// The current addresses of nodes that move, in the format of `/etc/hosts`. Some other program keeps them up to date.
+    /// The current addresses of nodes that move, in the format of `/etc/hosts`. Some other program keeps them
+    /// up to date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub addresses: Option<PathBuf>,
     /// Always present when a node's address is https, unless certificates are not verified.
@@ -187,7 +188,8 @@ pub enum HookName {
     LoseVolume,
     /// Reaches the host of the node and changes nothing. Only ready-made hooks have it.
     Reach,
-    /// Runs the pods of clients next to the node, until its input ends. Only the ready-made hooks for Kubernetes have it.
+    /// Runs the pods of clients next to the node, until its input ends. Only the ready-made hooks for
+    /// Kubernetes have it.
     RunApplications,
 }
 

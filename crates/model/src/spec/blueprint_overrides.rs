@@ -4,13 +4,14 @@ use crate::Objective;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What the blueprint says where the scenario says something else. `Scenario::blueprint` has the scenario's values.
+/// What the blueprint says where the scenario says something else. `Scenario::blueprint` has the scenario's
+/// values.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Replaced {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<u8>,
-    /// The ids of the scenario's own objectives, each with the objective that it replaces. `None` if the blueprint has
-    /// none with this id.
+    /// The ids of the scenario's own objectives, each with the objective that it replaces. `None` if the
+    /// blueprint has none with this id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub objectives: BTreeMap<String, Option<Objective>>,
 }

@@ -1,4 +1,5 @@
-//! The programs between applications and the cluster: load balancers, and clients that run for the whole scenario.
+//! The programs between applications and the cluster: load balancers, and clients that run for the whole
+//! scenario.
 
 use crate::{Program, Route, Span};
 use serde::{Deserialize, Serialize};

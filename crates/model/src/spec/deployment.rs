@@ -24,7 +24,8 @@ pub struct Deployment {
     pub fill: Option<Fill>,
     #[serde(skip_serializing_if = "Storage::is_raft")]
     pub storage: Storage,
-    /// PostgreSQL, as the storage, acknowledges a commit before it has written it (`synchronous_commit = off`).
+    /// PostgreSQL, as the storage, acknowledges a commit before it has written it
+    /// (`synchronous_commit = off`).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub asynchronous_commit: bool,
     #[serde(skip_serializing_if = "ClientPath::is_empty")]
@@ -47,7 +48,8 @@ pub struct Deployment {
     /// The length of a long run (`--for`). The steady phase or the random faults are already stretched to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stretched_to: Option<Span>,
-    /// A built-in blueprint only sets the cluster up for the user's files. Its promises are those of somebody else.
+    /// A built-in blueprint only sets the cluster up for the user's files. Its promises are those of somebody
+    /// else.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub borrows_blueprint: bool,
     /// Present when `--like` describes the cluster.

@@ -1,5 +1,6 @@
-//! Reads PromQL far enough to check its syntax, to find its selectors and to scale its times. The names of functions and
-//! the types of their arguments are left to Prometheus, because they differ between its versions.
+//! Reads PromQL far enough to check its syntax, to find its selectors and to scale its times. The names of
+//! functions and the types of their arguments are left to Prometheus, because they differ between its
+//! versions.
 
 use crate::{QuantityError, Span};
 use std::ops::Range;
@@ -38,7 +39,8 @@ pub fn prometheus_duration(text: &str) -> Result<Span, QuantityError> {
     Ok(Span(short.0 + Span::from_secs(days * 86_400).0))
 }
 
-/// The expression with every window, such as `[5m]`, and every offset scaled. No window becomes shorter than `shortest`.
+/// The expression with every window, such as `[5m]`, and every offset scaled. No window becomes shorter than
+/// `shortest`.
 ///
 /// # Errors
 /// The expression has a syntax error.

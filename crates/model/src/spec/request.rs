@@ -1,4 +1,5 @@
-//! What a line of the load says beyond [`Load`](crate::Load): the request of the workload `request`, and the size of values.
+//! What a line of the load says beyond [`Load`](crate::Load): the request of the workload `request`, and the
+//! size of values.
 
 use crate::names::names;
 use crate::{ByteCount, Span, Workload};
@@ -134,14 +135,16 @@ impl Placeholder {
         ("{secret_id}", Self::SecretId),
     ];
 
-    /// Audit logs show paths, queries and the names of fields in clear, so a secret may stand in none of them.
+    /// Audit logs show paths, queries and the names of fields in clear, so a secret may stand in none of
+    /// them.
     pub fn is_secret(self) -> bool {
         matches!(self, Self::Value | Self::Base64 | Self::RoleId | Self::SecretId)
     }
 }
 
 impl RequestSpec {
-    /// This request and those that follow it, but for the revocation of the chain's own token, which disturbs nobody.
+    /// This request and those that follow it, but for the revocation of the chain's own token, which disturbs
+    /// nobody.
     pub fn with_effects(&self) -> impl Iterator<Item = &Self> {
         [self].into_iter().chain(self.then.iter().filter(|next| next.path != "auth/token/revoke-self"))
     }

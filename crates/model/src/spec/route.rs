@@ -16,8 +16,8 @@ pub enum Route {
     /// The nodes that a Kubernetes service would route to by its readiness probe, in turn.
     Healthy,
     Node(NodeId),
-    /// A load balancer, an Agent or a Kubernetes service, by its id in the scenario or the attach file. Nobody knows which node
-    /// responds.
+    /// A load balancer, an Agent or a Kubernetes service, by its id in the scenario or the attach file.
+    /// Nobody knows which node responds.
     Service(String),
 }
 
@@ -25,7 +25,8 @@ pub enum Route {
 const SERVICE: &str = "service:";
 
 impl Route {
-    /// The id of the service that clients use for everything. Scenarios that name no service send requests through it too.
+    /// The id of the service that clients use for everything. Scenarios that name no service send requests
+    /// through it too.
     pub const BALANCER: &'static str = "balancer";
 
     #[doc(hidden)]

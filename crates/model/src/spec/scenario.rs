@@ -103,7 +103,8 @@ impl Scenario {
         }
     }
 
-    /// Gives the blueprint its own number of nodes back. A scenario cannot change a cluster that already exists.
+    /// Gives the blueprint its own number of nodes back. A scenario cannot change a cluster that already
+    /// exists.
     pub fn keep_documented_nodes(&mut self) {
         if let Some(nodes) = self.replaced.nodes.take() {
             self.blueprint.nodes = nodes;
@@ -145,7 +146,8 @@ impl Scenario {
         self.load.iter().any(|load| load.workload == workload)
     }
 
-    /// The TTL of the tokens with which database credentials are requested, if those are not the tenants' own.
+    /// The TTL of the tokens with which database credentials are requested, if those are not the tenants'
+    /// own.
     pub fn database_token_ttl(&self) -> Option<Span> {
         let mut lines = self.deployment.load.iter();
         lines.find(|line| self.load[line.load].workload == crate::Workload::DatabaseCreds)?.token_ttl
@@ -156,7 +158,8 @@ impl Scenario {
         self.timeline.iter().any(|step| step.fault == FaultKind::RevokeRoot)
     }
 
-    /// Turns `heal_on_failover` off if there are alerts or services, which notice a failover later than the nodes do.
+    /// Turns `heal_on_failover` off if there are alerts or services, which notice a failover later than the
+    /// nodes do.
     pub fn hold_faults_for_slow_observers(&mut self) {
         if self.alerts.is_some() || self.load.iter().any(|load| load.route.is_service()) {
             self.timeline.iter_mut().for_each(|step| step.heal_on_failover = false);
@@ -168,8 +171,8 @@ impl Scenario {
         self.timeline.iter().any(|step| step.installs().is_some())
     }
 
-    /// How long a node that has started waits for its key shares. Nobody enters them at once, so an upgrade of the user's files
-    /// assumes a time where clients can notice it.
+    /// How long a node that has started waits for its key shares. Nobody enters them at once, so an upgrade
+    /// of the user's files assumes a time where clients can notice it.
     pub fn unseal_takes(&self) -> Span {
         const ASSUMED: Span = Span::from_secs(15);
         let Deployment { unseal_takes, twin, config, client_path, .. } = &self.deployment;
@@ -281,8 +284,8 @@ pub fn programs_in<'a>(
 pub struct ServerTuning {
     /// Raft's time scale; `None` for the server's default of 5.
     pub performance_multiplier: Option<u8>,
-    /// How many old entries of Raft's log a node keeps; `None` for the server's default. Older ones are removed every
-    /// second.
+    /// How many old entries of Raft's log a node keeps; `None` for the server's default. Older ones are
+    /// removed every second.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trailing_logs: Option<u32>,
     /// Nodes serve their metrics without a token, also while they are sealed. By default a token is needed.

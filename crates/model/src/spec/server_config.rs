@@ -1,5 +1,5 @@
-//! The user's server configuration as nodes get it. It is stored in `run.json`, so it holds only options that are known
-//! to be harmless, and of all others only the names.
+//! The user's server configuration as nodes get it. It is stored in `run.json`, so it holds only options that
+//! are known to be harmless, and of all others only the names.
 
 use crate::{SealKind, Storage};
 use serde::{Deserialize, Serialize};

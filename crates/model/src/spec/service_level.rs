@@ -1,11 +1,11 @@
-//! Service levels: objectives whose id names an operation and a metric, such as `read.p95`, `write.leader.p99.9` or
-//! `login.fault.errors`.
+//! Service levels: objectives whose id names an operation and a metric, such as `read.p95`,
+//! `write.leader.p99.9` or `login.fault.errors`.
 
 use crate::{Phase, Route, Workload};
 use std::fmt;
 
-/// Workloads with a short name. All others have the name that they have in `load`. The names of KV version 2 include
-/// version 1, because a run has only one of them.
+/// Workloads with a short name. All others have the name that they have in `load`. The names of KV version 2
+/// include version 1, because a run has only one of them.
 const SHORT_NAMES: [(&str, Workload); 3] =
     [("read", Workload::Kv2Read), ("write", Workload::Kv2Write), ("login", Workload::ApproleLogin)];
 
@@ -34,8 +34,8 @@ impl ServiceLevel {
     /// The phases that an id can name.
     pub const PHASES: [Phase; 3] = [Phase::Steady, Phase::Fault, Phase::Recovery];
 
-    /// `None` if the id names no service level. Other spellings are read too: `kv2.read.p99` is `read.p99`. Only the
-    /// spelling that `Display` gives is an id.
+    /// `None` if the id names no service level. Other spellings are read too: `kv2.read.p99` is `read.p99`.
+    /// Only the spelling that `Display` gives is an id.
     pub fn of(id: &str) -> Option<Self> {
         let (workload, rest) = Self::operation(id)?;
         // The id of a service may contain points.

@@ -48,17 +48,19 @@ pub struct Step {
     /// For `migrate-seal`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to_seal: Option<TargetSeal>,
-    /// For `expire-certificate`: the node's files get a valid certificate, and only the heal makes it load them.
+    /// For `expire-certificate`: the node's files get a valid certificate, and only the heal makes it load
+    /// them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub renewed_on_disk: bool,
-    /// For `force-restore`: whether a node that has sealed itself is restarted before it is unsealed. Defaults to true.
+    /// For `force-restore`: whether a node that has sealed itself is restarted before it is unsealed.
+    /// Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart_sealed: Option<bool>,
     /// For `force-restore`: the cluster of the snapshot goes on running, and the nodes can reach it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub source_runs: bool,
-    /// For `kill` of the leader: it is healed as soon as another node has acknowledged a write, and after `heal_after` at the
-    /// latest.
+    /// For `kill` of the leader: it is healed as soon as another node has acknowledged a write, and after
+    /// `heal_after` at the latest.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub heal_on_failover: bool,
     /// For `join`, what the node runs. For `stop`, which nodes the target chooses among.

@@ -1,7 +1,8 @@
-//! The fields of a scenario that `run.json` leaves out, because they may hold secrets or mean nothing on another machine.
+//! The fields of a scenario that `run.json` leaves out, because they may hold secrets or mean nothing on
+//! another machine.
 //!
-//! Such a field has `#[serde(default, skip_serializing_if = "crate::is_unstored")]`. It then reaches the sandbox and the owner
-//! of an `up` cluster, and no file that can be shared.
+//! Such a field has `#[serde(default, skip_serializing_if = "crate::is_unstored")]`. It then reaches the
+//! sandbox and the owner of an `up` cluster, and no file that can be shared.
 
 use serde::{Serialize, Serializer};
 use std::cell::Cell;

@@ -111,7 +111,7 @@ workloads! {
     RequestRead("request.read") => described(Some(Workload::Kv2Read)),
     RequestWrite("request.write") => described(Some(Workload::Kv2Write)),
     RequestLogin("request.login") => described(Some(Workload::ApproleLogin)),
-    /// In a file, the one of the last three that fits its method and path. In the id of an objective, all three.
+    /// In a file, the one of the last three that fits its method and path. In an objective, all three.
     Request("request") => described(None),
     /// Reads the password of a static database role, and tries it on the database.
     DatabaseStaticCreds("database.static-creds") => engine("database"),
@@ -195,7 +195,8 @@ impl Descriptor {
 }
 
 impl Workload {
-    /// The secret engine that it needs, as a blueprint names it; `None` where every blueprint has what it needs.
+    /// The secret engine that it needs, as a blueprint names it; `None` where every blueprint has what it
+    /// needs.
     pub fn engine(self) -> Option<&'static str> {
         self.descriptor().engine
     }

@@ -22,8 +22,8 @@ pub fn running_client(id: &str) -> RunningClient {
     }
 }
 
-/// Adds the client `app`, whose secret is written every second and awaited from 30 to 40 s. It delivers the values of
-/// the seconds that `delivers` names, 200 ms after their acknowledgement.
+/// Adds the client `app`, whose secret is written every second and awaited from 30 to 40 s. It delivers the
+/// values of the seconds that `delivers` names, 200 ms after their acknowledgement.
 pub fn with_client(mut run: SavedRun, delivers: impl Fn(u32) -> bool, token_valid: bool) -> SavedRun {
     run.info.scenario.deployment.client_path.clients.push(running_client("app"));
     let mut add =

@@ -1,5 +1,5 @@
-//! The facts of two rehearsals on copies: an upgrade that finds nothing, and a move to another product that breaks a
-//! few things.
+//! The facts of two rehearsals on copies: an upgrade that finds nothing, and a move to another product that
+//! breaks a few things.
 
 use crate::*;
 use serde_json::json;

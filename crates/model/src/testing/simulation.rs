@@ -1,5 +1,5 @@
-//! A long run that the harness could have recorded, made as a stream: three correct servers under the loads of a soak
-//! scenario, with or without faults. The same seed gives the same run.
+//! A long run that the harness could have recorded, made as a stream: three correct servers under the loads
+//! of a soak scenario, with or without faults. The same seed gives the same run.
 
 use super::{RunBuilder, control_second, node};
 use crate::*;

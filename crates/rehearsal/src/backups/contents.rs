@@ -1,4 +1,5 @@
-//! Counts the entries of a snapshot by mount. Keys are not encrypted, so this needs no key. Holds one entry in memory at a time.
+//! Counts the entries of a snapshot by mount. Keys are not encrypted, so this needs no key. Holds one entry
+//! in memory at a time.
 
 use crate::snapshot::{STATE, field, number};
 use flate2::read::GzDecoder;
@@ -57,7 +58,8 @@ impl Contents {
     }
 }
 
-/// The beginning of a key that says whose it is, such as `logical/UUID/`, `sys/token/` or `core/`. It names no secret.
+/// The beginning of a key that says whose it is, such as `logical/UUID/`, `sys/token/` or `core/`. It names
+/// no secret.
 pub(crate) fn folder_of(key: &str) -> &str {
     let mut parts = key.split_inclusive('/').take_while(|part| part.ends_with('/'));
     let mut length = 0;

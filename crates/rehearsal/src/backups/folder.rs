@@ -1,6 +1,8 @@
-//! Finds the snapshots of a folder, and orders them by the time at which they were taken. Reads only the beginning of each file.
+//! Finds the snapshots of a folder, and orders them by the time at which they were taken. Reads only the
+//! beginning of each file.
 //!
-//! A failed backup job leaves a file that is empty or holds an error message. So a file also counts as a snapshot by its name.
+//! A failed backup job leaves a file that is empty or holds an error message. So a file also counts as a
+//! snapshot by its name.
 
 use crate::preflight::SAVE;
 use crate::snapshot::{META, STATE, packed_at};
@@ -137,7 +139,8 @@ mod tests {
     use super::*;
     use crate::snapshot::testing::packed;
 
-    /// Each file has a name, a time and whether it begins like a snapshot. Returns the names, the newest first.
+    /// Each file has a name, a time and whether it begins like a snapshot. Returns the names, the newest
+    /// first.
     fn chosen(files: &[(&str, i64, bool)]) -> (Vec<String>, Option<PathBuf>) {
         let files = files.iter().map(|(name, second, begins)| {
             let taken_at = Timestamp::from_second(*second).unwrap();

@@ -1,5 +1,5 @@
-//! What a restore drill learns without a key or a server: which snapshot is the newest, whether it is whole, what it and the
-//! one before it hold, and how fast the cluster writes.
+//! What a restore drill learns without a key or a server: which snapshot is the newest, whether it is whole,
+//! what it and the one before it hold, and how fast the cluster writes.
 
 mod contents;
 mod folder;

@@ -1,7 +1,8 @@
 //! What an audit log says about a credential: whether its holder depends on it, or replaces it without help.
 //!
-//! A new credential alone proves nothing, because ten instances that each log in once look like one that logs in ten times.
-//! What counts is a handover: a credential falls silent, and its holder gets another one afterwards.
+//! A new credential alone proves nothing, because ten instances that each log in once look like one that logs
+//! in ten times. What counts is a handover: a credential falls silent, and its holder gets another one
+//! afterwards.
 
 use super::time::{DAY, HOUR, MINUTE, WEEK, after};
 use jiff::{SignedDuration, Timestamp};

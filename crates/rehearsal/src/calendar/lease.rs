@@ -1,4 +1,5 @@
-//! The lease of a token or a secret, and when it ends. This follows the servers' own rules, and the proofs check it.
+//! The lease of a token or a secret, and when it ends. This follows the servers' own rules, and the proofs
+//! check it.
 
 use super::habits::has_stopped;
 use super::time::{DAY, HOUR, MINUTE, after};

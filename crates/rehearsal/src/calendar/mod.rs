@@ -1,7 +1,9 @@
 //! The calendar of a cluster: what ends on which day if nobody acts.
 //!
-//! 1. `moving_copy` restores the snapshot into one node whose clock is set back, so that nothing in it has expired yet.
-//! 2. `find` computes the dates from the store. `habits` decides from the audit log whether a client depends on each.
+//! 1. `moving_copy` restores the snapshot into one node whose clock is set back, so that nothing in it has
+//!    expired yet.
+//! 2. `find` computes the dates from the store. `habits` decides from the audit log whether a client depends
+//!    on each.
 //! 3. `prove` moves the clock to the day before and the day after each date, and sends a request on both.
 //! 4. `judge` turns these facts into a [`Calendar`](vaultquake_model::Calendar). It touches nothing live.
 

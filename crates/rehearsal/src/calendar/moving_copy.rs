@@ -1,7 +1,8 @@
 //! The copy as one node whose clock can be moved.
 //!
-//! A server's timers use the monotonic clock, and are set when it is unsealed. So the clock moves only while it is sealed.
-//! The root token of the copy never expires, and its TLS certificate is checked with the machine's clock.
+//! A server's timers use the monotonic clock, and are set when it is unsealed. So the clock moves only while
+//! it is sealed. The root token of the copy never expires, and its TLS certificate is checked with the
+//! machine's clock.
 
 use super::time::{HOUR, after, unix_time};
 use crate::copy::{CopiedCluster, SingleNode, first_end, serve_again};

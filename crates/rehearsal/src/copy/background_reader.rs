@@ -1,4 +1,5 @@
-//! Reads secrets of the copied cluster through every node while it is upgraded, and compares them with what they were.
+//! Reads secrets of the copied cluster through every node while it is upgraded, and compares them with what
+//! they were.
 
 use crate::inventory::collect::{Options, digest_at};
 use std::sync::{Arc, Mutex};

@@ -1,4 +1,5 @@
-//! Restarts every node on the version that it has, without load. What goes wrong here is not due to the upgrade.
+//! Restarts every node on the version that it has, without load. What goes wrong here is not due to the
+//! upgrade.
 
 use super::peak_memory::peak_bytes;
 use super::restore::OPENS_WITHIN;

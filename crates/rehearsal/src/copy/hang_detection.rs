@@ -1,4 +1,5 @@
-//! Tells a server that works from one that hangs. A time limit cannot, because a large store takes as long as it takes.
+//! Tells a server that works from one that hangs. A time limit cannot, because a large store takes as long as
+//! it takes.
 
 use std::fs;
 use std::path::Path;

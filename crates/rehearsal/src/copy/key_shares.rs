@@ -1,4 +1,5 @@
-//! Finds the key shares that open a copy. A server says only whether a whole set works, and not which of its shares is wrong.
+//! Finds the key shares that open a copy. A server says only whether a whole set works, and not which of its
+//! shares is wrong.
 
 use super::generate_root::make_root_token;
 use super::restore::{OPENS_WITHIN, wait_until_active};

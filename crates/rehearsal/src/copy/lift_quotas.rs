@@ -1,4 +1,5 @@
-//! Lifts the rate limits of the copy. They are meant for the traffic of production, and would refuse a rehearsal's own.
+//! Lifts the rate limits of the copy. They are meant for the traffic of production, and would refuse a
+//! rehearsal's own.
 
 use reqwest::Method;
 use serde_json::Value;

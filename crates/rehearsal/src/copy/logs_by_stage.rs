@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_model::{CopyStage, EgressAttempt, NodeId, StageLogs};
 
-/// More than this is not read of one node in one stage. A server that repeats itself has logged everything long before.
+/// More than this is not read of one node in one stage. A server that repeats itself has logged everything
+/// long before.
 const STAGE_BYTES_MAX: u64 = 64 << 20;
 
 /// The part of one log that belongs to one stage.

@@ -1,4 +1,5 @@
-//! Unseals the namespaces of OpenBao that have a seal of their own. They are sealed again whenever a node starts.
+//! Unseals the namespaces of OpenBao that have a seal of their own. They are sealed again whenever a node
+//! starts.
 
 use reqwest::Method;
 use serde_json::json;

@@ -1,7 +1,7 @@
 //! Puts a snapshot into a new node, and opens it with the keys or the seal of the cluster from which it came.
 //!
-//! About one restore in 15 hangs in Vault, while it stops autopilot. So a node that does nothing is killed, and the restore
-//! begins again.
+//! About one restore in 15 hangs in Vault, while it stops autopilot. So a node that does nothing is killed,
+//! and the restore begins again.
 
 use super::hang_detection::Activity;
 use super::logs_by_stage::read_part;
@@ -47,8 +47,8 @@ impl Stage {
     }
 }
 
-/// Returns once the node serves the data of the snapshot. The node must run and have no storage yet. If it unseals itself, it
-/// must be able to reach its KMS.
+/// Returns once the node serves the data of the snapshot. The node must run and have no storage yet. If it
+/// unseals itself, it must be able to reach its KMS.
 pub async fn restore(
     cluster: &dyn Cluster,
     node: &Node,
@@ -108,8 +108,8 @@ async fn restore_once(
     stage: &Arc<Mutex<Stage>>,
     progress: &dyn Progress,
 ) -> Result<(), BootstrapError> {
-    // The node needs a cluster of its own to accept a snapshot. Its key and token are gone with the restore. All seals with
-    // recovery keys are initialised alike.
+    // The node needs a cluster of its own to accept a snapshot. Its key and token are gone with the restore.
+    // All seals with recovery keys are initialised alike.
     let kind = if access.opens_itself() { SealKind::Transit } else { SealKind::Shamir };
     let seal = Seal { kind, shares: 1, threshold: 1 };
     // Hides the steps of the cluster that the restore replaces.
@@ -128,8 +128,8 @@ async fn restore_once(
 
     let began = Instant::now();
     *stage.lock().unwrap() = Stage::Load;
-    // The response comes before the restore is done. The node then seals itself, because it has another key now. If its seal
-    // decrypts that key, it goes on as the other cluster instead.
+    // The response comes before the restore is done. The node then seals itself, because it has another key
+    // now. If its seal decrypts that key, it goes on as the other cluster instead.
     let is_sealed = wait_until("the node has taken the snapshot", OPENS_WITHIN, EVERY, || async {
         let status = client.get("sys/seal-status").await?.body;
         let is_other =

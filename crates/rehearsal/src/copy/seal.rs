@@ -1,6 +1,7 @@
 //! A copied cluster that unseals itself: when its nodes may reach the KMS, and what follows if the KMS fails.
 //!
-//! A node needs the KMS when it starts, joins or becomes active, and for a root token or a snapshot. It serves without.
+//! A node needs the KMS when it starts, joins or becomes active, and for a root token or a snapshot. It
+//! serves without.
 
 use std::time::Duration;
 use vaultquake_cluster::backend::ClusterError;
@@ -35,7 +36,8 @@ pub async fn with_kms<T>(
     })
 }
 
-/// Resolves with the cause when the KMS has failed for some time. What failed before this call does not count.
+/// Resolves with the cause when the KMS has failed for some time. What failed before this call does not
+/// count.
 pub async fn keeps_failing(seal: &CopySeal) -> String {
     let failed = || {
         let rows = seal.opening().into_iter().flat_map(|opening| opening.requests);

@@ -1,5 +1,5 @@
-//! Searches the run folder for the keys and the token of the copied cluster. They are only in memory, so the ordinary
-//! search, which reads them from the private folder, cannot do it.
+//! Searches the run folder for the keys and the token of the copied cluster. They are only in memory, so the
+//! ordinary search, which reads them from the private folder, cannot do it.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

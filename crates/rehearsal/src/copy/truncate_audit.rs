@@ -1,5 +1,5 @@
-//! Keeps the audit files of the copied cluster short. In the sandbox they are in memory, and a server whose audit devices
-//! cannot write refuses every request.
+//! Keeps the audit files of the copied cluster short. In the sandbox they are in memory, and a server whose
+//! audit devices cannot write refuses every request.
 
 use serde_json::Value;
 use std::fs::{self, OpenOptions};
@@ -36,8 +36,8 @@ fn files_of(devices: &Value) -> Vec<PathBuf> {
     paths.filter(|path| path.starts_with('/')).map(PathBuf::from).collect()
 }
 
-/// Servers append to the file, so they go on at its new end. Touches only what is in the memory of the sandbox, never a
-/// file of the machine.
+/// Servers append to the file, so they go on at its new end. Touches only what is in the memory of the
+/// sandbox, never a file of the machine.
 fn shorten(file: &Path) -> io::Result<()> {
     let about = fs::symlink_metadata(file)?;
     let root = fs::metadata("/")?;

@@ -1,4 +1,5 @@
-//! Reads the copy of a storage other than Raft: the folder of `file`, an export of Consul, or a dump of PostgreSQL.
+//! Reads the copy of a storage other than Raft: the folder of `file`, an export of Consul, or a dump of
+//! PostgreSQL.
 //!
 //! Only the entries are taken. No statement of a dump is executed, and no server gets the user's own files.
 

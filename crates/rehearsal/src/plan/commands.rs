@@ -33,7 +33,8 @@ impl Cli {
         ran(format!("export {}={}", self.address_variable(), shell_quote(address)))
     }
 
-    /// These would override the address or the login. `bao` prefers its own variables, and falls back on those of Vault.
+    /// These would override the address or the login. `bao` prefers its own variables, and falls back on
+    /// those of Vault.
     pub fn clear_overrides(self) -> PlanCommand {
         let own = if self.0 == Product::Vault { "" } else { " BAO_AGENT_ADDR BAO_TOKEN BAO_NAMESPACE" };
         ran(format!("unset{own} VAULT_AGENT_ADDR VAULT_TOKEN VAULT_NAMESPACE"))

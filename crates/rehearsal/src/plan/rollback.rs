@@ -1,4 +1,5 @@
-//! Writes the steps of a way back that was walked. The runbook of a restore shares those that load a snapshot.
+//! Writes the steps of a way back that was walked. The runbook of a restore shares those that load a
+//! snapshot.
 
 use super::commands::{Cli, Machines};
 use vaultquake_model::{
@@ -12,7 +13,8 @@ pub fn join_command(cli: Cli, leader: &str) -> PlanCommand {
     cli.run(&format!("operator raft join{ca} {}", shell_quote(leader)))
 }
 
-/// What [`crate::copy::restore`] does to an empty node that runs. `keys` names the shares that unseal it, if any do.
+/// What [`crate::copy::restore`] does to an empty node that runs. `keys` names the shares that unseal it, if
+/// any do.
 pub fn restore_steps(cli: Cli, file: &str, keys: Option<&str>) -> [PlanStep; 3] {
     let unseal = || keys.map(|_| cli.run("operator unseal"));
     let (shares, until) =

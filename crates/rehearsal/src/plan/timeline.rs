@@ -1,4 +1,5 @@
-//! The order of an upgrade, as the guides of both vendors allow it: the standbys first, and the leader last by a clean stop.
+//! The order of an upgrade, as the guides of both vendors allow it: the standbys first, and the leader last
+//! by a clean stop.
 //!
 //! The first node is taken back once, which shows that an operator can still give up there.
 

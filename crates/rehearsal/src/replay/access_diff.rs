@@ -17,9 +17,11 @@ pub struct Pair<'p> {
     pub is_of_kv: bool,
     pub before: &'p Response,
     pub after: &'p Response,
-    /// Whether the policies of the new side allow the request. Needed only if a denial turned into another error.
+    /// Whether the policies of the new side allow the request. Needed only if a denial turned into another
+    /// error.
     pub is_permitted_after: bool,
-    /// Whether other requests try the rules of the policies that a login gains or loses. They show whether access differs.
+    /// Whether other requests try the rules of the policies that a login gains or loses. They show whether
+    /// access differs.
     pub are_policies_tried: bool,
 }
 

@@ -62,8 +62,8 @@ pub enum Sender {
 
 /// The names that the copy knows, by their hashes in the logs of its audit devices.
 ///
-/// The salts are read from the store. OpenBao disables a device that its configuration no longer declares, and leaves
-/// its salt there.
+/// The salts are read from the store. OpenBao disables a device that its configuration no longer declares,
+/// and leaves its salt there.
 pub async fn hashes(server: &Server, survey: &Survey, objects: &Objects) -> HashMap<String, String> {
     let mut names = names(survey, objects);
     if let Some(api) = server.as_root(&Request::bare(Operation::Read, "sys/internal/specs/openapi")).await {
@@ -224,7 +224,8 @@ fn operation(logged: auditlog::Operation) -> Option<Operation> {
     })
 }
 
-/// The request with something in place of each unknown value. If some of that is made up, also the request without it.
+/// The request with something in place of each unknown value. If some of that is made up, also the request
+/// without it.
 pub fn to_send(
     logged: &auditlog::Request,
     client: &Client,

@@ -87,7 +87,8 @@ pub fn further_clients(old: &Survey, new: &Survey, clients: &[Client]) -> Vec<Cl
         client.login = Some(Login::Group(alias.clone()));
         let [before, after] = [old, new].map(|side| client.policies_in(side));
         if before != after || before.iter().any(is_edited) {
-            // Members keep the group until they log in again, so their own tokens show nothing if only its alias differs.
+            // Members keep the group until they log in again, so their own tokens show nothing if only its
+            // alias differs.
             let is_kept = new.groups.get(id).is_some_and(|now| now.alias != group.alias);
             client.stands_for = numbers(&|member| is_kept && member.is_in_group(id, old));
             further.push(client);

@@ -1,6 +1,7 @@
 //! The clients of a cluster, and a token for each without its credential.
 //!
-//! A client is an entity with the role by which it logs in, a role, or a token with a policy that nobody else has.
+//! A client is an entity with the role by which it logs in, a role, or a token with a policy that nobody else
+//! has.
 
 use super::compared_server::{Server, for_each};
 use super::read_access_config::{Alias, AliasName, Entity, Role, Survey};
@@ -169,7 +170,8 @@ impl Client {
         made["auth"]["client_token"].as_str().filter(|_| is_its_own).map(str::to_owned)
     }
 
-    /// The name of its entity in the token store, and the accessor of the store if that alias has yet to be made.
+    /// The name of its entity in the token store, and the accessor of the store if that alias has yet to be
+    /// made.
     fn token_alias<'s>(&self, survey: &'s Survey) -> Option<(String, Option<&'s str>)> {
         let store = &survey.mounts.get(&format!("{}auth/token/", self.namespace))?.accessor;
         Some(match self.entity_in(survey)?.aliases.iter().find(|alias| alias.accessor == *store) {
@@ -216,7 +218,8 @@ pub fn all_clients(survey: &Survey) -> Vec<Client> {
     let with_entity: BTreeSet<String> = clients.iter().filter_map(|client| client.role.clone()).collect();
     let roles = survey.roles.values().filter(|role| !(is_personal(role) && with_entity.contains(&role.path)));
     for role in roles {
-        // The copy does not show who is in a group of a directory. Any user of it gives the templates a value.
+        // The copy does not show who is in a group of a directory. Any user of it gives the templates a
+        // value.
         let is_group = ["/groups/", "/map/"].iter().any(|folder| role.path.contains(folder));
         let users = survey.entities.iter().filter(|(_, entity)| {
             !entity.is_disabled && entity.aliases.iter().any(|alias| alias.accessor == role.mount.accessor)
@@ -301,7 +304,8 @@ impl<'f> Finder<'f> {
         Self { survey, clients, known }
     }
 
-    /// Adds a client if there is none with this entity and these policies. `None` if the copy lacks its entity.
+    /// Adds a client if there is none with this entity and these policies. `None` if the copy lacks its
+    /// entity.
     pub fn find(&mut self, identity: &Identity, requested_in: &str) -> Option<usize> {
         let policies: BTreeSet<String> = identity.token_policies.iter().cloned().collect();
         if policies.contains("root") {

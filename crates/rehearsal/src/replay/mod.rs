@@ -1,7 +1,7 @@
 //! Sends the requests of a cluster's own clients to two copies of it, and compares the responses.
 //!
-//! * **One state.** [`Clients::prepare`] makes tokens, credentials and ciphertexts on the old version. The caller then
-//!   copies that store, starts the other side on it, and calls [`Clients::compare`].
+//! * **One state.** [`Clients::prepare`] makes tokens, credentials and ciphertexts on the old version. The
+//!   caller then copies that store, starts the other side on it, and calls [`Clients::compare`].
 //! * **Side by side.** Each request goes to both at once, so a difference can be tried again right away.
 //! * **The servers decide.** Policies only choose the requests. No table of versions takes part.
 //! * **Entry by entry.** A [`Change`] accounts for all that a command wrote to the store.
@@ -213,8 +213,8 @@ pub(crate) async fn disable_audit(server: &Server) {
     }
 }
 
-/// Templates need an entity. So where a role gives a templated policy and nobody has logged in with it yet, we do.
-/// Returns the id of each entity that this adds to the survey, with the path of its role.
+/// Templates need an entity. So where a role gives a templated policy and nobody has logged in with it yet,
+/// we do. Returns the id of each entity that this adds to the survey, with the path of its role.
 async fn log_in_for_templates(
     server: &Server,
     logins: &Logins,

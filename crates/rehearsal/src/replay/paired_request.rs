@@ -32,7 +32,8 @@ pub enum Compared {
 }
 
 impl Sides<'_> {
-    /// What depends on the moment, such as a lease that ends, differs only once. So a request that can be repeated is.
+    /// What depends on the moment, such as a lease that ends, differs only once. So a request that can be
+    /// repeated is.
     pub async fn compare(&self, client: &Client, request: &Request, how: Handling) -> Compared {
         match self.compare_once(client, request, how).await {
             Compared::Both { differences, .. } if !differences.is_empty() && how.is_repeatable => {

@@ -54,7 +54,8 @@ pub fn within_and_beyond(rule: &Rule, ordinary: &Request) -> Vec<Request> {
     requests
 }
 
-/// The ways in which clients write the values that a rule names. The words contain no value, which could be a secret.
+/// The ways in which clients write the values that a rule names. The words contain no value, which could be a
+/// secret.
 fn forms(kind: &str, named: &[Value]) -> Vec<(String, Value)> {
     let values: Vec<Value> = named.iter().take(VALUES_MAX).map(fitting).collect();
     let mut forms = vec![("a value that the rule does not name".to_owned(), json!(MADE_UP))];

@@ -1,7 +1,8 @@
-//! The requests of audit logs as load for a copy: each with its client's token, and with the times at which it came.
+//! The requests of audit logs as load for a copy: each with its client's token, and with the times at which
+//! it came.
 //!
-//! Only requests that succeed on the undisturbed copy are kept, so every error during the run is the cluster's. Each is
-//! tried first. Writes are tried twice, because a load repeats them.
+//! Only requests that succeed on the undisturbed copy are kept, so every error during the run is the
+//! cluster's. Each is tried first. Writes are tried twice, because a load repeats them.
 
 use super::audit_replay::{self, Logged, Sender};
 use super::busiest_time::{Reach, busiest};
@@ -124,7 +125,8 @@ fn share_of(traffic: &Traffic, all: &[Arrival], played: &[Arrival]) -> Result<Tr
     })
 }
 
-/// Keeps the requests that arrive and did not fail, with the number of their arrivals. Returns their former indices.
+/// Keeps the requests that arrive and did not fail, with the number of their arrivals. Returns their former
+/// indices.
 fn narrow(traffic: &mut Traffic, arrivals: &[Arrival], share: &mut TrafficShare) -> Vec<usize> {
     traffic.over_limit = 0;
     traffic.requests.iter_mut().for_each(|request| request.times = 0);

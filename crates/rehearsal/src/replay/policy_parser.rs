@@ -1,4 +1,5 @@
-//! The rules of a policy. They only choose the requests and name what is behind a difference; the servers decide.
+//! The rules of a policy. They only choose the requests and name what is behind a difference; the servers
+//! decide.
 
 use serde_json::Value;
 use std::collections::BTreeMap;

@@ -105,7 +105,8 @@ impl<'s> Rules<'s> {
         held
     }
 
-    /// For each rule a number, which is the same for clients that the server has no reason to treat differently under it.
+    /// For each rule a number, which is the same for clients that the server has no reason to treat
+    /// differently under it.
     pub fn likenesses(&self, class: &Class, held: &[ClientRule]) -> Vec<u64> {
         let prefixes: Vec<&str> = held.iter().map(|rule| literal_prefix(&rule.pattern)).collect();
         let likeness = |(rule, prefix): (&ClientRule, &&str)| {
@@ -206,7 +207,8 @@ impl<'s> Rules<'s> {
         requests.into_iter().filter_map(|request| self.personal(request, client)).collect()
     }
 
-    /// Writes are really sent to secrets, keys and roles. Elsewhere they would change the copy for other clients.
+    /// Writes are really sent to secrets, keys and roles. Elsewhere they would change the copy for other
+    /// clients.
     fn operations_on(&self, path: &str, held: &ClientRule) -> Vec<Request> {
         let uses = self.objects.uses(path);
         let may_use = held.rule.grants_writes()

@@ -1,4 +1,5 @@
-//! Reads everything that decides who may do what: mounts, policies, roles, entities and groups. Nothing is cut off.
+//! Reads everything that decides who may do what: mounts, policies, roles, entities and groups. Nothing is
+//! cut off.
 
 use super::compared_server::{Server, for_each};
 use super::policy_parser::{self, Rule, TemplateValues};
@@ -93,7 +94,8 @@ pub struct Alias {
 }
 
 impl Mount {
-    /// Whether a login has one role, which the audit log names. Others add up the policies of a user's groups.
+    /// Whether a login has one role, which the audit log names. Others add up the policies of a user's
+    /// groups.
     pub fn logs_roles(&self) -> bool {
         ["approle", "userpass", "jwt", "oidc", "kubernetes", "cert", "token"].contains(&self.plugin.as_str())
     }

@@ -19,7 +19,8 @@ pub enum Operation {
     Patch,
     Delete,
     Login,
-    /// Asks what the client's token may do at the path. Stands in for writes that would change the copy for others.
+    /// Asks what the client's token may do at the path. Stands in for writes that would change the copy for
+    /// others.
     Capabilities,
     /// Asks whether the server has the path at all.
     Exists,
@@ -79,8 +80,8 @@ pub struct Request {
     pub forwarded_for: Option<IpAddr>,
     /// For the header `X-Vault-Namespace`.
     pub namespace_header: Option<&'static str>,
-    /// Sent first. If it returns a token, this request uses it. If it is a read, its data fills the fields of this
-    /// body that have [`FROM_BEFORE`].
+    /// Sent first. If it returns a token, this request uses it. If it is a read, its data fills the fields of
+    /// this body that have [`FROM_BEFORE`].
     pub before: Option<Box<Request>>,
     pub certificate: Option<ClientCertificate>,
 }

@@ -1,7 +1,8 @@
 //! Chooses the requests, and who sends them.
 //!
-//! Of the clients that hold a rule under the same circumstances, one or two try all of it. The others send one request for each
-//! templated rule, or else one at all. Where those lose or gain access, the others are tested too.
+//! Of the clients that hold a rule under the same circumstances, one or two try all of it. The others send
+//! one request for each templated rule, or else one at all. Where those lose or gain access, the others are
+//! tested too.
 
 use super::audit_replay::{self, Logged, Sender};
 use super::client_identity::{ANONYMOUS, Client, OPERATOR};
@@ -35,7 +36,8 @@ pub enum Source {
         times: u64,
         outcome: auditlog::Outcome,
     },
-    /// The role behind a request that the logs have this often, or the request as its client would send it later.
+    /// The role behind a request that the logs have this often, or the request as its client would send it
+    /// later.
     Behind {
         times: u64,
     },
@@ -80,7 +82,8 @@ impl<'s> Plan<'s> {
             unusual[number] = class.unusual.len();
             // One request shows whether its token works as a whole.
             let mut is_checked = held.iter().any(ClientRule::is_personal);
-            // Comparing each rule with all others takes long, and is the same for clients with the same rules.
+            // Comparing each rule with all others takes long, and is the same for clients with the same
+            // rules.
             let key: Vec<_> = held
                 .iter()
                 .map(|rule| (rule.policy, rule.number, rule.is_personal().then(|| rule.pattern.clone())))

@@ -290,8 +290,8 @@ impl<'c> Comparison<'c> {
         }
     }
 
-    /// A path or a server's text as the upgrade report may have it: the same in every rehearsal, and without credentials or
-    /// the mail addresses of a log.
+    /// A path or a server's text as the upgrade report may have it: the same in every rehearsal, and without
+    /// credentials or the mail addresses of a log.
     fn shown(&self, text: &str, probe: &Probe) -> String {
         let is_only_in_log =
             probe.request.purpose == Purpose::Logged && !self.rules.objects.exists(&probe.request.path);

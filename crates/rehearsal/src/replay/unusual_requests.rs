@@ -1,5 +1,5 @@
-//! Quirks in the requests of some clients, which neither a policy nor a log shows. Servers clean a path, and respond at
-//! some, before they audit.
+//! Quirks in the requests of some clients, which neither a policy nor a log shows. Servers clean a path, and
+//! respond at some, before they audit.
 
 use super::compared_server::{Server, for_each};
 use super::engine_requests::{Objects, kind_of};

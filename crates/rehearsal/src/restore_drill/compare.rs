@@ -1,4 +1,5 @@
-//! Compares a snapshot with the one before it. A mount can be emptied on purpose, so that is for a person to decide.
+//! Compares a snapshot with the one before it. A mount can be emptied on purpose, so that is for a person to
+//! decide.
 
 use super::facts::DrillFacts;
 use super::mount_names::{name_of, split_namespace};

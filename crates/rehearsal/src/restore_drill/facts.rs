@@ -11,7 +11,8 @@ pub const UNREAD_KEYS: &str = "unread-keys.txt";
 #[derive(Debug, Default)]
 pub struct DrillFacts {
     pub(super) read: ReadBack,
-    /// The paths of mounts and namespaces, by their folders in the store. Empty if no server opened the snapshot.
+    /// The paths of mounts and namespaces, by their folders in the store. Empty if no server opened the
+    /// snapshot.
     pub(super) names: BTreeMap<String, String>,
     /// The same for the snapshot before, which is restored only if a mount has vanished.
     pub(super) former_names: BTreeMap<String, String>,
@@ -57,7 +58,8 @@ pub(super) struct Served {
 
 #[derive(Debug, PartialEq)]
 pub struct NotRestored {
-    /// The server could not decrypt something. Any other cause but a panic may be this machine or the configuration.
+    /// The server could not decrypt something. Any other cause but a panic may be this machine or the
+    /// configuration.
     pub is_damaged: bool,
     pub why: String,
 }

@@ -1,4 +1,5 @@
-//! Turns the facts of a restore drill into its report. An entry that nobody has read is never counted as readable.
+//! Turns the facts of a restore drill into its report. An entry that nobody has read is never counted as
+//! readable.
 
 use super::compare;
 use super::facts::{DrillFacts, UNREAD_KEYS, Unread, VOTERS};

@@ -1,9 +1,10 @@
-//! The restore drill: whether a snapshot restores, whether every entry can be read, and how long it takes until it serves.
+//! The restore drill: whether a snapshot restores, whether every entry can be read, and how long it takes
+//! until it serves.
 //!
 //! The snapshot is restored twice, because the two questions need different clocks.
 //!
-//! 1. One node gets a clock that is set back to before the snapshot. Otherwise it would delete expired tokens and leases before
-//!    `read_back` has read them. Then each key share has to make a root token there.
+//! 1. One node gets a clock that is set back to before the snapshot. Otherwise it would delete expired tokens
+//!    and leases before `read_back` has read them. Then each key share has to make a root token there.
 //! 2. Three nodes with the real clock are timed, from the start of the first until each serves.
 //! 3. `judge` turns these facts and those of [`backups`](crate::backups) into a
 //!    [`RestoreReport`](vaultquake_model::RestoreReport). It touches nothing live.

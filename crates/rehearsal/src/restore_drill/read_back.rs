@@ -1,7 +1,7 @@
 //! Has the restored server decrypt every entry of the snapshot, through `sys/raw`.
 //!
-//! The keys come from the file, not from the server's lists. So an entry that the restore dropped is noticed too. Values are
-//! discarded as they arrive.
+//! The keys come from the file, not from the server's lists. So an entry that the restore dropped is noticed
+//! too. Values are discarded as they arrive.
 
 use super::facts::{ReadBack, Unread, UnreadEntries};
 use super::mount_names::split_namespace;
@@ -132,7 +132,8 @@ async fn ask(server: &Server, entry: &Entry, contents: &Contents, silent: &Cell<
     response.map_or(Finding::Not(Unread::NoResponse), |response| interpret(entry, &response, contents))
 }
 
-/// The server would clean any other path, and return another entry. It keeps a final slash, which counters of Vault 2.0 have.
+/// The server would clean any other path, and return another entry. It keeps a final slash, which counters of
+/// Vault 2.0 have.
 fn is_clean(key: &str) -> bool {
     key.strip_suffix('/').unwrap_or(key).split('/').all(|part| !matches!(part, "" | "." | ".."))
 }

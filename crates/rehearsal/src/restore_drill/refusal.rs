@@ -1,4 +1,5 @@
-//! Notices that a server will not serve the restored store. It may stay up and try again for ever, so its log decides.
+//! Notices that a server will not serve the restored store. It may stay up and try again for ever, so its log
+//! decides.
 
 use super::facts::NotRestored;
 use crate::copy::{first_end, read_part};
@@ -49,7 +50,8 @@ pub(super) fn panic_in(error: &str) -> Option<&str> {
     error[error.find("panic: ")?..].split(" | ").next().filter(|_| !gives_up(error))
 }
 
-/// Does the work until the first node gives up. Its reason then is the error, also of work that failed before it was noticed.
+/// Does the work until the first node gives up. Its reason then is the error, also of work that failed before
+/// it was noticed.
 pub(crate) async fn unless_refused<T>(
     cluster: &dyn Cluster,
     work: impl Future<Output = Result<T>>,
@@ -77,7 +79,8 @@ pub(crate) async fn unless_refused<T>(
     })
 }
 
-/// The line with which the server gives up. Vault logs the cause of some failures on an earlier line, which is added.
+/// The line with which the server gives up. Vault logs the cause of some failures on an earlier line, which
+/// is added.
 fn refusal_in(log: &str) -> Option<String> {
     let mut damage = None;
     let mut failures = 0;

@@ -1,4 +1,5 @@
-//! The job that a command sends into the sandbox, and what the program there sets up before it starts a server.
+//! The job that a command sends into the sandbox, and what the program there sets up before it starts a
+//! server.
 
 mod job;
 mod shown_files;
@@ -18,7 +19,8 @@ use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Provenance, bail};
 
-/// Where the sandbox shows the store of a migration. At its own path, an audit device of the copy might write into it.
+/// Where the sandbox shows the store of a migration. At its own path, an audit device of the copy might write
+/// into it.
 pub(crate) const OLD_STORE: &str = "/old-store";
 
 /// A process that reaches nothing but the files of its job.

@@ -9,8 +9,8 @@ pub const OPERATORS_FOLDER: &str = "/operator";
 
 /// Gives the files of the scenario their paths in the sandbox. Returns each path outside with the one inside.
 ///
-/// The user's files get new paths, where nothing that the copy is configured with finds them: an audit file, or the socket
-/// of a database.
+/// The user's files get new paths, where nothing that the copy is configured with finds them: an audit file,
+/// or the socket of a database.
 pub fn move_files(scenario: &mut Scenario) -> Result<Vec<(PathBuf, PathBuf)>> {
     let mut files = Vec::new();
     if let Some(file) = &mut scenario.blueprint_file {

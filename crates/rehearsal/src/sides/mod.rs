@@ -1,7 +1,8 @@
 //! Two single nodes on copies of the restored store, one as the cluster is and one as it will be.
 //!
-//! They are started twice. The operator's checks and the inventories see the store as the snapshot has it. The requests of
-//! the clients need tokens and credentials, which are made on the old side before its store is copied to the new one.
+//! They are started twice. The operator's checks and the inventories see the store as the snapshot has it.
+//! The requests of the clients need tokens and credentials, which are made on the old side before its store
+//! is copied to the new one.
 
 mod touched_entries;
 mod user_script;
@@ -32,7 +33,8 @@ const AFTER: &str = "after";
 #[derive(Default)]
 pub struct Comparison {
     pub facts: RehearsalFacts,
-    /// The inventories after the restore, of the old side and of the new one. An upgrade takes its own instead.
+    /// The inventories after the restore, of the old side and of the new one. An upgrade takes its own
+    /// instead.
     pub(crate) before: Option<Inventory>,
     pub(crate) control: Option<Inventory>,
     pub(crate) after: Option<Inventory>,
@@ -57,8 +59,8 @@ impl Comparison {
     }
 }
 
-/// Restores the snapshot, and compares the sides. The restored store stays for the first node of an upgrade. `note` gets the
-/// last lines of a command that fails.
+/// Restores the snapshot, and compares the sides. The restored store stays for the first node of an upgrade.
+/// `note` gets the last lines of a command that fails.
 pub async fn compare(
     sandbox: &Sandbox,
     plan: &Rehearsal,
@@ -216,7 +218,8 @@ impl<'s> Sides<'s> {
     async fn start_both(&self) -> Result<(Client, Client), Aborted> {
         let began = Instant::now();
         self.new.fill(&self.old.node.store).await?;
-        // A Vault node forwards to the leader that its store names until it leads itself, so that one must be down.
+        // A Vault node forwards to the leader that its store names until it leads itself, so that one must be
+        // down.
         let started = self.copied.start_alone(&self.new.node.cluster, self.within).await;
         let new = started.map_err(|error| match error {
             BootstrapError::Cluster(ClusterError::Ended { .. }) => of_the_server(error),

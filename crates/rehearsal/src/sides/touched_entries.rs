@@ -1,4 +1,5 @@
-//! Finds the entries of the store that were written between two snapshots. Each write encrypts anew, so no key is needed.
+//! Finds the entries of the store that were written between two snapshots. Each write encrypts anew, so no
+//! key is needed.
 
 use crate::backups::for_each_entry;
 use crate::replay::TouchedEntry;

@@ -1,9 +1,11 @@
 //! Rehearses `operator migrate` from files, Consul or PostgreSQL to Raft.
 //!
-//! 1. As a control, the server starts on a storage with the user's entries. What fails here is not due to the migration.
-//! 2. A second such storage, which no server has changed, is migrated. `vault.db` must then have the same bytes.
-//! 3. Each version starts twice on Raft, because a first start rewrites tables that only the second one reads. Each start
-//!    must serve what the control served.
+//! 1. As a control, the server starts on a storage with the user's entries. What fails here is not due to the
+//!    migration.
+//! 2. A second such storage, which no server has changed, is migrated. `vault.db` must then have the same
+//!    bytes.
+//! 3. Each version starts twice on Raft, because a first start rewrites tables that only the second one
+//!    reads. Each start must serve what the control served.
 
 mod findings;
 mod node;

@@ -185,7 +185,8 @@ pub(super) fn fingerprint(edit: &Edit) -> String {
     fingerprint_with(edit, |_| "?")
 }
 
-/// Stored accept files may have it. It is never written, because guesses of a password could be checked against it.
+/// Stored accept files may have it. It is never written, because guesses of a password could be checked
+/// against it.
 fn earlier_fingerprint(edit: &Edit) -> String {
     fingerprint_with(edit, |text| text)
 }

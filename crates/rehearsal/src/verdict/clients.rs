@@ -14,7 +14,8 @@ use vaultquake_model::{
 const ROWS_MAX: usize = 5_000;
 const CAUSES_MAX: usize = 40;
 
-/// Gives the names of the clients and their paths tokens, so that they are also hidden in the servers' errors.
+/// Gives the names of the clients and their paths tokens, so that they are also hidden in the servers'
+/// errors.
 pub(super) fn register(facts: &ClientFacts, names: &Names) {
     for difference in &facts.differences {
         client(&difference.client, &|name| names.path(name));
@@ -184,7 +185,8 @@ fn without_stand_ins(differences: &mut Vec<&Difference>) {
     });
 }
 
-/// Sorts first what tells the owner of a client most: what it really sends, and then a rule of its own on a real path.
+/// Sorts first what tells the owner of a client most: what it really sends, and then a rule of its own on a
+/// real path.
 fn telling(difference: &Difference) -> impl Ord + use<> {
     let Difference { times, rule, before, after, operation, variant, .. } = difference;
     let is_templated = rule.as_ref().is_some_and(|rule| rule.path.contains("{{"));
@@ -206,7 +208,8 @@ fn is_of_default(difference: &Difference) -> bool {
 /// The differences that one policy, role or key is behind, the most telling first. `sorted` is in that order.
 fn causes<'d>(sorted: &[&'d Difference]) -> Vec<Vec<&'d Difference>> {
     let mut places: BTreeMap<(Effect, &String), usize> = BTreeMap::new();
-    // A client whose token fails as a whole fails under the policy `default` too. That is no cause of its own.
+    // A client whose token fails as a whole fails under the policy `default` too. That is no cause of its
+    // own.
     let mut of_client: BTreeMap<(&ClientName, Effect), usize> = BTreeMap::new();
     let is_general =
         |found: &Difference| is_of_default(found) || found.path.ends_with("auth/token/renew-self");

@@ -1,7 +1,7 @@
 //! What the counts of an inventory count.
 //!
-//! The released [`Count`] has only a name, and stored inventories are compared by it. So these names are ids that never change,
-//! and only this file writes or reads them.
+//! The released [`Count`] has only a name, and stored inventories are compared by it. So these names are ids
+//! that never change, and only this file writes or reads them.
 
 use vaultquake_model::Count;
 
@@ -28,7 +28,8 @@ impl Counted {
         }
     }
 
-    /// `path` is that of the mount for certificates, and else that of the namespace. It is empty or ends with a slash.
+    /// `path` is that of the mount for certificates, and else that of the namespace. It is empty or ends with
+    /// a slash.
     pub fn at(self, path: &str, number: Option<u64>) -> Count {
         let what = match (self, path) {
             (_, "") => self.id().to_owned(),

@@ -1,4 +1,5 @@
-//! The account of a change: sorts what follows from each edit into who breaks, who gains what, and what is undecided.
+//! The account of a change: sorts what follows from each edit into who breaks, who gains what, and what is
+//! undecided.
 
 use super::accepted::{Acceptances, fingerprint};
 use super::clients::{client, summary, unused_edits};
@@ -27,7 +28,8 @@ struct Grounds<'g> {
     impacts: Vec<&'g Impact>,
 }
 
-/// `open` has the differences that nobody accepted, the most telling first. `taken_at` is the time of the snapshot.
+/// `open` has the differences that nobody accepted, the most telling first. `taken_at` is the time of the
+/// snapshot.
 pub(super) fn judge(
     (facts, taken_at): (&ClientFacts, Timestamp),
     open: &[&Difference],

@@ -201,7 +201,8 @@ fn things(report: &UpgradeReport, found: &mut Findings) {
     }
 }
 
-/// A mount that was dead before an upgrade too was not tested. A change answers only for the mounts that it adds.
+/// A mount that was dead before an upgrade too was not tested. A change answers only for the mounts that it
+/// adds.
 fn dead_mounts(report: &UpgradeReport, rehearsed: Rehearsed, found: &mut Findings) {
     let is_dead = |row: &&ThingRow| {
         matches!(row.kind, ResourceKind::Mount | ResourceKind::Auth)

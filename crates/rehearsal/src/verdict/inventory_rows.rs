@@ -48,7 +48,8 @@ fn seen(resource: Option<&Resource>) -> Seen {
     }
 }
 
-/// Why it does not work and what to do, in the words of whoever knows more: the list of plugins, the log, the server.
+/// Why it does not work and what to do, in the words of whoever knows more: the list of plugins, the log, the
+/// server.
 fn reason(facts: &CopyFacts, resource: &Resource, names: &Names) -> (String, String) {
     let message = match &resource.state {
         ThingState::Works => String::new(),

@@ -1,6 +1,7 @@
 //! From the facts of a rehearsal on a copy to the upgrade report that says GO or NO-GO.
 //!
-//! The old version is judged as it was after its own restart. What did not work then is not blamed on the upgrade.
+//! The old version is judged as it was after its own restart. What did not work then is not blamed on the
+//! upgrade.
 
 mod accepted;
 mod clients;
@@ -33,8 +34,8 @@ use vaultquake_model::{
 };
 use vaultquake_policy::{Observation, decide};
 
-/// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
-/// same in the whole report.
+/// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens
+/// that are the same in the whole report.
 pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
     let (mut report, Findings { undecided, obstacles, .. }) =
         of_contents(facts, &RehearsalFacts::default(), &Names::new(facts, hide_paths));
@@ -129,7 +130,8 @@ fn conclude(report: &mut RehearsalReport, excused: Vec<Observation>) {
     report.copy.headline = headline::headline(report);
 }
 
-/// The upgrade report without its verdict and headline, and the findings that are not in it yet because they can be accepted.
+/// The upgrade report without its verdict and headline, and the findings that are not in it yet because they
+/// can be accepted.
 fn of_contents(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names) -> (RehearsalReport, Findings) {
     let old = facts.control.as_ref().or(facts.before.as_ref());
     let new = facts.after.as_ref();

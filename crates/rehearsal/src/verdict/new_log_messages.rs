@@ -10,8 +10,8 @@ fn key(group: &LogGroup) -> Key<'_> {
     (group.level, group.logger.as_str(), group.message.as_str())
 }
 
-/// The new messages, the most serious first, and the number of new lines that mean nothing. Without an upgraded node there
-/// are none.
+/// The new messages, the most serious first, and the number of new lines that mean nothing. Without an
+/// upgraded node there are none.
 pub(super) fn new(facts: &CopyFacts, names: &Names) -> (Vec<LogRow>, u64) {
     if !facts.steps.iter().any(|step| step.stage == CopyStage::Upgrade) {
         return (Vec::new(), 0);

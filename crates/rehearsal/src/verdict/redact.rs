@@ -13,8 +13,8 @@ pub(super) struct Names {
 }
 
 impl Names {
-    /// The names of the old inventory get the first numbers, so that two rehearsals of the same snapshot use the same
-    /// tokens.
+    /// The names of the old inventory get the first numbers, so that two rehearsals of the same snapshot use
+    /// the same tokens.
     pub fn new(facts: &CopyFacts, hide: bool) -> Self {
         let names = Self { tokens: hide.then(RefCell::default), last_segments: RefCell::default() };
         for resource in facts.before.iter().flat_map(|inventory| &inventory.things) {

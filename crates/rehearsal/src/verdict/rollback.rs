@@ -44,8 +44,8 @@ pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names
     }
 }
 
-/// How many mounts, logins and secrets the old version no longer finds, or finds broken or different, and how many
-/// secrets were not compared.
+/// How many mounts, logins and secrets the old version no longer finds, or finds broken or different, and how
+/// many secrets were not compared.
 pub(crate) fn lost(facts: &CopyFacts, old: &Inventory, found: &Inventory) -> (u64, u64) {
     let now = by_key(found);
     let resources = old.of_kind(ResourceKind::Mount).chain(old.of_kind(ResourceKind::Auth));

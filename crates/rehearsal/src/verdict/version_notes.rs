@@ -1,5 +1,5 @@
-//! Changes between two versions that a copy cannot show, because they concern configuration files, clients or what is
-//! around the cluster.
+//! Changes between two versions that a copy cannot show, because they concern configuration files, clients or
+//! what is around the cluster.
 
 use super::redact::Names;
 use serde_json::Value;
@@ -80,7 +80,8 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
     found
 }
 
-/// The copy had another seal, so it cannot show that the new version lacks this one. Returns the finding with its name.
+/// The copy had another seal, so it cannot show that the new version lacks this one. Returns the finding with
+/// its name.
 pub(super) fn seal_becomes_plugin(
     seal: &str,
     from: &CopyServer,

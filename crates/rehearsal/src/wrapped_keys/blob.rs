@@ -1,4 +1,5 @@
-//! A wrapped value as the servers' library `go-kms-wrapping` stores it: its Protocol Buffers message `BlobInfo`.
+//! A wrapped value as the servers' library `go-kms-wrapping` stores it: its Protocol Buffers message
+//! `BlobInfo`.
 
 use crate::snapshot::number;
 use std::collections::BTreeMap;

@@ -1,4 +1,5 @@
-//! Runs the operator's command that unwraps a key. It has the operator's environment and terminal, so it can ask for a PIN.
+//! Runs the operator's command that unwraps a key. It has the operator's environment and terminal, so it can
+//! ask for a PIN.
 
 use super::blob::Blob;
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, BASE64_URL_SAFE_NO_PAD, Engine};

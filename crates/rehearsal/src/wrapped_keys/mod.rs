@@ -1,8 +1,9 @@
 //! Opens a snapshot whatever its seal.
 //!
-//! An auto-unseal seal wraps only two entries of the store: the root key and the recovery key. A command of the operator's
-//! unwraps them outside the sandbox. They are wrapped again for a KMS that exists only in the sandbox, and put into a copy of
-//! the snapshot. So the sandbox needs no connection, and no key is ever in a file or in the arguments of a process.
+//! An auto-unseal seal wraps only two entries of the store: the root key and the recovery key. A command of
+//! the operator's unwraps them outside the sandbox. They are wrapped again for a KMS that exists only in the
+//! sandbox, and put into a copy of the snapshot. So the sandbox needs no connection, and no key is ever in a
+//! file or in the arguments of a process.
 
 mod blob;
 mod command;
@@ -49,7 +50,8 @@ impl WrappedKeys {
 
     /// The same for the entries of any store.
     pub(crate) fn among(entries: &BTreeMap<String, Vec<u8>>) -> Result<Self> {
-        // The barrier's own entries begin with the number of their key. Seal wrap ends each entry with an `s`.
+        // The barrier's own entries begin with the number of their key. Seal wrap ends each entry with an
+        // `s`.
         if entries.get(KEYRING).is_some_and(|value| !value.starts_with(&[0, 0]) && value.ends_with(b"s")) {
             bail!(
                 "its cluster uses seal wrap of Vault Enterprise: the KMS has encrypted many entries, and a \

@@ -1,4 +1,5 @@
-//! Writes a copy of a snapshot whose seal is the transit seal of the sandbox. Holds only a small piece of it in memory.
+//! Writes a copy of a snapshot whose seal is the transit seal of the sandbox. Holds only a small piece of it
+//! in memory.
 
 use super::Rewrapped;
 use super::blob::{bytes_field, varint};

@@ -7,7 +7,8 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use blob::{bytes_field, varint};
 use proptest::prelude::*;
 
-// What Vault 2.0.1 wrote under the seal `azurekeyvault`, for a stand-in on loopback. The cluster existed only for this.
+// What Vault 2.0.1 wrote under the seal `azurekeyvault`, for a stand-in on loopback. The cluster existed only
+// for this.
 const WRAPPED_ROOT_KEY: &str = "CkDO3qI2/zKtJC2UYEny0JzbiK/ni1JQbHNriBbYGXLfrnqc1aJnzf0ksXmGhjDqVDqF0Z8dQBTQU3IHQak9pwnfEgzR73K3GTOA\
     tnVyPB4qjQIaCDAxMjNhYmNkKoACgGEpzXIoEHlhe2+FxBfviYa1P8X0fLvMWdcqRgoHvpvQjHBR3HvvKH77kqudmeD9TnvLnrM7\
     lo+iJQhTvYLF3LNF+AxJEY7rWiPUfwyxXRRy8uNXAjw1RKltbD0fiaDFm1vfxit90vWZiaE4CSmhS4whrG6x4AjVY5s3kLA4RiY1\

@@ -1,5 +1,5 @@
-//! Joins seconds into longer intervals if a run is too long for the width of a chart. Each interval shows its worst
-//! second, so a stall stays visible.
+//! Joins seconds into longer intervals if a run is too long for the width of a chart. Each interval shows its
+//! worst second, so a stall stays visible.
 
 use vaultquake_model::Second;
 

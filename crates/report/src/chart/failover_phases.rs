@@ -1,5 +1,5 @@
-//! The phases of a failover: one bar from the fault to full redundancy, with a mark and a name for each step. Unknown
-//! steps are only in the table.
+//! The phases of a failover: one bar from the fault to full redundancy, with a mark and a name for each step.
+//! Unknown steps are only in the table.
 
 use super::Size;
 use super::palette::ColourRole;
@@ -98,7 +98,8 @@ fn redundant_beyond_ms(failover: &Failover) -> Option<f64> {
     (write_ms > 0.0 && redundant_ms.is_finite() && redundant_ms > write_ms * FAR).then_some(redundant_ms)
 }
 
-/// The parts of the bar: no leader, the new leader takes over, until the first write, and service without redundancy.
+/// The parts of the bar: no leader, the new leader takes over, until the first write, and service without
+/// redundancy.
 fn segments(svg: &mut Svg, failover: &Failover, x: &Linear, end_ms: f64, beyond_ms: Option<f64>) {
     let phases = &failover.phases_ms;
     let mut from_ms = 0.0;

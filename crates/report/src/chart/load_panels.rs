@@ -24,7 +24,8 @@ pub fn points_max(size: Size) -> usize {
     size.pick(260, 110)
 }
 
-/// Draws into `area`, which must have the height [`HEIGHT`]. `x` converts milliseconds on the run's clock to pixels.
+/// Draws into `area`, which must have the height [`HEIGHT`]. `x` converts milliseconds on the run's clock to
+/// pixels.
 pub fn draw(
     svg: &mut Svg,
     area: Area,

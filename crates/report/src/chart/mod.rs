@@ -1,5 +1,5 @@
-//! Charts as inline SVG, without scripts, fonts or other files. Each chart is drawn in a wide and a narrow version,
-//! because a wide chart is unreadable on a phone. Charts compute nothing except what they draw.
+//! Charts as inline SVG, without scripts, fonts or other files. Each chart is drawn in a wide and a narrow
+//! version, because a wide chart is unreadable on a phone. Charts compute nothing except what they draw.
 
 mod axis;
 mod buckets;

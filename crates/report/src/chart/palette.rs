@@ -1,6 +1,6 @@
-//! All colours of the report: as CSS variables for light and dark mode, and as plain attributes for viewers that drop
-//! the style sheet, such as Jenkins. The colours are based on Okabe and Ito, with the lightness changed for enough
-//! contrast.
+//! All colours of the report: as CSS variables for light and dark mode, and as plain attributes for viewers
+//! that drop the style sheet, such as Jenkins. The colours are based on Okabe and Ito, with the lightness
+//! changed for enough contrast.
 
 /// What a colour is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

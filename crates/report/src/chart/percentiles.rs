@@ -1,5 +1,5 @@
-//! Percentile curves of one load: latency on a logarithmic scale, percentiles spaced by nines, and one line for each
-//! phase.
+//! Percentile curves of one load: latency on a logarithmic scale, percentiles spaced by nines, and one line
+//! for each phase.
 
 use super::Size;
 use super::axis::{Area, grid, latency_axis};
@@ -14,7 +14,8 @@ const HEIGHT: f64 = 250.0;
 /// The axis ends at five nines.
 const NINES_MAX: f64 = 5.0;
 
-/// One drawing for each load with a curve, and the name of the load. The wide version fits next to another one.
+/// One drawing for each load with a curve, and the name of the load. The wide version fits next to another
+/// one.
 pub fn percentiles(result: &RunResult, picture: &ChartData, size: Size) -> Vec<(String, String)> {
     let drawable = picture.percentile_curves.iter().filter(|curve| !points(curve).is_empty());
     let loads = grouped(drawable, |curve| &curve.name).into_iter().enumerate();
@@ -105,7 +106,8 @@ fn look(phase: &str) -> (Style, ColourRole) {
     }
 }
 
-/// Nines and µs of a curve: 90 % is one nine, 99 % is two. Higher percentiles than the axis shows are at its end.
+/// Nines and µs of a curve: 90 % is one nine, 99 % is two. Higher percentiles than the axis shows are at its
+/// end.
 fn points(curve: &PercentileCurve) -> Vec<(f64, f64)> {
     let mut points: Vec<(f64, f64)> = vec![];
     for (percentile, us) in &curve.points {

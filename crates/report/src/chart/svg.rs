@@ -1,5 +1,5 @@
-//! Writes inline SVG. Each shape has its colour as an attribute and as a class. The class supports light and dark
-//! mode, and the attribute still works without the style sheet. All text is escaped here.
+//! Writes inline SVG. Each shape has its colour as an attribute and as a class. The class supports light and
+//! dark mode, and the attribute still works without the style sheet. All text is escaped here.
 
 use super::palette::ColourRole;
 use crate::sanitize;
@@ -135,7 +135,8 @@ impl Label {
 
 pub const TEXT_SIZE: f64 = 11.0;
 
-/// The approximate width of a text of [`TEXT_SIZE`], to check whether it fits. Rather too wide than too narrow.
+/// The approximate width of a text of [`TEXT_SIZE`], to check whether it fits. Rather too wide than too
+/// narrow.
 pub fn text_width(text: &str) -> f64 {
     text.chars().count() as f64 * 6.1
 }
@@ -153,8 +154,8 @@ pub fn fitting_bold(text: &str, width: f64) -> String {
     fitting(text, width / BOLD)
 }
 
-/// Bold names, cut to about `width` pixels. If their beginnings are the same, such as `openbao-0` and `openbao-1`, they keep
-/// their ends.
+/// Bold names, cut to about `width` pixels. If their beginnings are the same, such as `openbao-0` and
+/// `openbao-1`, they keep their ends.
 pub fn fitting_names(names: &[&str], width: f64) -> Vec<String> {
     let cut: Vec<_> = names.iter().map(|name| fitting_bold(name, width)).collect();
     let is_unclear = cut.iter().enumerate().any(|(index, name)| cut[..index].contains(name));

@@ -1,5 +1,5 @@
-//! The timeline: phases, faults, roles of the nodes and all loads on one common time axis, so that effects are below
-//! their causes.
+//! The timeline: phases, faults, roles of the nodes and all loads on one common time axis, so that effects
+//! are below their causes.
 
 use super::axis::{Area, grid};
 use super::palette::ColourRole;
@@ -42,7 +42,8 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
         + held.len() as f64 * credentials::LANE
         + picture.series.len() as f64 * load_panels::HEIGHT;
 
-    // The legend needs patterns before the height of the drawing is known, so it is first drawn on a scratch canvas.
+    // The legend needs patterns before the height of the drawing is known, so it is first drawn on a scratch
+    // canvas.
     let id = size.id("timeline");
     let entries = |svg: &mut Svg| {
         let mut entries = node_roles::legend(svg, picture);

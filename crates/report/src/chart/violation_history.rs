@@ -1,5 +1,5 @@
-//! A few requests for one secret. Each is a bar from its sending to its response, one below the other. This shows at a
-//! glance why they fit no order.
+//! A few requests for one secret. Each is a bar from its sending to its response, one below the other. This
+//! shows at a glance why they fit no order.
 
 use super::Size;
 use super::palette::ColourRole;
@@ -70,8 +70,8 @@ fn look(svg: &mut Svg, op: &Operation) -> Style {
     }
 }
 
-/// For example `kv2.read by n1: found version 3`. KV version 1 has no versions. There, the beginning of the digest tells
-/// values apart.
+/// For example `kv2.read by n1: found version 3`. KV version 1 has no versions. There, the beginning of the
+/// digest tells values apart.
 fn words(op: &Operation) -> String {
     let value = || {
         let digest = op.digest.as_deref().filter(|_| op.op.kv_version() == Some(1));

@@ -1,5 +1,5 @@
-//! The conformance results for people. Each format has the counts, and the documented and the observed behaviour of all
-//! cases that do not simply conform.
+//! The conformance results for people. Each format has the counts, and the documented and the observed
+//! behaviour of all cases that do not simply conform.
 
 use super::{detail, inheritance, remarkable_cases, words};
 use crate::document::ParagraphKind::{Line, Normal};

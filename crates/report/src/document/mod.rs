@@ -1,5 +1,5 @@
-//! What every report is made of, and one renderer for each format. Reports put raw text into blocks. Only the renderers
-//! write markup, and they escape all text, because it may come from a server.
+//! What every report is made of, and one renderer for each format. Reports put raw text into blocks. Only the
+//! renderers write markup, and they escape all text, because it may come from a server.
 
 mod block;
 pub mod html;

@@ -1,5 +1,5 @@
-//! A document for a terminal of 100 columns, readable without colour. Control characters are removed, so that text from a
-//! server cannot move the cursor.
+//! A document for a terminal of 100 columns, readable without colour. Control characters are removed, so that
+//! text from a server cannot move the cursor.
 
 use super::block::{Block, Layout, ParagraphKind, Row, Shape, Style, Table, Text};
 use crate::sanitize::visible;

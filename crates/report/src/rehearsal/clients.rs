@@ -1,4 +1,5 @@
-//! The sections about the clients: what became of the audit logs, every response that differs, and the operator's checks.
+//! The sections about the clients: what became of the audit logs, every response that differs, and the
+//! operator's checks.
 
 use super::topic::Topic;
 use crate::document::Shape::{Number, Prose, Short};

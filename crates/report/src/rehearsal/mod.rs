@@ -1,5 +1,5 @@
-//! The report of a rehearsal on the copy of one particular cluster. All formats show the same sections in the same order:
-//! the decision, what speaks against it, what was not tested, then the evidence.
+//! The report of a rehearsal on the copy of one particular cluster. All formats show the same sections in the
+//! same order: the decision, what speaks against it, what was not tested, then the evidence.
 
 mod calendar;
 mod clients;

@@ -1,4 +1,5 @@
-//! The page for the change ticket of an upgrade: what to fix, what clients notice, the steps and the way back.
+//! The page for the change ticket of an upgrade: what to fix, what clients notice, the steps and the way
+//! back.
 
 use super::{clients, sections};
 use crate::document::ParagraphKind::{Normal, Small};

@@ -1,4 +1,5 @@
-//! The end of a run's page: what differed from the document, the machine, and the command that repeats the run.
+//! The end of a run's page: what differed from the document, the machine, and the command that repeats the
+//! run.
 
 use crate::document::ParagraphKind::Small;
 use crate::document::SectionKind::{Main, Sub};

@@ -1,4 +1,5 @@
-//! The report of one run. A terminal gets the least, Markdown a summary for a pull request, and the page everything.
+//! The report of one run. A terminal gets the least, Markdown a summary for a pull request, and the page
+//! everything.
 
 mod charts;
 mod environment;

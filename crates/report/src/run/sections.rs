@@ -1,4 +1,5 @@
-//! The sections that several formats of a run's report share. `most` limits their rows; `result.json` has all.
+//! The sections that several formats of a run's report share. `most` limits their rows; `result.json` has
+//! all.
 
 use crate::document::ParagraphKind::{Caption, Line, Normal, Small};
 use crate::document::SectionKind::{Main, Sub};
@@ -100,7 +101,8 @@ pub fn stale_reads(result: &RunResult, most: usize) -> Option<Block> {
     (!result.stale_reads.is_empty()).then(|| Main.titled("Reads from nodes that were cut off", body))
 }
 
-/// The kinds of violations in a row, each with its code and the first lines of its evidence. `place` has the rest.
+/// The kinds of violations in a row, each with its code and the first lines of its evidence. `place` has the
+/// rest.
 pub fn violations(row: &InvariantRow, kinds_max: usize, lines_max: usize, place: &str) -> Block {
     let kinds = crate::violations::kinds(row);
     let shown = each(kinds.iter().take(kinds_max), |kind| {

@@ -74,8 +74,8 @@ fn excuses(result: &RunResult) -> Block {
     })
 }
 
-/// Invariants that the run had data for, and could not decide. A pass says nothing about them. Only a long run can decide
-/// `no-leak`, so it would always be listed.
+/// Invariants that the run had data for, and could not decide. A pass says nothing about them. Only a long
+/// run can decide `no-leak`, so it would always be listed.
 fn undecided_invariants(result: &RunResult) -> Vec<&str> {
     let is_excused = |row: &InvariantRow| result.excuses.iter().any(|used| used.check == row.id);
     let rows = result.invariants.iter().filter(|row| !row.gating && row.verdict == Verdict::Inconclusive);

@@ -85,7 +85,8 @@ pub struct Sighting {
     pub place: Uncertain<Place>,
     /// The name of the object, if its finding needs one.
     pub name: String,
-    /// Sentences on what an edit of the setting does to running nodes, if it is part of a machine's definition.
+    /// Sentences on what an edit of the setting does to running nodes, if it is part of a machine's
+    /// definition.
     pub effect_of_edit: String,
 }
 

@@ -1,4 +1,5 @@
-//! The facts of a deployment, each with how it is known. Readers fill them, and drills, rules and the forecast use them.
+//! The facts of a deployment, each with how it is known. Readers fill them, and drills, rules and the
+//! forecast use them.
 //!
 //! "There is none" is a value like any other. Files that are silent leave a fact unknown.
 

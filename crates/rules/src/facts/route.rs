@@ -1,5 +1,5 @@
-//! How the requests of clients reach the nodes. One description fits the balancers of the clouds, a service of Kubernetes
-//! and Traefik.
+//! How the requests of clients reach the nodes. One description fits the balancers of the clouds, a service
+//! of Kubernetes and Traefik.
 
 use std::ops::RangeInclusive;
 use vaultquake_model::Span;
@@ -8,7 +8,8 @@ use vaultquake_model::Span;
 pub enum Route {
     /// There is no balancer: clients know every node, and find the leader themselves.
     Direct,
-    /// The servers announce their leader, as to the `-active` service of Kubernetes or to `active.vault.service.consul`.
+    /// The servers announce their leader, as to the `-active` service of Kubernetes or to
+    /// `active.vault.service.consul`.
     Leader,
     /// The user's own HAProxy or nginx, whose file runs in the drills.
     Program(BalancerProgram),
@@ -50,7 +51,8 @@ pub struct HealthCheck {
     pub healthy_after: u32,
     /// Whether all nodes get requests while none passes.
     pub fails_open: bool,
-    /// Whether the connections to a node stop carrying requests once it is dropped. They do behind a balancer of HTTP.
+    /// Whether the connections to a node stop carrying requests once it is dropped. They do behind a balancer
+    /// of HTTP.
     pub closes_connections: bool,
 }
 

@@ -1,4 +1,5 @@
-//! What keeps a rare event from becoming a total loss. Each is a fact that holds or not, and a finding if it does not.
+//! What keeps a rare event from becoming a total loss. Each is a fact that holds or not, and a finding if it
+//! does not.
 
 use super::fact::Fact;
 use crate::Code;

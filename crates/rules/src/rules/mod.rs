@@ -1,4 +1,5 @@
-//! Runs the rules. Their files are declared from the registry in `vaultquake_configcheck::code`, and share the imports here.
+//! Runs the rules. Their files are declared from the registry in `vaultquake_configcheck::code`, and share
+//! the imports here.
 
 use crate::balancer_wording::Wording;
 use crate::context::{Check, Context, Input, Rule};

@@ -1,4 +1,5 @@
-//! The options of a running server that bear on a drill. No other is kept, because even the sanitized configuration can hold secrets.
+//! The options of a running server that bear on a drill. No other is kept, because even the sanitized
+//! configuration can hold secrets.
 
 use serde_json::Value;
 use std::collections::BTreeMap;

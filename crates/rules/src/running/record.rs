@@ -1,4 +1,5 @@
-//! `collected.yaml`: what a running cluster has told. It has names, numbers and switches, and no free text of the cluster.
+//! `collected.yaml`: what a running cluster has told. It has names, numbers and switches, and no free text of
+//! the cluster.
 //!
 //! `None` always means unknown.
 
@@ -42,7 +43,8 @@ pub struct Record {
     pub certificates: Vec<Certificate>,
     pub roles: Vec<RoleRecord>,
     pub history: Option<History>,
-    /// The running members of which Prometheus gets no metrics, or its failing targets if they have other names.
+    /// The running members of which Prometheus gets no metrics, or its failing targets if they have other
+    /// names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unscraped: Vec<String>,
     pub unknown: Vec<Unknown>,

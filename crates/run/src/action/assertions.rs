@@ -9,8 +9,8 @@ use vaultquake_cluster::backend::Node;
 use vaultquake_model::{Assertion, Event, NodeAnswered, NodeSelector};
 
 impl ActionContext {
-    /// Queries all nodes at the same time, each until it responds as expected or the time for it is over. At the
-    /// end of the run each is queried once.
+    /// Queries all nodes at the same time, each until it responds as expected or the time for it is over. At
+    /// the end of the run each is queried once.
     pub async fn ask(&self, expectations: &[Assertion], at_end: bool) {
         let mut asked = Vec::new();
         for (number, expectation) in expectations.iter().enumerate() {

@@ -1,5 +1,5 @@
-//! Does one action of the timeline, again if the scenario allows it, and writes the intent and the response to
-//! the journal.
+//! Does one action of the timeline, again if the scenario allows it, and writes the intent and the response
+//! to the journal.
 
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
 use crate::snapshot::{self, SNAPSHOT};

@@ -6,8 +6,8 @@
 //!   are, without the run's own secrets and without words that look like a token. The whole output of
 //!   commands is in the private folder.
 //! * **Redirects are responses.** A standby that returns 307 has not served the request.
-//! * **On an attached cluster** an action reaches only names with the run's own prefix (`attached_limits`). What it
-//!   can create there is listed before, so that it is removed after the run.
+//! * **On an attached cluster** an action reaches only names with the run's own prefix (`attached_limits`).
+//!   What it can create there is listed before, so that it is removed after the run.
 
 mod assertions;
 mod attached_limits;

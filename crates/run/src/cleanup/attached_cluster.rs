@@ -12,9 +12,10 @@ use vaultquake_model::AttachFile;
 
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 
-/// Removes mounts, auth mounts and policies named `vq-<six hexadecimal digits>-…`, and the identities that runs share.
-/// A live run on that cluster would lose them too. Nobody can see from here whether there is one, so the attach file must
-/// name the cluster as disposable. Without that, only identities that no run uses are removed.
+/// Removes mounts, auth mounts and policies named `vq-<six hexadecimal digits>-…`, and the identities that
+/// runs share. A live run on that cluster would lose them too. Nobody can see from here whether there is one,
+/// so the attach file must name the cluster as disposable. Without that, only identities that no run uses are
+/// removed.
 pub async fn clean_cluster(file: &AttachFile) -> Result<Cleaned, CleanError> {
     let cluster = attach(file).await?;
     let (mut cleaned, refusal) = match cluster.standing() {

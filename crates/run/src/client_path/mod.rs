@@ -1,12 +1,14 @@
-//! Starts the load balancers, clients and applications of a scenario, and records what they do. Judges nothing.
+//! Starts the load balancers, clients and applications of a scenario, and records what they do. Judges
+//! nothing.
 //!
-//! * **Everything is ready before the load.** A balancer has checked every node and passes a request on. A client has
-//!   delivered its secret. If not, the setup has failed, which says nothing about the server.
-//! * **A client gets one address and one secret id.** A restart, if the scenario has one, delivers no new one.
-//! * **Each client has a secret of its own,** which Vaultquake keeps replacing through the leader. These writes are in
-//!   the journal and not in the history, so they count in no latency or availability.
-//! * **On Kubernetes a client is a pod,** and further pods start during each fault. Whatever Kubernetes does to a pod is
-//!   recorded as such, never as the client's or the server's failure.
+//! * **Everything is ready before the load.** A balancer has checked every node and passes a request on. A
+//!   client has delivered its secret. If not, the setup has failed, which says nothing about the server.
+//! * **A client gets one address and one secret id.** A restart, if the scenario has one, delivers no new
+//!   one.
+//! * **Each client has a secret of its own,** which Vaultquake keeps replacing through the leader. These
+//!   writes are in the journal and not in the history, so they count in no latency or availability.
+//! * **On Kubernetes a client is a pod,** and further pods start during each fault. Whatever Kubernetes does
+//!   to a pod is recorded as such, never as the client's or the server's failure.
 //! * **Their files are in `private/clients/ID/`:** configuration, log, secret id, token and rendered secret.
 
 mod application;
@@ -194,8 +196,8 @@ impl RunningPath {
         }
     }
 
-    /// Gives the clients up to `within` to deliver a value that is written from now on, and new pods to get their
-    /// secret, unless `stopped` comes first.
+    /// Gives the clients up to `within` to deliver a value that is written from now on, and new pods to get
+    /// their secret, unless `stopped` comes first.
     pub async fn finish(&mut self, within: Duration, stopped: impl Future<Output = ()>, journal: &Journal) {
         let awaited_ms = journal.now_ms();
         let began = Instant::now();

@@ -1,4 +1,5 @@
-//! Agents as pods of Kubernetes: which clients can be pods, their auth mount and role, and their way to the servers.
+//! Agents as pods of Kubernetes: which clients can be pods, their auth mount and role, and their way to the
+//! servers.
 
 use super::pod_hook::{Account, PodHook};
 use super::pod_starts::ClientPods;
@@ -17,8 +18,8 @@ use vaultquake_model::{AttachFile, ClientKind, HookName, Route, RunningClient, S
 
 /// Only the containers of the pod reach it.
 const LISTENER: &str = "127.0.0.1:8100";
-/// A standby that serves requests may create the mount before its configuration is stored. It loads the CA of Kubernetes
-/// only every 30 s, and refuses logins until then. That would count against the fault.
+/// A standby that serves requests may create the mount before its configuration is stored. It loads the CA of
+/// Kubernetes only every 30 s, and refuses logins until then. That would count against the fault.
 const STANDBYS_KNOW_AFTER: Duration = Duration::from_secs(32);
 
 /// The command that runs pods next to the cluster, if it is in Kubernetes.

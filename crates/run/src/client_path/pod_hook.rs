@@ -1,5 +1,5 @@
-//! The hook `run-applications`, which creates and watches pods for the run. It removes them when its input ends, so also
-//! after this process was killed.
+//! The hook `run-applications`, which creates and watches pods for the run. It removes them when its input
+//! ends, so also after this process was killed.
 
 use super::pod::Pod;
 use std::collections::BTreeMap;

@@ -1,4 +1,5 @@
-//! The pods of one client: its own, and those that start during faults. Each of these is removed when it has its secret.
+//! The pods of one client: its own, and those that start during faults. Each of these is removed when it has
+//! its secret.
 
 use super::pod::Pod;
 use super::pod_hook::PodHook;

@@ -18,8 +18,8 @@ pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>> {
     nodes.map(|client| Ok(client?.with_token(&setting.access.root_token))).collect()
 }
 
-/// The role has the policies of the first tenant. If load goes through the client, it has those of all tenants, because
-/// the client may replace their tokens with its own.
+/// The role has the policies of the first tenant. If load goes through the client, it has those of all
+/// tenants, because the client may replace their tokens with its own.
 pub(super) fn role_options(id: &str, own: &ClientRole, setting: &Setting) -> Value {
     let scenario = setting.scenario;
     let prefix = setting.prefix;

@@ -44,8 +44,8 @@ pub struct Setting<'a> {
     pub progress: &'a dyn Progress,
 }
 
-/// A balancer that ends TLS shows the first node's certificate, which is for the same address. So clients need one CA,
-/// also when a standby redirects them to a node.
+/// A balancer that ends TLS shows the first node's certificate, which is for the same address. So clients
+/// need one CA, also when a standby redirects them to a node.
 pub(super) struct Trust {
     pub ca_file: PathBuf,
     /// A balancer's certificate and key.

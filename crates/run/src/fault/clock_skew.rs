@@ -1,5 +1,5 @@
-//! `clock`: a node's wall clock runs ahead or behind. A hook sets the clock of an attached host. A process or a container gets
-//! a clock of its own. Either way, the evidence is the time that the node itself reports.
+//! `clock`: a node's wall clock runs ahead or behind. A hook sets the clock of an attached host. A process or
+//! a container gets a clock of its own. Either way, the evidence is the time that the node itself reports.
 
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};

@@ -1,5 +1,5 @@
-//! `evict`, `drain` and `lose-host`: a node loses its place. Kubernetes replaces its pod by itself. What it cannot do is unseal
-//! it.
+//! `evict`, `drain` and `lose-host`: a node loses its place. Kubernetes replaces its pod by itself. What it
+//! cannot do is unseal it.
 
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};

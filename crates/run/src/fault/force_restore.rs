@@ -1,6 +1,6 @@
-//! `force-restore`: the snapshot of another cluster replaces everything in the running one, as when production is restored
-//! into a standby cluster. The nodes then need that cluster's keys, and the mounts and tokens of the run are gone. The heal
-//! sets them up again with the same tokens, so the load goes on.
+//! `force-restore`: the snapshot of another cluster replaces everything in the running one, as when
+//! production is restored into a standby cluster. The nodes then need that cluster's keys, and the mounts and
+//! tokens of the run are gone. The heal sets them up again with the same tokens, so the load goes on.
 
 use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
 use futures_util::future::try_join_all;
@@ -65,7 +65,8 @@ impl ForceRestore {
         })
     }
 
-    /// Waits until a node has the snapshot. It then seals itself, unless its seal opens the other cluster's root key.
+    /// Waits until a node has the snapshot. It then seals itself, unless its seal opens the other cluster's
+    /// root key.
     async fn has_sealed(&self, context: &FaultContext, node: &NodeId) -> Result<bool, FaultError> {
         let client = context.client(node)?;
         let what = format!("{node} has the snapshot");
@@ -148,7 +149,8 @@ impl JointFault for ForceRestore {
     }
 }
 
-/// A restored standby calls the leader that the snapshot names. Vault shuts down if that one does not know it.
+/// A restored standby calls the leader that the snapshot names. Vault shuts down if that one does not know
+/// it.
 async fn first_removal(context: &FaultContext, nodes: &[NodeId]) -> FaultError {
     const WHY: &str =
         "it shut down as `removed_from_cluster`, while the cluster of the snapshot was within its reach";

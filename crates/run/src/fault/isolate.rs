@@ -1,8 +1,8 @@
-//! `isolate` of nodes that a hook can cut off. Where the backend disturbs links, it is a network fault like any other. On
-//! an attached cluster hooks do it, and the nodes show the effect.
+//! `isolate` of nodes that a hook can cut off. Where the backend disturbs links, it is a network fault like
+//! any other. On an attached cluster hooks do it, and the nodes show the effect.
 //!
-//! A hook cuts a node off from every other node. So it cannot stand in for a group whose nodes still need each other,
-//! such as a majority.
+//! A hook cuts a node off from every other node. So it cannot stand in for a group whose nodes still need
+//! each other, such as a majority.
 
 use super::network::Link;
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};

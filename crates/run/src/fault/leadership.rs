@@ -1,7 +1,7 @@
 //! Makes a chosen node the leader.
 //!
-//! The API cannot name a successor. A leader that steps down hands over to the follower with the longest log, or to the first
-//! of several. So the rivals are paused for a moment, and miss a write.
+//! The API cannot name a successor. A leader that steps down hands over to the follower with the longest log,
+//! or to the first of several. So the rivals are paused for a moment, and miss a write.
 
 use super::FaultContext;
 use super::lose_nodes::leader_among;

@@ -194,8 +194,8 @@ impl LeaseStorm {
     }
 }
 
-/// Creates leases below a prefix and repeats each request until it succeeds. A request whose response was lost
-/// may have created a lease too.
+/// Creates leases below a prefix and repeats each request until it succeeds. A request whose response was
+/// lost may have created a lease too.
 async fn make(
     nodes: &Nodes,
     path: &str,

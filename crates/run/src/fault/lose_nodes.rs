@@ -73,7 +73,8 @@ impl JointFault for Lose {
     }
 }
 
-/// On a cluster of somebody else, a supervisor starts the empty node, and its configuration may say where to join.
+/// On a cluster of somebody else, a supervisor starts the empty node, and its configuration may say where to
+/// join.
 async fn returns_by_itself(context: &FaultContext, node: &NodeId) -> Result<bool, FaultError> {
     if context.cluster.store(node).is_some() {
         return Ok(false);

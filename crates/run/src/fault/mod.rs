@@ -9,8 +9,8 @@
 //!   servers. All must arrive before and after the fault. During the fault, none may arrive where the link is
 //!   cut, and all must arrive where it is open. Delays must match what was requested, and losses must be
 //!   plausible for the share that was requested. Bandwidth is set and not measured, and the evidence says so.
-//! * **On an attached cluster a hook isolates a node,** and no probe packets can be sent. There the nodes show the cut: a
-//!   leader that stops leading, a follower that stops following.
+//! * **On an attached cluster a hook isolates a node,** and no probe packets can be sent. There the nodes
+//!   show the cut: a leader that stops leading, a follower that stops following.
 //! * **Degraded nodes do not count as down:** a full audit disk, a slow disk, little processor time, an
 //!   expired certificate. No other node has to take over. If one does, the run records it but does not wait
 //!   for it. A node with an expired certificate goes on leading, because nodes talk to each other over
@@ -223,8 +223,8 @@ pub trait JointFault: Send + Sync {
     }
 }
 
-/// One kind of fault. Faults implement `JointFault` or `NodeFault` instead of this trait, because the compiler would
-/// otherwise check the whole context again for each of them: half of this crate's build.
+/// One kind of fault. Faults implement `JointFault` or `NodeFault` instead of this trait, because the
+/// compiler would otherwise check the whole context again for each of them: half of this crate's build.
 #[async_trait]
 pub trait Fault: Send + Sync {
     fn needs(&self) -> Vec<Ability>;
@@ -454,7 +454,8 @@ impl FaultContext {
 
     /// Starts a node that is down, unseals it and waits until it serves again.
     async fn start_and_unseal(&self, node: &NodeId) -> Result<String, FaultError> {
-        // A node of a copied cluster is started once: no fault takes its KMS away, so a second start would end as the first.
+        // A node of a copied cluster is started once: no fault takes its KMS away, so a second start would
+        // end as the first.
         let is_copy = self.cluster.backend() == "process" && !self.prefix.is_empty();
         if let Some(seals) = self.cluster.seals() {
             self.notice_migration(seals).await?;

@@ -1,5 +1,5 @@
-//! `power-loss`, `fail-disk` and `hang-disk`. All cut a file system off from its device: the first after the server was killed,
-//! the others while it runs.
+//! `power-loss`, `fail-disk` and `hang-disk`. All cut a file system off from its device: the first after the
+//! server was killed, the others while it runs.
 
 use super::per_node::{NodeFault, PerNode};
 use super::{Applied, FaultContext, FaultError, Injected, JointFault, symptoms};

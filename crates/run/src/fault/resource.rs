@@ -93,8 +93,8 @@ async fn refuses(context: &FaultContext, node: &NodeId) -> Result<String, FaultE
     Ok(format!("a request that must be audited is rejected with status {}", refused.await?))
 }
 
-/// A node under steady load may never need more memory than it has. So it gets large requests, which change nothing, until it
-/// ends.
+/// A node under steady load may never need more memory than it has. So it gets large requests, which change
+/// nothing, until it ends.
 async fn runs_out_of_memory(context: &FaultContext, node: &NodeId) -> Result<Option<String>, FaultError> {
     let client = context.operator(node)?;
     let large_requests = async {

@@ -34,7 +34,8 @@ impl JointFault for RotateAudit {
         RotateOnNode.needs().to_vec()
     }
 
-    /// Leaves out standbys that forward every request: they write no entry, so a rotation could show no effect.
+    /// Leaves out standbys that forward every request: they write no entry, so a rotation could show no
+    /// effect.
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
         let mut auditing = Vec::new();
         let mut left_out = Vec::new();

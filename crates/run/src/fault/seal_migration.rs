@@ -1,6 +1,7 @@
-//! `migrate-seal`: the servers' documented procedure. Each standby is restarted with both seals and unsealed with `-migrate`.
-//! The migration itself happens when such a node becomes the leader, be it after a step-down or after a crash. Key shares
-//! become recovery keys and the other way round, so the same keys serve throughout.
+//! `migrate-seal`: the servers' documented procedure. Each standby is restarted with both seals and unsealed
+//! with `-migrate`. The migration itself happens when such a node becomes the leader, be it after a step-down
+//! or after a crash. Key shares become recovery keys and the other way round, so the same keys serve
+//! throughout.
 
 use super::per_node::NodeFault;
 use super::step_down::StepDown;
@@ -107,7 +108,8 @@ impl FaultContext {
         Ok(format!("{how} (seal {})", status["type"].as_str().unwrap_or_default()))
     }
 
-    /// If a node with both seals leads, waits for its migration, and gives all nodes the new seal for their next start.
+    /// If a node with both seals leads, waits for its migration, and gives all nodes the new seal for their
+    /// next start.
     pub(super) async fn notice_migration(&self, seals: &NodeSeals) -> Result<(), FaultError> {
         let Some(leader) = self.leader_id() else { return Ok(()) };
         let migration = seals.of_node(leader);

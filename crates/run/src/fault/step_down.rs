@@ -1,4 +1,5 @@
-//! `step-down`: the active node is asked to give up leadership. It may be elected again, unless `to` names its successor.
+//! `step-down`: the active node is asked to give up leadership. It may be elected again, unless `to` names
+//! its successor.
 
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError, leadership, unless_refused};

@@ -1,5 +1,6 @@
 //! `kill`, `stop` and `restart`: the process ends, and the heal starts and unseals it. `restart` is what an
-//! operator does for maintenance. It differs from `stop` only in the scenario: the downtime is part of the fault.
+//! operator does for maintenance. It differs from `stop` only in the scenario: the downtime is part of the
+//! fault.
 
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};

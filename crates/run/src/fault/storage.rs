@@ -1,5 +1,5 @@
-//! Faults of PostgreSQL or Consul as the storage: its server is gone or hangs, or the way to it is cut or slow. No node's
-//! process is touched, and the heal does not help a node to recover.
+//! Faults of PostgreSQL or Consul as the storage: its server is gone or hangs, or the way to it is cut or
+//! slow. No node's process is touched, and the heal does not help a node to recover.
 
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
 use vaultquake_cluster::backend::{Ability, FaultEvidence, StorageFault};
@@ -54,7 +54,8 @@ impl DisturbStorage {
 }
 
 impl JointFault for DisturbStorage {
-    /// A scenario with such a step names its storage, and a backend that cannot start that refuses the scenario.
+    /// A scenario with such a step names its storage, and a backend that cannot start that refuses the
+    /// scenario.
     fn needs(&self) -> Vec<Ability> {
         (self.0.fault == FaultKind::PowerLoss).then_some(Ability::FillDisk).into_iter().collect::<Vec<_>>()
     }

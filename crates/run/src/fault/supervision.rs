@@ -17,7 +17,8 @@ impl FaultContext {
         self.cluster.start(node).await
     }
 
-    /// Leaves a node that has just started sealed for as long as the team needs. Returns the evidence, if any.
+    /// Leaves a node that has just started sealed for as long as the team needs. Returns the evidence, if
+    /// any.
     pub(super) async fn wait_for_key_holders(&self) -> String {
         let began = Instant::now();
         let takes = self.view.unseal_takes();

@@ -54,7 +54,8 @@ impl NodeFault for Replace {
 }
 
 impl FaultContext {
-    /// Of these nodes, the first that runs this version and has the wanted role, or else the first that runs it.
+    /// Of these nodes, the first that runs this version and has the wanted role, or else the first that runs
+    /// it.
     pub(crate) fn node_with(&self, side: UpgradeSide, leads: bool, nodes: &[NodeId]) -> Option<NodeId> {
         let leader = self.leader_id();
         let fitting = nodes.iter().filter(|node| self.edition_of(node) == side);

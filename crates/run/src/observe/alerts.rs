@@ -237,7 +237,8 @@ fn changes(before: &Active, now: &Active, previous_ms: f64) -> Vec<Event> {
         .collect()
 }
 
-/// The metrics of the rules that never had a series, and the selectors that match none of their metric's series.
+/// The metrics of the rules that never had a series, and the selectors that match none of their metric's
+/// series.
 async fn missing(
     prometheus: &Prometheus,
     rules: &[LoadedRule],

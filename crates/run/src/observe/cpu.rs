@@ -1,5 +1,6 @@
 //! Records who used the CPU in each second: the servers, this harness, the servers of parallel runs, all
-//! other processes, and the hypervisor. On a busy machine it also records how long the servers waited for a core.
+//! other processes, and the hypervisor. On a busy machine it also records how long the servers waited for a
+//! core.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +15,8 @@ use vaultquake_model::record::Journal;
 const EVERY: Duration = Duration::from_secs(1);
 /// With less CPU time of others in a window, it is not worth reading the priority of every process.
 const OTHERS_S_MIN: f64 = 0.25;
-/// With a smaller share of the machine in use, waiting excuses nothing, so it is not worth reading for every thread.
+/// With a smaller share of the machine in use, waiting excuses nothing, so it is not worth reading for every
+/// thread.
 const BUSY_SHARE_MIN: f64 = 0.5;
 
 pub async fn watch(cluster: Arc<dyn Cluster>, siblings: ParallelRuns, journal: Journal) {

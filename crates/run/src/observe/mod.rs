@@ -2,10 +2,10 @@
 //! changes the cluster and never judges.
 //!
 //! * **Roles come from `sys/leader`.** One response without a token has the role, the seal state and the raft
-//!   indices. Each node is queried on a connection of its own: every 200 ms before the first fault, then every 100 ms,
-//!   and every 20 ms while the leader is unclear or requests fail, except on twins and in parallel runs.
-//!   The term comes from autopilot about once a second, because
-//!   nothing cheaper has it. Under a quota, roles come from `sys/health`.
+//!   indices. Each node is queried on a connection of its own: every 200 ms before the first fault, then
+//!   every 100 ms, and every 20 ms while the leader is unclear or requests fail, except on twins and in
+//!   parallel runs. The term comes from autopilot about once a second, because nothing cheaper has it. Under
+//!   a quota, roles come from `sys/health`.
 //! * **Standbys that forward every request** (Vault's community edition) say nothing about themselves. Each
 //!   is asked once not to forward, and one that responds with a redirect is known for it. Reads through it
 //!   count as responses of the leader. Of its own store, only the index that it applies counts.

@@ -1,5 +1,5 @@
-//! Records the redundancy of a cluster whose autopilot cannot be read: when it changes, and once a second to show that it
-//! is still watched. From the first fault on it is read five times a second.
+//! Records the redundancy of a cluster whose autopilot cannot be read: when it changes, and once a second to
+//! show that it is still watched. From the first fault on it is read five times a second.
 
 use super::is_due;
 use std::sync::Arc;

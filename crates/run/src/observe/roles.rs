@@ -2,8 +2,9 @@
 //! token. Polls take processor time from the servers, so they are rare while nothing happens. Every change is
 //! recorded with the poll before it, so its real resolution is known.
 //!
-//! `sys/leader` counts against rate limit quotas. After the first refusal the role comes from `sys/health`, which is
-//! exempt by default, and `sys/leader` is only polled now and then for the indices. A refused poll changes no role.
+//! `sys/leader` counts against rate limit quotas. After the first refusal the role comes from `sys/health`,
+//! which is exempt by default, and `sys/leader` is only polled now and then for the indices. A refused poll
+//! changes no role.
 
 use super::is_due;
 use serde::Deserialize;
@@ -26,7 +27,8 @@ const CROWDED_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::fro
 const DEADLINE: Duration = Duration::from_millis(250);
 /// The same for a patient view. On a busy machine even healthy nodes respond late.
 const PATIENT_DEADLINE: Duration = Duration::from_secs(5);
-/// The interval and the deadline on a twin and beside other runs. Each missed deadline costs a slow leader a TLS handshake.
+/// The interval and the deadline on a twin and beside other runs. Each missed deadline costs a slow leader a
+/// TLS handshake.
 const SPARING: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 const BATCH_EVERY: Duration = Duration::from_secs(1);
 /// The interval of the polls that count against a quota. It shares no beat with the refills of the quota.
@@ -121,7 +123,8 @@ pub async fn watch(
             journal.write_at(seen_ms, Event::Role { node: node.clone(), role, previous_ms });
         }
         last = Some((role, asked_ms));
-        // A long run records the polls at the pace of a calm cluster. Changes of the role keep their resolution.
+        // A long run records the polls at the pace of a calm cluster. Changes of the role keep their
+        // resolution.
         let is_recorded =
             !view.is_long_run() || seen_ms - sampled_ms >= (CALM_EVERY - EVERY).as_secs_f64() * 1e3;
         if let Some((applied, committed)) = indices.filter(|_| is_recorded) {

@@ -1,5 +1,6 @@
-//! Reads term, leader, members and redundancy from autopilot on the active node. The term is read about once a second.
-//! The redundancy is written when it changes. From the first fault on it is read five times a second, unless a node is down.
+//! Reads term, leader, members and redundancy from autopilot on the active node. The term is read about once
+//! a second. The redundancy is written when it changes. From the first fault on it is read five times a
+//! second, unless a node is down.
 
 use super::{Body, is_due};
 use serde::Deserialize;
@@ -81,8 +82,9 @@ impl Members {
         changes
     }
 
-    /// Voters, healthy voters and failure tolerance. A voter that was demoted or removed counts as an unhealthy voter
-    /// until it is a healthy member again. Otherwise a promoted non-voter would hide a node that never came back.
+    /// Voters, healthy voters and failure tolerance. A voter that was demoted or removed counts as an
+    /// unhealthy voter until it is a healthy member again. Otherwise a promoted non-voter would hide a node
+    /// that never came back.
     fn redundancy(&self, state: &State) -> (u8, u8, u8) {
         let is_healthy = |id: &&String| state.servers.get(*id).is_some_and(|server| server.healthy);
         let lost = self.have_voted.iter().filter(|id| !state.voters.contains(id) && !is_healthy(id)).count();

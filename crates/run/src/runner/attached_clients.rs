@@ -1,4 +1,5 @@
-//! What a run adds to the number of clients by which an attached Vault is billed. It is shown before anything is created.
+//! What a run adds to the number of clients by which an attached Vault is billed. It is shown before anything
+//! is created.
 
 use super::RunError;
 use std::collections::BTreeSet;
@@ -9,7 +10,8 @@ use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::{Identities, Logins, Progress};
 use vaultquake_model::{FaultKind, Product, Scenario, Workload};
 
-/// Chooses as whom the tenants log in, and says what that costs. OpenBao counts no clients, so nothing stays there.
+/// Chooses as whom the tenants log in, and says what that costs. OpenBao counts no clients, so nothing stays
+/// there.
 pub(super) async fn choose_logins(
     cluster: &AttachCluster,
     operator: &Client,

@@ -15,8 +15,8 @@ pub(super) struct Members {
     all: usize,
     /// Non-voters that take the place of a voter of their redundancy zone, and may then lead.
     spare: usize,
-    /// Whether a member may still become a voter by itself. In the community edition nobody can tell it from one that
-    /// never will.
+    /// Whether a member may still become a voter by itself. In the community edition nobody can tell it from
+    /// one that never will.
     pub may_grow: bool,
     /// `voter`, or `node` without Raft.
     kind: &'static str,
@@ -59,8 +59,8 @@ impl Members {
         Self { voters, all, spare, may_grow, kind: "voter" }
     }
 
-    /// A scenario that disturbs nodes must know every node that may lead, and `minority` and `majority` must count
-    /// voters only.
+    /// A scenario that disturbs nodes must know every node that may lead, and `minority` and `majority` must
+    /// count voters only.
     pub fn check(self, named: usize, scenario: &Scenario, source: AttachSource) -> Result<()> {
         let (list, names) = source.pick(("the file", "names"), ("the StatefulSet", "has"));
         let counted =

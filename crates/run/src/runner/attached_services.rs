@@ -1,4 +1,5 @@
-//! The services of an attached cluster: checks them before the load, and says which of them the run does not measure.
+//! The services of an attached cluster: checks them before the load, and says which of them the run does not
+//! measure.
 
 use super::RunError;
 use std::time::{Duration, Instant};

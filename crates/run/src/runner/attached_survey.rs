@@ -1,5 +1,5 @@
-//! What an attached cluster is: the product of each node, its storage, and what the token may read of its health. A
-//! scenario that could not be judged or undone there is refused. Only reads.
+//! What an attached cluster is: the product of each node, its storage, and what the token may read of its
+//! health. A scenario that could not be judged or undone there is refused. Only reads.
 
 use super::RunError;
 use reqwest::Method;
@@ -145,7 +145,8 @@ fn is_enterprise(health: &Value) -> bool {
     health["enterprise"] == true || health["version"].as_str().and_then(enterprise_edition).is_some()
 }
 
-/// A node changes its product only if its owner allows it, because there is no way back once the new one has led.
+/// A node changes its product only if its owner allows it, because there is no way back once the new one has
+/// led.
 fn check_upgrade(
     id: &NodeId,
     health: &Value,
@@ -189,8 +190,8 @@ fn check_upgrade(
     }
 }
 
-/// The data at `path`; null if the cluster has none or the token may not read it. Other errors are repeated, because they
-/// do not decide this.
+/// The data at `path`; null if the cluster has none or the token may not read it. Other errors are repeated,
+/// because they do not decide this.
 async fn read(client: &Client, path: &str) -> Result<Value, RunError> {
     let what = format!("GET {path} gets a clear response");
     let response = wait_until(&what, DECIDED_WITHIN, EVERY, || async {

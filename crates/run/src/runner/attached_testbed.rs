@@ -25,7 +25,8 @@ use vaultquake_model::{AttachFile, Scenario, Server, is_active};
 
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 const REDUNDANCY_WITHIN: Duration = Duration::from_secs(20);
-/// A node that has just joined votes after 20 s at most. Clusters with members that never vote cost this time.
+/// A node that has just joined votes after 20 s at most. Clusters with members that never vote cost this
+/// time.
 const VOTES_WITHIN: Duration = Duration::from_secs(25);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Enough to heal several nodes, and to remove the secrets of a long load from slow disks.
@@ -107,8 +108,8 @@ impl Attached {
         variables
     }
 
-    /// Finds out how the health of the cluster can be read, and refuses what cannot be judged or undone on it. Returns
-    /// remarks for the report.
+    /// Finds out how the health of the cluster can be read, and refuses what cannot be judged or undone on
+    /// it. Returns remarks for the report.
     pub async fn survey(&self, scenario: &Scenario, to: Option<&Server>) -> Result<Vec<String>, RunError> {
         // The setup reports a token file that cannot be read.
         let token = self.cluster.access().map(|access| access.root_token).unwrap_or_default();

@@ -26,7 +26,8 @@ pub enum BackendChoice {
 }
 
 impl BackendChoice {
-    /// What tells the saved stores of this server from those of others; `None` if the store is that of another cluster.
+    /// What tells the saved stores of this server from those of others; `None` if the store is that of
+    /// another cluster.
     pub(super) fn store_key(&self, server: &Server) -> Option<String> {
         // A replaced binary counts as another server, whatever version it reports.
         let program = match self {

@@ -41,7 +41,8 @@ pub(super) async fn operator(faults: &FaultContext) -> Result<Client> {
     Ok(Client::new(&leader.endpoint)?.with_token(&faults.access.root_token))
 }
 
-/// The paths of mounts and policies. A copy loses those of the load, which have `prefix`, before its last inventory.
+/// The paths of mounts and policies. A copy loses those of the load, which have `prefix`, before its last
+/// inventory.
 pub(super) async fn contents(operator: &Client, prefix: &str) -> Result<BTreeSet<String>> {
     let mut paths = BTreeSet::new();
     for list in ["sys/mounts", "sys/auth"] {

@@ -12,7 +12,8 @@ use vaultquake_model::{Inventory, Scenario, Server};
 use vaultquake_rehearsal::after_upgrade::take_inventory;
 use vaultquake_rehearsal::copy::{CopiedCluster, SingleNode};
 
-/// Lets a copied cluster reach its KMS during the load, in which nodes are replaced and any of them may become active.
+/// Lets a copied cluster reach its KMS during the load, in which nodes are replaced and any of them may
+/// become active.
 pub(super) async fn with_kms_of_copy<T>(testbed: &Testbed, stop: &Stop, load: impl Future<Output = T>) -> T {
     let mut load = Box::pin(load);
     let Some(copied) = &testbed.copied else { return load.await };

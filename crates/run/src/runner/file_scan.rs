@@ -24,8 +24,8 @@ pub(super) fn remains(testbed: &Testbed, scenario: &Scenario) -> RunFiles {
     RunFiles { nodes: nodes.collect(), kv_mount: testbed.kv_mount(&scenario.blueprint), stored }
 }
 
-/// Skips the checks when the disk is full, or when a person has interrupted a run that is quickly repeated. `removed` is
-/// the search of the files that a long run has removed.
+/// Skips the checks when the disk is full, or when a person has interrupted a run that is quickly repeated.
+/// `removed` is the search of the files that a long run has removed.
 pub(super) async fn look(
     scenario: &Scenario,
     folder: &RunFolder,

@@ -1,12 +1,14 @@
-//! Before the load, everything that the scenario does to nodes of an attached cluster is tested on one follower. No other
-//! node is touched until this one is healed. While a node is up, no API call can prove that its unseal keys and its start
-//! hook work.
+//! Before the load, everything that the scenario does to nodes of an attached cluster is tested on one
+//! follower. No other node is touched until this one is healed. While a node is up, no API call can prove
+//! that its unseal keys and its start hook work.
 //!
-//! Pods, which are the nodes with a hook `evict`, differ in two ways. A drain is tested as an eviction, because it also moves
-//! the pods of others, and the follower's host may be one that must not be drained. And an upgrade that begins with a follower is
-//! its own test, because a pod that is stopped may come back with the new version already.
+//! Pods, which are the nodes with a hook `evict`, differ in two ways. A drain is tested as an eviction,
+//! because it also moves the pods of others, and the follower's host may be one that must not be drained. And
+//! an upgrade that begins with a follower is its own test, because a pod that is stopped may come back with
+//! the new version already.
 //!
-//! A test that fails ends the run. The fault would fail in the same way, and the load would have run for nothing.
+//! A test that fails ends the run. The fault would fail in the same way, and the load would have run for
+//! nothing.
 
 use super::RunError;
 use crate::fault::{STANDBYS_CANNOT, of_step};

@@ -1,8 +1,8 @@
 //! The thread that keeps a long run from growing, and says how it is going.
 //!
-//! * **Audit files are rotated as an operator does it:** renamed, and reopened on SIGHUP. That happens only between faults,
-//!   because the signal ends a server that is just starting, and a removed file would make room on a disk that a fault
-//!   has filled.
+//! * **Audit files are rotated as an operator does it:** renamed, and reopened on SIGHUP. That happens only
+//!   between faults, because the signal ends a server that is just starting, and a removed file would make
+//!   room on a disk that a fault has filled.
 //! * **The files of an attached cluster are only read.**
 
 use super::progress::{ErrorBudget, RunStatus};

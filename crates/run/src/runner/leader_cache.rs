@@ -1,7 +1,8 @@
 //! Empties the leader's cache before the writes are read back from PostgreSQL or Consul.
 //!
-//! Such a storage can lose a write while the leader keeps its lock. The leader then serves the write from its cache, until
-//! another node takes over. A node empties its cache whenever it becomes active, so the leader is asked to step down.
+//! Such a storage can lose a write while the leader keeps its lock. The leader then serves the write from its
+//! cache, until another node takes over. A node empties its cache whenever it becomes active, so the leader
+//! is asked to step down.
 
 use futures_util::TryFutureExt;
 use reqwest::Method;

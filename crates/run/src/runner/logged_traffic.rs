@@ -1,6 +1,8 @@
-//! Adds the requests of audit logs to the load of a run on a copy: one load each for reads, writes and logins.
+//! Adds the requests of audit logs to the load of a run on a copy: one load each for reads, writes and
+//! logins.
 //!
-//! The scenario's own load goes on beside them, because the checkers need requests whose right answers are known.
+//! The scenario's own load goes on beside them, because the checkers need requests whose right answers are
+//! known.
 
 use super::RunError;
 use super::run_context::Run;
@@ -78,8 +80,8 @@ pub(super) fn add_loads(
     Ok(())
 }
 
-/// It goes through the balancer of all clients. Without one, it takes the route of the scenario's first load of the same kind, or
-/// else of its first load.
+/// It goes through the balancer of all clients. Without one, it takes the route of the scenario's first load
+/// of the same kind, or else of its first load.
 fn load(workload: Workload, average: Rate, others: &[Load]) -> Load {
     let alike = others.iter().find(|other| other.workload.counts_as() == workload.counts_as());
     let balanced = others.iter().find(|other| other.route == Route::balancer());

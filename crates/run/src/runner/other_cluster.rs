@@ -19,7 +19,8 @@ pub(super) fn of_copy(copied: &CopiedCluster, blueprint: &Blueprint) -> Result<O
     Ok(OtherCluster { snapshot, access: copied.access(), blueprint: blueprint.clone(), running: None })
 }
 
-/// Starts a node with the same seal and keys of its own. It ends when it has given a snapshot, unless a step has `source_runs`.
+/// Starts a node with the same seal and keys of its own. It ends when it has given a snapshot, unless a step
+/// has `source_runs`.
 pub(super) async fn start_another(
     binary: &Path,
     seal: Option<&SealStanza>,

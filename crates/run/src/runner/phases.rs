@@ -104,8 +104,8 @@ async fn set_up_and_run(
     let prepared =
         Testbed::prepare_with(&request.backend, &request.server, scenario, folder, &run_id, &account).await;
     let mut testbed = prepared.inspect_err(|_| account.write_to(journal))?;
-    // A run that measures the start of a cluster must not use a saved store. Nor can one whose seal has a new key each time,
-    // or whose store contains the collector's address, which differs in each run.
+    // A run that measures the start of a cluster must not use a saved store. Nor can one whose seal has a new
+    // key each time, or whose store contains the collector's address, which differs in each run.
     if let Some(root) = &request.saved_states
         && !scenario.expects(FROM_NOTHING)
         && !scenario.blueprint.seal.kind.opens_itself()

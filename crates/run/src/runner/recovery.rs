@@ -13,8 +13,8 @@ use vaultquake_model::{ObjectiveId, SUCCESSES_MIN, Scenario};
 /// The shorter limit after an interruption, because a person is waiting.
 const RECOVERY_AFTER_STOP: Duration = Duration::from_secs(10);
 
-/// Waits for full redundancy. Also after the load: autopilot can report a healthy follower as behind for a moment, and the run
-/// must not end with that. Returns whether the cluster has it.
+/// Waits for full redundancy. Also after the load: autopilot can report a healthy follower as behind for a
+/// moment, and the run must not end with that. Returns whether the cluster has it.
 pub(super) async fn record_redundancy(scenario: &Scenario, faults: &FaultContext, stop: &Stop) -> bool {
     let began = Instant::now();
     let nodes = faults.cluster.nodes();

@@ -15,7 +15,8 @@ pub(super) enum Replicas {
 }
 
 impl Replicas {
-    /// Does nothing unless the cluster has several stores of Raft on this machine. Returns whether their files are evidence.
+    /// Does nothing unless the cluster has several stores of Raft on this machine. Returns whether their
+    /// files are evidence.
     pub async fn compare(
         self,
         cluster: &dyn Cluster,

@@ -1,5 +1,5 @@
-//! Prepares the loads of the workload `request` and of its presets: what they may do on an attached cluster, their setup,
-//! and one trial, so that a request that cannot succeed stops the run with the server's reason.
+//! Prepares the loads of the workload `request` and of its presets: what they may do on an attached cluster,
+//! their setup, and one trial, so that a request that cannot succeed stops the run with the server's reason.
 
 use super::actions::names;
 use super::run_error::setup_failed;

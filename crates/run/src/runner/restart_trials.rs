@@ -1,7 +1,8 @@
-//! `balancer: cheapest`: restarts the leader in each way that the balancer allows, and keeps the one that costs clients least.
+//! `balancer: cheapest`: restarts the leader in each way that the balancer allows, and keeps the one that
+//! costs clients least.
 //!
-//! The trials come before the load, so the way that loses counts in no verdict. None of them is a step-down, which HashiCorp
-//! forbids during an upgrade.
+//! The trials come before the load, so the way that loses counts in no verdict. None of them is a step-down,
+//! which HashiCorp forbids during an upgrade.
 
 use super::Progress;
 use crate::client_path::RunningPath;

@@ -150,8 +150,9 @@ impl Restoring<'_> {
         }
     }
 
-    /// Waits until the node serves requests with the keys and the token of the snapshot. Each node may seal itself
-    /// some time after the restore, and a cluster elects a leader only if most of its nodes are unsealed.
+    /// Waits until the node serves requests with the keys and the token of the snapshot. Each node may seal
+    /// itself some time after the restore, and a cluster elects a leader only if most of its nodes are
+    /// unsealed.
     async fn wait_until_served(&self, testbed: &Testbed, node: &Node) -> Result<(), ClientError> {
         let client = Client::new(&node.endpoint)?;
         let operator = client.with_token(&self.access.root_token);

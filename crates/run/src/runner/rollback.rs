@@ -1,6 +1,7 @@
 //! Walks the ways back from an upgrade on the upgraded nodes themselves, after the judged part of the run.
 //!
-//! What the nodes log meanwhile goes to files of its own, because a way back that fails is no defect of the upgrade.
+//! What the nodes log meanwhile goes to files of its own, because a way back that fails is no defect of the
+//! upgrade.
 
 use super::before_upgrade::{BeforeUpgrade, contents, operator};
 use super::pre_upgrade_snapshot;

@@ -16,7 +16,8 @@ pub enum RunError {
     Endpoint(#[from] EndpointError),
     #[error("{0}")]
     SetUp(String),
-    /// A test before the load failed. The last lines of its hook may contain a secret, so the message does not quote them.
+    /// A test before the load failed. The last lines of its hook may contain a secret, so the message does
+    /// not quote them.
     #[error("{why}")]
     Trial { why: String, last_lines: Vec<String> },
     /// A backend cannot do what the scenario needs, by design.

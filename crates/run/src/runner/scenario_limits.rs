@@ -1,5 +1,5 @@
-//! What a run refuses because of its scenario alone, whatever the machine, the backend and the server are. `validate` refuses
-//! the same, so a new check that needs nothing but the scenario belongs here.
+//! What a run refuses because of its scenario alone, whatever the machine, the backend and the server are.
+//! `validate` refuses the same, so a new check that needs nothing but the scenario belongs here.
 
 use super::sizing::longest;
 use super::{RunError, alerts, fill, membership};

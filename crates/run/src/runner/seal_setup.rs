@@ -39,7 +39,8 @@ impl SealSetup {
         Ok(seals)
     }
 
-    /// Starts what such a seal needs. `server` runs on this backend, and `binary` is its program on this machine.
+    /// Starts what such a seal needs. `server` runs on this backend, and `binary` is its program on this
+    /// machine.
     pub async fn start(
         kind: SealKind,
         backend: &'static str,

@@ -70,8 +70,8 @@ pub(super) fn keyspace_plan(scenario: &Scenario) -> KeyspacePlan {
     KeyspacePlan::for_load(writes * lasts.as_secs_f64(), cas * lasts.as_secs_f64(), cas)
 }
 
-/// The promised p99 of what the ramps send; of several, the longest. Without a promise it is a second, so that only
-/// errors and a backlog end a ramp.
+/// The promised p99 of what the ramps send; of several, the longest. Without a promise it is a second, so
+/// that only errors and a backlog end a ramp.
 pub(super) fn ramp_objective_us(scenario: &Scenario) -> u64 {
     let promised =
         |load: &Load| scenario.blueprint.promised_p99_us(load.workload).map_or(1e6, |bound| bound.value);

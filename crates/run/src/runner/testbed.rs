@@ -514,7 +514,8 @@ fn reserve_collector(blueprint: &Blueprint) -> Result<Option<Collector>, RunErro
     blueprint.has_collector().then(Collector::reserve).transpose().map_err(setup_failed)
 }
 
-/// Called before the nodes are started. If nothing responds at an audit device, the first node does not start.
+/// Called before the nodes are started. If nothing responds at an audit device, the first node does not
+/// start.
 fn open_collector(collector: Option<Collector>, host: Ipv4Addr) -> Result<Option<Arc<Collector>>, RunError> {
     let Some(collector) = collector else { return Ok(None) };
     collector.open_at(host).map_err(setup_failed)?;

@@ -18,7 +18,8 @@ const TRY_EVERY: Duration = Duration::from_secs(1);
 /// For the read-back and the cleanup.
 const SPARE_LIFE: Duration = Duration::from_secs(5 * 60);
 
-/// Refuses a long run that a token would not survive. The server's own maximum limits renewals without an error.
+/// Refuses a long run that a token would not survive. The server's own maximum limits renewals without an
+/// error.
 pub async fn check_token_lives(
     scenario: &Scenario,
     operator: &Client,

@@ -193,7 +193,8 @@ impl Run<'_> {
         Ok((view, observers))
     }
 
-    /// Configures autopilot, and writes to the journal what the checkers need to know about the cluster before the load.
+    /// Configures autopilot, and writes to the journal what the checkers need to know about the cluster
+    /// before the load.
     async fn note_cluster(
         &self,
         view: &ClusterView,
@@ -324,7 +325,8 @@ impl Run<'_> {
         RunningPath::start(&setting).await.map_err(setup_failed)
     }
 
-    /// The requests of audit logs come first, because they replace the credentials of the roles that they use.
+    /// The requests of audit logs come first, because they replace the credentials of the roles that they
+    /// use.
     async fn prepare_own_requests(
         &self,
         leader: &Node,

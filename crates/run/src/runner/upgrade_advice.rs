@@ -1,4 +1,5 @@
-//! HashiCorp's advice for upgrades of Vault by hand: no step-down, and in Enterprise no automated upgrade migration.
+//! HashiCorp's advice for upgrades of Vault by hand: no step-down, and in Enterprise no automated upgrade
+//! migration.
 
 use super::RunError;
 use super::attached_survey::AUTOPILOT_CONFIGURATION;

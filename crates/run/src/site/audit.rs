@@ -1,7 +1,8 @@
 //! Gives the audit devices of a node their folders and receivers.
 //!
-//! A scenario disturbs and reads the devices of its blueprint. A device of the same kind that the files declare takes the place of
-//! each. The others are added: in a file of their own for OpenBao, and through the API for Vault.
+//! A scenario disturbs and reads the devices of its blueprint. A device of the same kind that the files
+//! declare takes the place of each. The others are added: in a file of their own for OpenBao, and through the
+//! API for Vault.
 
 use super::config::{NodeConfig, address};
 use super::surroundings::Site;

@@ -66,7 +66,8 @@ pub fn replace_inline(file: &mut EditedFile, hcl: &Hcl, identity: &Identity) {
     file.replace(parts.collect(), FileDifference::minor(done, "whether yours are valid"));
 }
 
-/// A file holds what its name says, or else what is expected of it. So options with each other's files do not work.
+/// A file holds what its name says, or else what is expected of it. So options with each other's files do not
+/// work.
 fn content(path: &str, expected: &BTreeSet<Pem>) -> Vec<Pem> {
     let name = path.rsplit('/').next().unwrap_or(path).to_lowercase();
     let words: Vec<_> = name.trim_end_matches(".pem").split(['.', '-', '_']).collect();

@@ -1,4 +1,5 @@
-//! Forms the cluster as its operators would: they initialise one node, and the others join by their own `retry_join`.
+//! Forms the cluster as its operators would: they initialise one node, and the others join by their own
+//! `retry_join`.
 
 use super::nodes::{HostedNodes, SiteNode, scheme};
 use crate::log_errors::last_errors;
@@ -189,7 +190,8 @@ impl Forming<'_> {
         let count = self.cluster.nodes().len();
         let clients = (0..count).map(|index| self.client(index)).collect::<Result<Vec<_>, _>>()?;
         let operator = clients[0].with_token(&access.root_token);
-        // The leader hears from a follower once the follower has looked for it, which this request makes it do.
+        // The leader hears from a follower once the follower has looked for it, which this request makes it
+        // do.
         futures_util::future::join_all(clients.iter().map(|client| client.get("sys/leader"))).await;
         let Err(error) =
             bootstrap::wait_for_redundancy(&operator, count, VOTERS_WITHIN + self.for_data).await
@@ -247,8 +249,8 @@ impl Forming<'_> {
     }
 }
 
-/// The most frequent error. Those that come only once are normal while nodes start, and so are failed joins through other nodes
-/// than the leader.
+/// The most frequent error. Those that come only once are normal while nodes start, and so are failed joins
+/// through other nodes than the leader.
 fn lasting_error(log: &str, leader: &[String]) -> Option<String> {
     // An entry goes on in lines that are indented.
     let entries = log.replace("\n  |", "").replace("\n  ", " ").replace("Error making API request.", "");

@@ -1,10 +1,13 @@
 //! Builds the site that a user's files describe, so that the files can run as they are.
 //!
-//! * **The site adapts to the files.** Hosts get the names, addresses, folders and certificates that the files expect, and
-//!   services respond under their production names. So a mistake fails for the reason for which it fails in production.
+//! * **The site adapts to the files.** Hosts get the names, addresses, folders and certificates that the
+//!   files expect, and services respond under their production names. So a mistake fails for the reason for
+//!   which it fails in production.
 //! * **A name has one host.** A service never gets a name of a node or of the balancer.
-//! * **Every edit and every assumption is in the [`Account`].** An edit without a reason is found by comparison.
-//! * **A failure may be ours.** If a program misses something that the site lacks, the run is repeated with rewritten files.
+//! * **Every edit and every assumption is in the [`Account`].** An edit without a reason is found by
+//!   comparison.
+//! * **A failure may be ours.** If a program misses something that the site lacks, the run is repeated with
+//!   rewritten files.
 
 mod account;
 mod audit;

@@ -27,7 +27,8 @@ pub struct HostedNodes {
     pub site: Arc<Site>,
     /// In the order of the cluster, which begins with the node that is initialised.
     pub nodes: Vec<SiteNode>,
-    /// The host of the balancer. It has the names of the whole cluster, and an address that the listeners trust.
+    /// The host of the balancer. It has the names of the whole cluster, and an address that the listeners
+    /// trust.
     pub front: Arc<Host>,
     /// The files with which Vaultquake identifies itself to listeners that require it.
     pub client_certificate: Option<(PathBuf, PathBuf)>,

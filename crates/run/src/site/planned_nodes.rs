@@ -5,9 +5,11 @@ use super::layout::{Layout, NodeLayout};
 use super::nodes::{scheme, store_path};
 use vaultquake_model::{PlannedNode, Scenario};
 
-/// A name that the twin has made up becomes a placeholder, because a command with it could reach another machine.
+/// A name that the twin has made up becomes a placeholder, because a command with it could reach another
+/// machine.
 ///
-/// `stated` has the team's texts before their gaps were filled; `None` if the hosts have just those. The scenario must have been placed.
+/// `stated` has the team's texts before their gaps were filled; `None` if the hosts have just those. The
+/// scenario must have been placed.
 pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<PlannedNode> {
     let hosts = &scenario.deployment.hosts.listed;
     let count = scenario.blueprint.nodes.into();

@@ -79,7 +79,8 @@ impl Site {
         Ok(Some(host))
     }
 
-    /// Lets a service respond at an address that a program on `user` connects to, unless something else is there.
+    /// Lets a service respond at an address that a program on `user` connects to, unless something else is
+    /// there.
     pub fn serve(
         &self,
         user: &Arc<Host>,

@@ -1,8 +1,8 @@
 //! Compares the data of nodes that have ended, in one merge of their sorted entries.
 //!
-//! Nodes end at different indexes, and the data can even be ahead of the index that is stored with it. Waiting would not
-//! help a node that is down, or a cluster whose leases keep expiring. So Raft's log says when each recent key was last
-//! written, and an entry is compared on the nodes that had applied that write.
+//! Nodes end at different indexes, and the data can even be ahead of the index that is stored with it.
+//! Waiting would not help a node that is down, or a cluster whose leases keep expiring. So Raft's log says
+//! when each recent key was last written, and an entry is compared on the nodes that had applied that write.
 
 use super::encoding::writes;
 use super::files::{DATA_FILE, LOG_FILE, applied_index, digest, entries, log_after};
@@ -81,7 +81,8 @@ impl RecentWrites {
         let oldest = indexes.filter(|index| newest - index <= LAG_MAX).min().unwrap_or(0);
         let mut recent = Self { last_write: HashMap::new(), newest, known_after: newest };
         for (folder, index) in applied {
-            // The log of a node that is behind may have entries that were never committed, in place of those that were.
+            // The log of a node that is behind may have entries that were never committed, in place of those
+            // that were.
             if let Ok(known_after) = recent.add_log(folder, oldest)
                 && *index == newest
             {
@@ -188,7 +189,8 @@ fn compare_entry(key: &[u8], entries: &[(&NodeId, Option<Entry>)], comparison: &
     }
 }
 
-/// The server chooses the first two parts of a key: an area, and a subsystem or the UUID of a mount. Users choose the rest.
+/// The server chooses the first two parts of a key: an area, and a subsystem or the UUID of a mount. Users
+/// choose the rest.
 pub(super) fn key_prefix(key: &[u8]) -> String {
     const AREAS: [&str; 6] = ["audit", "auth", "core", "logical", "namespaces", "sys"];
     const UUID_LENGTH: usize = 36;

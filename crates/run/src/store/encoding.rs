@@ -1,5 +1,5 @@
-//! Decodes the few messages that are needed. An entry of Raft's log is a map in MessagePack, and its command and the
-//! applied index are Protocol Buffers. `None` stands for anything that is not understood.
+//! Decodes the few messages that are needed. An entry of Raft's log is a map in MessagePack, and its command
+//! and the applied index are Protocol Buffers. `None` stands for anything that is not understood.
 
 #[derive(Clone, Copy, PartialEq)]
 enum Scalar<'b> {

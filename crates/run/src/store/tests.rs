@@ -16,7 +16,8 @@ fn key(number: u8) -> String {
     format!("k{number:02}")
 }
 
-/// Each node has its applied index, and a key with another value. The tree has three levels, and pages that overflow.
+/// Each node has its applied index, and a key with another value. The tree has three levels, and pages that
+/// overflow.
 fn cluster(nodes: [(u8, Option<u8>); 3], log: &[(u64, &str)]) -> (TempDir, Vec<(NodeId, PathBuf)>) {
     let root = tempfile::tempdir().unwrap();
     let nodes = ["n1", "n2", "n3"].into_iter().zip(nodes).map(|(name, (index, changed))| {

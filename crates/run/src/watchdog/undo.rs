@@ -92,7 +92,8 @@ impl UndoLog<'_> {
     }
 }
 
-/// The faults that may not be healed and the objects that may exist, by the files of the run. Queries no node.
+/// The faults that may not be healed and the objects that may exist, by the files of the run. Queries no
+/// node.
 pub fn possible_leftovers(folder: &RunFolder) -> Vec<String> {
     let private = folder.private();
     let open = open_intents(&intents_file(&private)).unwrap_or_default();

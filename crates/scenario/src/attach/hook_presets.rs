@@ -1,13 +1,15 @@
-//! The ready-made hooks of attach files: for hosts with SSH and systemd, for containers on this machine, and for pods.
+//! The ready-made hooks of attach files: for hosts with SSH and systemd, for containers on this machine, and
+//! for pods.
 //!
-//! Hooks that cut a host off or shift its clock leave a timer on it, which undoes them if nobody comes back. The timer
-//! starts first, so the host is never disturbed without it. It counts time that no clock setting changes.
+//! Hooks that cut a host off or shift its clock leave a timer on it, which undoes them if nobody comes back.
+//! The timer starts first, so the host is never disturbed without it. It counts time that no clock setting
+//! changes.
 //!
-//! The cut is a firewall table of its own. No other rule of the host is changed. SSH stays open, so that the host can be
-//! healed through any other node.
+//! The cut is a firewall table of its own. No other rule of the host is changed. SSH stays open, so that the
+//! host can be healed through any other node.
 //!
-//! Containers have no hook for the network: disconnecting one would also cut its clients off, and a firewall rule inside
-//! needs a program and a right that server images lack. They share the clock of this machine.
+//! Containers have no hook for the network: disconnecting one would also cut its clients off, and a firewall
+//! rule inside needs a program and a right that server images lack. They share the clock of this machine.
 
 use std::collections::BTreeMap;
 use vaultquake_model::HookName;
@@ -52,8 +54,8 @@ pub(crate) fn in_docker(container: &str) -> Commands {
     .into()
 }
 
-/// These commands are this program itself, which knows the API of Kubernetes. A pod returns without help, so `start` only
-/// waits for it.
+/// These commands are this program itself, which knows the API of Kubernetes. A pod returns without help, so
+/// `start` only waits for it.
 pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
     let Details { context, drain, image, deletes_volumes, chaos_mesh, .. } = details;
     let context = context.map(|context| format!("--context {context} ")).unwrap_or_default();
@@ -108,8 +110,8 @@ fn undo_later(name: &str, command: &str) -> String {
     )
 }
 
-/// A hook is given up after 30 s and its fault is healed, but the command may go on on the host. So nothing is disturbed
-/// later than this after its start.
+/// A hook is given up after 30 s and its fault is healed, but the command may go on on the host. So nothing
+/// is disturbed later than this after its start.
 const IN_TIME: &str = "read -r now rest </proc/uptime && [ $((${now%.*} - ${up%.*})) -lt 20 ]";
 
 /// Drops all packets from and to the addresses of the peers, except those of SSH.
@@ -156,8 +158,8 @@ fn heal_isolate() -> String {
     format!("{{ {}; }} | sudo nft -f - && {}", forget(&table), stop_timer(&table))
 }
 
-/// Stops the time synchronisation that is active, and sets the clock. First it writes a script that sets the right time
-/// again, counted from the start of the host, and starts the same synchronisation.
+/// Stops the time synchronisation that is active, and sets the clock. First it writes a script that sets the
+/// right time again, counted from the start of the host, and starts the same synchronisation.
 fn shift_clock() -> String {
     let name = format!("vaultquake_clock_{ID}");
     let undo = undo_later(&name, &format!("sh /run/{name}"));

@@ -1,8 +1,8 @@
-//! Hooks that an attach file defines once for all nodes: as commands with placeholders, or as ready-made hooks by name.
-//! They are expanded to one command for each node.
+//! Hooks that an attach file defines once for all nodes: as commands with placeholders, or as ready-made
+//! hooks by name. They are expanded to one command for each node.
 //!
-//! A shell runs the hooks. Every value that is inserted into a hook is therefore checked first: it must be a single
-//! word and must not start an option.
+//! A shell runs the hooks. Every value that is inserted into a hook is therefore checked first: it must be a
+//! single word and must not start an option.
 
 use super::file;
 use super::hook_presets::{Commands, Details, HOST, ID, PEERS, in_docker, in_kubernetes, over_ssh};
@@ -16,7 +16,8 @@ use reqwest::Url;
 use std::collections::BTreeSet;
 use vaultquake_model::AttachNode;
 
-/// Adds the shared hooks to every node that does not define them itself. `nodes` has the same order as the nodes in `raw`.
+/// Adds the shared hooks to every node that does not define them itself. `nodes` has the same order as the
+/// nodes in `raw`.
 pub(crate) fn share(checker: &mut ErrorCollector, raw: &RawAttach, nodes: &mut [AttachNode]) {
     let Some(hooks) = &raw.hooks else { return };
     let commands = commands(checker, hooks);
@@ -54,7 +55,8 @@ fn check_hosts(checker: &mut ErrorCollector, nodes: &[RawNode], hosts: &[String]
     }
 }
 
-/// SSH cannot tell apart nodes with the same host, such as forwarded ports, and might reach this machine instead.
+/// SSH cannot tell apart nodes with the same host, such as forwarded ports, and might reach this machine
+/// instead.
 fn check_apart(checker: &mut ErrorCollector, nodes: &[RawNode], hosts: &[String]) {
     let mut seen = BTreeSet::new();
     for (node, host) in nodes.iter().zip(hosts) {

@@ -1,5 +1,5 @@
-//! Reads and checks attach files, which describe a cluster that already runs and what may be done to it. Opens none of
-//! the files that they name.
+//! Reads and checks attach files, which describe a cluster that already runs and what may be done to it.
+//! Opens none of the files that they name.
 
 pub(crate) mod hook_presets;
 pub(crate) mod hooks;
@@ -219,8 +219,8 @@ fn cluster_id(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     fine.then_some(id)
 }
 
-/// Paths are relative to the attach file, so that they do not depend on the current folder. `wanted` describes what the
-/// path of `key` must lead to.
+/// Paths are relative to the attach file, so that they do not depend on the current folder. `wanted`
+/// describes what the path of `key` must lead to.
 pub(super) fn file(checker: &mut ErrorCollector, key: &str, wanted: &str, text: &Text) -> PathBuf {
     let value = text.value.trim();
     if value.is_empty() {

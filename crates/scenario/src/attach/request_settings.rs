@@ -1,5 +1,5 @@
-//! Settings of an attach file that affect every request: the name in the nodes' certificates, the namespace, and headers.
-//! Messages quote no value, because a header may contain a secret.
+//! Settings of an attach file that affect every request: the name in the nodes' certificates, the namespace,
+//! and headers. Messages quote no value, because a header may contain a secret.
 
 use crate::error_collector::ErrorCollector;
 use crate::yaml::Text;

@@ -71,7 +71,8 @@ fn replace_blueprint(blueprint: &mut Blueprint, own: Blueprint, raw: &RawScenari
     }
 }
 
-/// The limits that a user's own scenario writes stay, and those of a built-in one give way to the team's promises.
+/// The limits that a user's own scenario writes stay, and those of a built-in one give way to the team's
+/// promises.
 ///
 /// # Errors
 /// Why the scenario makes no sense on this cluster.
@@ -121,7 +122,8 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     cluster.voters.map_or(Ok(()), |voters| end_dead_voters(voters, scenario))
 }
 
-/// Vault seals a follower only by a restart, after which one with auto-unseal opens again. Such a draw would have no verdict.
+/// Vault seals a follower only by a restart, after which one with auto-unseal opens again. Such a draw would
+/// have no verdict.
 fn draw_no_seal(scenario: &mut Scenario) {
     let Some(random) = &mut scenario.random else { return };
     let Some(place) = random.faults.iter().position(|(kind, _)| *kind == FaultKind::Seal) else { return };
@@ -177,7 +179,8 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
     }
 }
 
-/// The team promises nothing about an outage that a scenario shows on purpose, or about the balancers and Agents of a built-in one.
+/// The team promises nothing about an outage that a scenario shows on purpose, or about the balancers and
+/// Agents of a built-in one.
 fn is_a_promised_outage(scenario: &Scenario, id: &str, is_built_in: bool) -> bool {
     let is_demanded = scenario.blueprint.objectives.iter().any(|it| it.id == id && !it.target.holds(0.0));
     let is_of_a_service = RoutedObjective::from_id(id).is_some_and(|it| it.route.is_service());
@@ -213,7 +216,8 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
     let needs_a_successor = matches!(step.target, Target::Leader | Target::Minority)
         && step.times == 1
         && step.fault.heals_itself_after().is_none();
-    // A balancer can keep its connections to a leader that is cut off until the heal. Only a later heal shows the miss.
+    // A balancer can keep its connections to a leader that is cut off until the heal. Only a later heal shows
+    // the miss.
     let outlasted = failover_limit(&scenario.blueprint).filter(|limit| {
         step.fault.is_of_links() && cluster.balancer.is_some() && *limit <= OUTLASTED_LIMIT_MAX.0
     });

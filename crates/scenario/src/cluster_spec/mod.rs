@@ -1,7 +1,8 @@
 //! What a cluster is, apart from what happens to it.
 //!
-//! A scenario brings a cluster of its own, in its blueprint. Each part that a [`ClusterSpec`] has takes the place of the
-//! scenario's before the steps are checked. So a step that makes no sense there is refused like any other mistake.
+//! A scenario brings a cluster of its own, in its blueprint. Each part that a [`ClusterSpec`] has takes the
+//! place of the scenario's before the steps are checked. So a step that makes no sense there is refused like
+//! any other mistake.
 
 mod fit;
 mod route;

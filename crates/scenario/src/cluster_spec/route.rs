@@ -1,6 +1,7 @@
 //! Sends a scenario's load on the team's route.
 //!
-//! Its own lines go on beside that at a lower rate, because invariants such as `single-leader` must know which node responded.
+//! Its own lines go on beside that at a lower rate, because invariants such as `single-leader` must know
+//! which node responded.
 
 use crate::validate::client_path::balancer_of;
 use vaultquake_model::{
@@ -9,15 +10,19 @@ use vaultquake_model::{
 
 /// The reads and the writes a second through the balancer. They show an outage of 100 ms.
 const BALANCED_RATE: f64 = 15.0;
-/// The same for a built-in scenario that limits no outage, so that more runs of a night share a small machine.
+/// The same for a built-in scenario that limits no outage, so that more runs of a night share a small
+/// machine.
 const LOW_BALANCED_RATE: f64 = 5.0;
-/// The reads that a line still sends to the nodes during faults, so that a small machine carries five of them.
+/// The reads that a line still sends to the nodes during faults, so that a small machine carries five of
+/// them.
 const DIRECT_READS_MAX: f64 = 30.0;
 const DIRECT_WRITES_MIN: f64 = 10.0;
-/// A built-in scenario is sized for two cores, so its routes share a high rate. Each keeps the samples that a percentile needs.
+/// A built-in scenario is sized for two cores, so its routes share a high rate. Each keeps the samples that a
+/// percentile needs.
 const PERCENTILE_RATE_MIN: f64 = 40.0;
 
-/// A scenario that starts a balancer or a client has chosen its routes, and a ramp must have the cluster to itself.
+/// A scenario that starts a balancer or a client has chosen its routes, and a ramp must have the cluster to
+/// itself.
 pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario, is_built_in: bool) {
     let is_ramp = |load: &Load| load.rate.ramp_length().is_some();
     let path = &mut scenario.deployment.client_path;

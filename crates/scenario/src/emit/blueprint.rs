@@ -1,8 +1,8 @@
-//! Writes a blueprint file that is like an existing cluster. What a blueprint cannot express is listed at the top of
-//! the file.
+//! Writes a blueprint file that is like an existing cluster. What a blueprint cannot express is listed at the
+//! top of the file.
 //!
-//! The load of a run needs rights and folders that no existing policy grants. So the file has one policy and one role
-//! of its own for it, next to those of the cluster.
+//! The load of a run needs rights and folders that no existing policy grants. So the file has one policy and
+//! one role of its own for it, next to those of the cluster.
 
 use super::left_out::{Written, comments};
 use crate::error_collector::is_kebab_case;
@@ -215,7 +215,8 @@ fn database(
     true
 }
 
-/// The text between GRANT and TO of the first grant on a whole schema. Tables of the cluster do not exist in a test.
+/// The text between GRANT and TO of the first grant on a whole schema. Tables of the cluster do not exist in
+/// a test.
 fn grants(role: &Resource) -> Option<String> {
     let statements = role.settings.get("creation_statements")?.as_array()?;
     let statements = statements.iter().filter_map(Value::as_str).flat_map(|text| text.split(';'));

@@ -1,5 +1,5 @@
-//! Lists what a blueprint lacks of the cluster that it was written from. Everything in the inventory is listed unless it was
-//! written, so a new kind of thing cannot be forgotten.
+//! Lists what a blueprint lacks of the cluster that it was written from. Everything in the inventory is
+//! listed unless it was written, so a new kind of thing cannot be forgotten.
 
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{Inventory, Resource, ResourceKind, thousands};

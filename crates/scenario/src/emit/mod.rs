@@ -1,5 +1,5 @@
-//! Writes a scenario that has no file, for callers of the library and for runs on a snapshot. Other runs derive their
-//! schedule from the scenario's own file (`shrink::source`).
+//! Writes a scenario that has no file, for callers of the library and for runs on a snapshot. Other runs
+//! derive their schedule from the scenario's own file (`shrink::source`).
 
 pub(crate) mod blueprint;
 pub(crate) mod client_path;
@@ -18,8 +18,9 @@ use vaultquake_model::{
     Span, bail,
 };
 
-/// The text of a file that describes this scenario. `blueprint_beside` is the path of the blueprint's file relative to
-/// it; built-in blueprints need none. `random` is left out, because the timeline contains the drawn faults.
+/// The text of a file that describes this scenario. `blueprint_beside` is the path of the blueprint's file
+/// relative to it; built-in blueprints need none. `random` is left out, because the timeline contains the
+/// drawn faults.
 ///
 /// # Errors
 /// The scenario has a part that cannot be written to a separate file, such as programs next to its own file.

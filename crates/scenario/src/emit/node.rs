@@ -1,5 +1,6 @@
-//! A YAML document that can be read, changed and written again. Unlike a JSON value, it keeps the order of keys and the
-//! spelling of numbers: the argument `1.10` of a program must not become `1.1`. Comments are dropped.
+//! A YAML document that can be read, changed and written again. Unlike a JSON value, it keeps the order of
+//! keys and the spelling of numbers: the argument `1.10` of a program must not become `1.1`. Comments are
+//! dropped.
 
 use serde_json::Value;
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle};

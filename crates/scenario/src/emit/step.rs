@@ -1,4 +1,5 @@
-//! Writes a step of a timeline from its serialised form. An option needs no code here if its field has the name of its key.
+//! Writes a step of a timeline from its serialised form. An option needs no code here if its field has the
+//! name of its key.
 
 use super::node::Node;
 use crate::map;

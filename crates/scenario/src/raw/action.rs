@@ -1,4 +1,5 @@
-//! The raw form of a timeline, whose entries are faults and actions. The keys of an entry say which of the two it is.
+//! The raw form of a timeline, whose entries are faults and actions. The keys of an entry say which of the
+//! two it is.
 
 use super::shared_keys::{OneOf, keys_of};
 use super::step::RawStep;

@@ -1,5 +1,5 @@
-//! The raw form of an attach file, before it is checked. The doc comments become the descriptions in the JSON Schema,
-//! so they are written for authors of attach files.
+//! The raw form of an attach file, before it is checked. The doc comments become the descriptions in the JSON
+//! Schema, so they are written for authors of attach files.
 
 use crate::schema_values::ReadyHooksText;
 use crate::spanned::Spanned;

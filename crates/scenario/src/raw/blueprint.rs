@@ -1,5 +1,5 @@
-//! The raw form of a blueprint file, before it is checked. The doc comments become the descriptions in the JSON Schema,
-//! so they are written for authors of blueprints.
+//! The raw form of a blueprint file, before it is checked. The doc comments become the descriptions in the
+//! JSON Schema, so they are written for authors of blueprints.
 
 use super::rules::RawRule;
 use crate::schema_values::*;

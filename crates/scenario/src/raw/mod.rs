@@ -1,5 +1,5 @@
-//! The raw form of a scenario file, before it is checked. The doc comments become the descriptions in the JSON Schema,
-//! so they are written for authors of scenarios.
+//! The raw form of a scenario file, before it is checked. The doc comments become the descriptions in the
+//! JSON Schema, so they are written for authors of scenarios.
 
 pub(crate) mod action;
 pub(crate) mod attach;

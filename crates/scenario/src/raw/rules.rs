@@ -1,4 +1,5 @@
-//! Rules for Prometheus before they are checked: in a blueprint, in a file of rules, or in a PrometheusRule object.
+//! Rules for Prometheus before they are checked: in a blueprint, in a file of rules, or in a PrometheusRule
+//! object.
 
 use crate::spanned::Spanned;
 use crate::yaml::Text;

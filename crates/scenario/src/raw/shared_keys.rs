@@ -1,4 +1,5 @@
-//! Reads keys and scalars for several raw types. A key that none of them has is refused at its place in the file.
+//! Reads keys and scalars for several raw types. A key that none of them has is refused at its place in the
+//! file.
 
 use serde::de::value::Error as PlainError;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Deserializer, Visitor};

@@ -1,5 +1,5 @@
-//! One step of a timeline, before it is checked. The keys of faults come from the list of all kinds. The doc comments of
-//! the options become their descriptions in the JSON Schema.
+//! One step of a timeline, before it is checked. The keys of faults come from the list of all kinds. The doc
+//! comments of the options become their descriptions in the JSON Schema.
 
 use super::shared_keys::{OneOf, keys_of, visit_as_text};
 use crate::schema_values::{BandwidthText, BytesText, DurationText, RateText, ShareText};

@@ -1,5 +1,5 @@
-//! The raw form of a suite file, before it is checked. The doc comments become the descriptions in the JSON Schema, so
-//! they are written for authors of suites.
+//! The raw form of a suite file, before it is checked. The doc comments become the descriptions in the JSON
+//! Schema, so they are written for authors of suites.
 
 use crate::schema_values::*;
 use crate::spanned::Spanned;

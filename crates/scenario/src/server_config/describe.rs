@@ -2,8 +2,8 @@
 
 use vaultquake_model::{ConfigChange, ConfigOption, ConfigValue, Placement, Scenario};
 
-/// Lines for the terminal and for reports; empty without a configuration. They show the values that were kept, so runs with
-/// different configurations have different lines.
+/// Lines for the terminal and for reports; empty without a configuration. They show the values that were
+/// kept, so runs with different configurations have different lines.
 pub fn describe_config(scenario: &Scenario) -> Vec<String> {
     let Some(config) = &scenario.deployment.config else { return Vec::new() };
     let kept = kept("", &config.options);

@@ -16,7 +16,8 @@ const INDIRECT: [&str; 4] = ["env://", "file://", "{{", "${"];
 pub fn filter(config: &mut ServerConfig, stanza: &str, attributes: &[&Attribute]) -> Vec<ConfigOption> {
     let mut options = Vec::new();
     for (index, attribute) in attributes.iter().enumerate() {
-        // Newer servers refuse an option that HCL assigns twice in the same way. Of other repetitions the last counts.
+        // Newer servers refuse an option that HCL assigns twice in the same way. Of other repetitions the
+        // last counts.
         let again = |other: &&&Attribute| other.key == attribute.key && !other.value.is_block();
         let is_refused_with = |other: &&Attribute| other.form == attribute.form && other.form != Form::Json;
         let is_twice = attributes.iter().filter(again).filter(|other| is_refused_with(other)).count() > 1;
@@ -87,7 +88,8 @@ fn is_misspelt(name: &str) -> bool {
     harmless.any(|known| known.name.len() > 7 && strsim::osa_distance(known.name, name) <= 2)
 }
 
-/// Whether the text can only be a name. Anything else may be a secret in the wrong place, or disturb a terminal.
+/// Whether the text can only be a name. Anything else may be a secret in the wrong place, or disturb a
+/// terminal.
 fn is_name(text: &str) -> bool {
     const CHARS_MAX: usize = 64;
     let is_part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
@@ -133,7 +135,8 @@ fn headers(name: &str, value: &Hcl) -> Result<ConfigOption, &'static str> {
     Ok(ConfigOption::block(direct(name)?, Vec::new(), options.collect::<Result<_, _>>()?))
 }
 
-/// The value of a header may be a secret, and `run.json` stores it. Its type stays, because a server refuses a wrong one.
+/// The value of a header may be a secret, and `run.json` stores it. Its type stays, because a server refuses
+/// a wrong one.
 fn stand_in(value: Value) -> Value {
     match value {
         Value::String(_) => STAND_IN_SECRET.into(),

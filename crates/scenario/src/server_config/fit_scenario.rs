@@ -9,8 +9,8 @@ use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Overruled, Replaced};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig};
 
-/// Returns the configuration that is `given`, or else the one that the scenario names, and gives the blueprint its TLS and
-/// its seal. Outer `None`: an error was found.
+/// Returns the configuration that is `given`, or else the one that the scenario names, and gives the
+/// blueprint its TLS and its seal. Outer `None`: an error was found.
 pub(crate) fn put_in_place(
     checker: &mut ErrorCollector,
     raw: &RawScenario,

@@ -1,4 +1,5 @@
-//! From the text of a configuration to the scenario that runs with it. `tests/quick/server_config.rs` tests the nodes' files.
+//! From the text of a configuration to the scenario that runs with it. `tests/quick/server_config.rs` tests
+//! the nodes' files.
 
 use super::*;
 use crate::builtin::path_of;

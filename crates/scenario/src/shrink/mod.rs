@@ -1,9 +1,10 @@
-//! Writes the random faults of a run as a scenario, and searches for the smallest schedule that still fails. Starts
-//! nothing: the caller runs each schedule.
+//! Writes the random faults of a run as a scenario, and searches for the smallest schedule that still fails.
+//! Starts nothing: the caller runs each schedule.
 //!
-//! * A schedule names roles, because the leader differs from run to run. Comments name the nodes that were hit.
-//! * A smaller schedule still fails if one of a few runs fails in the same row. The failure rate of the smallest
-//!   schedule is measured at the end.
+//! * A schedule names roles, because the leader differs from run to run. Comments name the nodes that were
+//!   hit.
+//! * A smaller schedule still fails if one of a few runs fails in the same row. The failure rate of the
+//!   smallest schedule is measured at the end.
 
 mod failure_match;
 mod recorded_schedule;

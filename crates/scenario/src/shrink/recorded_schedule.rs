@@ -12,8 +12,8 @@ pub struct Schedule {
     pub notes: Notes,
 }
 
-/// All faults that took effect, with their actual times. `None` for a run with fixed times, which its own file repeats,
-/// and for a long run that no file can describe.
+/// All faults that took effect, with their actual times. `None` for a run with fixed times, which its own
+/// file repeats, and for a long run that no file can describe.
 pub fn happened(run: &SavedRun) -> Option<Schedule> {
     let planned = &run.info.scenario.timeline;
     if !has_schedule(&run.info.scenario) {

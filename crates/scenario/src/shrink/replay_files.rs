@@ -1,4 +1,5 @@
-//! Writes the files of a run folder that repeat the run: the schedule, the smallest schedule, and the files that both need.
+//! Writes the files of a run folder that repeat the run: the schedule, the smallest schedule, and the files
+//! that both need.
 
 use super::recorded_schedule::{SCHEDULE, Schedule, happened, named};
 use super::search::{Shrunk, Smallest};
@@ -14,7 +15,8 @@ use vaultquake_model::record::{BLUEPRINT, RecordError, RunFolder, SavedRun};
 pub const SMALLEST: &str = "smallest.yaml";
 const KNOWN_FINDINGS: &str = "known-findings.yaml";
 
-/// Writes the schedule of a run with random faults, and the known findings of the run. Writes nothing for other runs.
+/// Writes the schedule of a run with random faults, and the known findings of the run. Writes nothing for
+/// other runs.
 ///
 /// # Errors
 /// A file cannot be written.

@@ -1,6 +1,6 @@
-//! Searches for the smallest schedule that still fails. It first drops faults one by one: a run takes half a minute,
-//! and a schedule has at most a dozen faults. Then it shortens the remaining faults and weakens them. Knows nothing
-//! about runs: the caller runs each schedule and reports the outcome.
+//! Searches for the smallest schedule that still fails. It first drops faults one by one: a run takes half a
+//! minute, and a schedule has at most a dozen faults. Then it shortens the remaining faults and weakens them.
+//! Knows nothing about runs: the caller runs each schedule and reports the outcome.
 
 use super::failure_match::Outcome;
 use super::reductions::{shorter, weaker};
@@ -46,8 +46,8 @@ pub type Run<'r> = dyn FnMut(&[Step]) -> Option<Outcome> + 'r;
 /// Called for each smaller schedule that failed, with the change that led to it.
 pub type Found<'f> = dyn FnMut(&Smallest, &str) + 'f;
 
-/// Shrinks `steps`. A schedule still fails if one of up to `tries` runs fails: a rare failure is a failure too. The smallest
-/// schedule is run `tries` times in all, so that its failure rate is known.
+/// Shrinks `steps`. A schedule still fails if one of up to `tries` runs fails: a rare failure is a failure
+/// too. The smallest schedule is run `tries` times in all, so that its failure rate is known.
 pub fn shrink(steps: &[Step], tries: u32, run: &mut Run, found: &mut Found) -> Shrunk {
     let mut search = Search { tries: tries.max(1), run, found, known: Vec::new(), runs: 0, smallest: None };
     let finished = search.go(steps).is_some();
@@ -116,7 +116,8 @@ impl Search<'_, '_, '_> {
     fn drop_faults(&mut self, mut steps: Vec<Step>) -> StepResult<Vec<Step>> {
         let mut index = 0;
         let mut needed = 0;
-        // After each drop all other faults are tried again: a fault may have been needed only together with the dropped one.
+        // After each drop all other faults are tried again: a fault may have been needed only together with
+        // the dropped one.
         while steps.len() > 1 && needed < steps.len() {
             let mut fewer = steps.clone();
             fewer.remove(index % steps.len());

@@ -1,5 +1,5 @@
-//! The scenario's own file, from which the schedules of a run are derived. So a new key of scenarios needs no code here,
-//! unless the command line can change it.
+//! The scenario's own file, from which the schedules of a run are derived. So a new key of scenarios needs no
+//! code here, unless the command line can change it.
 
 use super::recorded_schedule::has_schedule;
 use crate::source_file::Source;
@@ -28,8 +28,8 @@ impl ScenarioSource {
         Some(Self { folder, text: source.text })
     }
 
-    /// Keeps the file with a run that will have a schedule. It gets what the command line has changed in `scenario`, and
-    /// paths that are valid in the run folder. `rules` are those of `--rules`.
+    /// Keeps the file with a run that will have a schedule. It gets what the command line has changed in
+    /// `scenario`, and paths that are valid in the run folder. `rules` are those of `--rules`.
     pub fn keep(
         &self,
         run: &RunFolder,

@@ -232,7 +232,8 @@ fn only_a_failure_in_the_same_row_counts() {
     assert_eq!(failed_rows(&result), rows());
 }
 
-/// Records a run of the file, and reads its smallest schedule. That must be the same scenario, but for the faults.
+/// Records a run of the file, and reads its smallest schedule. That must be the same scenario, but for the
+/// faults.
 fn shrunk_from(path: &Path, rules: Option<&crate::RuleSet>, folder: &RunFolder) -> PathBuf {
     let mut run = run();
     let mut planned = crate::load_scenario_given(path, None, rules).unwrap();

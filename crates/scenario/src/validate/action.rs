@@ -1,5 +1,5 @@
-//! Checks the actions of a timeline: one thing per action, a path of the API, known nodes, snapshots before their
-//! restore, and settings that are changed before they are read.
+//! Checks the actions of a timeline: one thing per action, a path of the API, known nodes, snapshots before
+//! their restore, and settings that are changed before they are read.
 
 use super::program::{command, only_known_places};
 use crate::error_collector::{ErrorCollector, check_all, node_ids, optional, words_or_nodes};
@@ -219,8 +219,8 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
     Some(Program { command, folder, timeout, failed: Vec::new(), requires: None, found: None, server: None })
 }
 
-/// A path of the API, below `/v1/`. Nothing in it may lead elsewhere, because actions on an attached cluster are
-/// limited by their paths.
+/// A path of the API, below `/v1/`. Nothing in it may lead elsewhere, because actions on an attached cluster
+/// are limited by their paths.
 pub(crate) fn path(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let path = api_path(checker, text)?;
     only_known_places(checker, text, &PLACES).then_some(path)

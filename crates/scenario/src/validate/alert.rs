@@ -9,8 +9,8 @@ use vaultquake_model::{
     Unit,
 };
 
-/// The rules of the command line replace those of the scenario's files, which replace those of the blueprint. `extras` are
-/// the blueprint's at first. Outer `None`: an error was found.
+/// The rules of the command line replace those of the scenario's files, which replace those of the blueprint.
+/// `extras` are the blueprint's at first. Outer `None`: an error was found.
 pub(crate) fn of_scenario(
     checker: &mut ErrorCollector,
     raw: Option<&Spanned<RawAlerts>>,

@@ -1,5 +1,5 @@
-//! Checks audit devices of a blueprint or of a scenario that replaces them, and the steps and expectations that depend on
-//! them.
+//! Checks audit devices of a blueprint or of a scenario that replaces them, and the steps and expectations
+//! that depend on them.
 
 use crate::error_collector::{ErrorCollector, check_all};
 use crate::raw::RawScenario;

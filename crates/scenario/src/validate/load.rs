@@ -133,7 +133,8 @@ fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprin
     Some(Load { workload, route, rate, arrivals, connections, program })
 }
 
-/// The version of the blueprint's KV mount decides which requests are sent, so that a scenario works with either.
+/// The version of the blueprint's KV mount decides which requests are sent, so that a scenario works with
+/// either.
 fn in_the_mount(
     checker: &mut ErrorCollector,
     text: &Text,

@@ -1,4 +1,5 @@
-//! Checks how a scenario says that its operators work: with the balancer, with two versions, and with key shares.
+//! Checks how a scenario says that its operators work: with the balancer, with two versions, and with key
+//! shares.
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;

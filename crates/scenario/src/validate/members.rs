@@ -18,7 +18,8 @@ pub(crate) fn with_joining(nodes: Option<u8>, raw: &[Spanned<RawStep>]) -> Optio
     Some(nodes? + joins.take(JOINS_MAX.into()).count() as u8)
 }
 
-/// Whether a fault that allows it may leave this target down for good. Without the others no write could be read back.
+/// Whether a fault that allows it may leave this target down for good. Without the others no write could be
+/// read back.
 pub(super) fn may_stay_down(target: &Target) -> bool {
     use Target::*;
     matches!(target, Leader | Follower | Minority | Node(_) | Several(_))

@@ -1,4 +1,5 @@
-//! The rules for scenarios and blueprints, one file for each topic. Each turns raw values into the model, or reports errors.
+//! The rules for scenarios and blueprints, one file for each topic. Each turns raw values into the model, or
+//! reports errors.
 
 pub(crate) mod abort;
 pub(crate) mod action;

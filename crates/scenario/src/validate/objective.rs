@@ -1,4 +1,5 @@
-//! Checks objectives, those of a blueprint and those of a scenario alike: known ids, fitting units, no promise twice.
+//! Checks objectives, those of a blueprint and those of a scenario alike: known ids, fitting units, no
+//! promise twice.
 
 use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::raw::blueprint::RawObjective;
@@ -53,7 +54,8 @@ fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -
     Some(Objective { id: id.to_string(), target, source: source?, words: words? })
 }
 
-/// Many people write `read.p999` for `read.p99.9`. The id has the point, so that a metric has one name in all reports.
+/// Many people write `read.p999` for `read.p99.9`. The id has the point, so that a metric has one name in all
+/// reports.
 pub(crate) fn normalise_percentile_id(text: &Text) -> Text {
     let level = ServiceLevel::of(&text.value).map(|level| level.to_string());
     let is_same = |level: &String| level.replace('.', "") == text.value.replace('.', "");

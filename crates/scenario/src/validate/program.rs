@@ -1,4 +1,5 @@
-//! Checks loads that run programs: an existing command, a limited time, a limited rate, and no secret among the arguments.
+//! Checks loads that run programs: an existing command, a limited time, a limited rate, and no secret among
+//! the arguments.
 
 use crate::builtin::shipped_text;
 use crate::error_collector::{ErrorCollector, optional};

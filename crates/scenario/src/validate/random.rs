@@ -1,5 +1,5 @@
-//! Checks `random`: possible faults, useful weights, ranges in order, and targets that leave a majority if the quorum must
-//! be kept.
+//! Checks `random`: possible faults, useful weights, ranges in order, and targets that leave a majority if
+//! the quorum must be kept.
 
 use super::timeline::STEPS_MAX;
 use crate::error_collector::ErrorCollector;

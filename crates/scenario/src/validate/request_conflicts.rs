@@ -1,5 +1,5 @@
-//! Refuses requests that would change what the checkers account for. They know nothing of a `request`, and would blame
-//! the server for what it did.
+//! Refuses requests that would change what the checkers account for. They know nothing of a `request`, and
+//! would blame the server for what it did.
 
 use vaultquake_model::{Blueprint, Engine, Load};
 

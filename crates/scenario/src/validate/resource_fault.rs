@@ -12,7 +12,8 @@ const WRITES_PER_S: std::ops::RangeInclusive<f64> = 1.0..=10_000.0;
 const CORES: std::ops::RangeInclusive<f64> = 0.01..=64.0;
 /// The container engine refuses less.
 const MEMORY_MIN: ByteCount = ByteCount(6 << 20);
-/// A smaller shift cannot be told from the time that a response takes. A larger one would need other certificates.
+/// A smaller shift cannot be told from the time that a response takes. A larger one would need other
+/// certificates.
 const SHIFT_S: std::ops::RangeInclusive<u64> = 10..=24 * 60 * 60;
 
 /// Outer `None`: an error was found. Inner `None`: a fault without a resource limit.

@@ -232,7 +232,8 @@ fn is_identifier(name: &str) -> bool {
         && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
 }
 
-/// Names that begin with `__` are Prometheus' own. On a target they would change what is scraped, and who gets the token.
+/// Names that begin with `__` are Prometheus' own. On a target they would change what is scraped, and who
+/// gets the token.
 pub(crate) fn labels(checker: &mut ErrorCollector, raw: Option<&RawLabels>) -> Labels {
     let all = raw.into_iter().flatten();
     for (name, value) in all.clone().filter(|(name, _)| !is_identifier(name) || name.starts_with("__")) {

@@ -1,4 +1,5 @@
-//! Checks the seal that a scenario selects instead of the blueprint's, and the steps and expectations that depend on it.
+//! Checks the seal that a scenario selects instead of the blueprint's, and the steps and expectations that
+//! depend on it.
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;

@@ -2,7 +2,8 @@
 
 use vaultquake_model::{Load, Phase, Route, ScenarioFeatures, ServiceLevel, Step, Workload};
 
-/// Why the scenario cannot test the service level, and how to fix it. A part of the scenario with errors is `None`.
+/// Why the scenario cannot test the service level, and how to fix it. A part of the scenario with errors is
+/// `None`.
 pub(crate) fn missing(level: &ServiceLevel, features: &ScenarioFeatures) -> Option<(String, String)> {
     let ScenarioFeatures { load, timeline, has_actions, .. } = *features;
     let reason = |why: &str, help: &str| Some((why.to_owned(), help.to_owned()));

@@ -40,7 +40,8 @@ pub(crate) fn fits(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &S
     }
 }
 
-/// The links that a cut hits. `asked` is the step's `between`, and `is_storage` says whether its target is `storage`.
+/// The links that a cut hits. `asked` is the step's `between`, and `is_storage` says whether its target is
+/// `storage`.
 pub(crate) fn links(
     checker: &mut ErrorCollector,
     raw: &RawOptions,

@@ -1,4 +1,5 @@
-//! Checks a timeline: one fault per step, a suitable target, possible times, and no two faults on one node at the same time.
+//! Checks a timeline: one fault per step, a suitable target, possible times, and no two faults on one node at
+//! the same time.
 
 use super::{corruption, link, maintenance, members, resource_fault, target};
 use crate::error_collector::{ErrorCollector, check_all, node_ids, words_or_nodes};
@@ -388,8 +389,8 @@ fn hold_length(step: &Step) -> Duration {
     step.heal_after.or(step.ttl).unwrap_or_default().0 + step.rest.unwrap_or_default().0
 }
 
-/// The end of the last repetition, from the start of the timeline. For `each` this is the minimum, because the waiting times
-/// between the nodes are not known.
+/// The end of the last repetition, from the start of the timeline. For `each` this is the minimum, because
+/// the waiting times between the nodes are not known.
 pub(crate) fn end_of(step: &Step, nodes: u8) -> Span {
     let rounds = if step.target == Target::Each { u32::from(nodes) } else { 1 };
     let repeats = u32::from(step.times.saturating_sub(1));
@@ -437,8 +438,8 @@ fn overlap(a: &Step, b: &Step) -> bool {
     if a.fault.is_of_credentials() || b.fault.is_of_credentials() {
         return false;
     }
-    // A service beside the cluster and the cluster itself may be disturbed at the same time, but each only once. The
-    // storage counts as part of the cluster, because no node can be healed without it.
+    // A service beside the cluster and the cluster itself may be disturbed at the same time, but each only
+    // once. The storage counts as part of the cluster, because no node can be healed without it.
     let is_beside = |step: &Step| step.target.is_external_service() && step.target != Target::Storage;
     if (is_beside(a) || is_beside(b)) && a.target != b.target {
         return false;

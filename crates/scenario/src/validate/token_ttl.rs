@@ -44,8 +44,8 @@ pub(super) fn one_for_each_workload(
     }
 }
 
-/// If the tenants' tokens end before the leases of their database credentials, the load requests those with such tokens. The
-/// tenants' own must last for the run.
+/// If the tenants' tokens end before the leases of their database credentials, the load requests those with
+/// such tokens. The tenants' own must last for the run.
 pub(crate) fn of_database_load(scenario: &mut Scenario) {
     let max_ttl = scenario.blueprint.approle.token_max_ttl.filter(|max| Some(*max) < scenario.lease_ttl);
     let index = scenario.load.iter().position(|load| load.workload == Workload::DatabaseCreds);
@@ -58,8 +58,8 @@ pub(crate) fn of_database_load(scenario: &mut Scenario) {
     scenario.blueprint.approle.token_max_ttl = None;
 }
 
-/// The tenants' roles, as `token_ttl` on `approle.login` changes them. Their maximum is lifted, because the tenants' own
-/// tokens must last for the run.
+/// The tenants' roles, as `token_ttl` on `approle.login` changes them. Their maximum is lifted, because the
+/// tenants' own tokens must last for the run.
 pub(crate) fn applied_to(approle: AppRole, scenario: &Scenario) -> AppRole {
     let mut lines = scenario.deployment.load.iter();
     let line = lines.find(|line| scenario.load[line.load].workload == Workload::ApproleLogin);

@@ -54,7 +54,8 @@ fn files(args: &ExportArgs) -> Result<Copied, FileErrors> {
     copy_for_blueprint(&args.name, &seen_from(&args.folder, blueprint))
 }
 
-/// The path by which a file in `folder` names `file`. It is relative where that is simple, so that both can be moved.
+/// The path by which a file in `folder` names `file`. It is relative where that is simple, so that both can
+/// be moved.
 fn seen_from(folder: &Path, file: &Path) -> String {
     let below: Vec<_> = folder.components().filter(|part| *part != Component::CurDir).collect();
     let is_plain = below.iter().all(|part| matches!(part, Component::Normal(_)))

@@ -1,4 +1,5 @@
-//! The requirements of a scenario: of the machine and of the command line. They follow from the table of the backends.
+//! The requirements of a scenario: of the machine and of the command line. They follow from the table of the
+//! backends.
 
 use std::path::Path;
 use vaultquake_cluster::backend::{Ability, Capability, capabilities};

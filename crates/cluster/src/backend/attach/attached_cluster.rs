@@ -1,4 +1,5 @@
-//! An attached cluster: what its attach file says, what its nodes report, and which abilities follow from both.
+//! An attached cluster: what its attach file says, what its nodes report, and which abilities follow from
+//! both.
 
 use super::connection_settings::{nodes_of, services_of};
 use super::disposable_check::{Consent, health, judge_of, product_of, read_cluster_ids};
@@ -57,9 +58,9 @@ fn hooks_of(file: &AttachFile, output: PathBuf, hooks_in: &Path, version: &str) 
 }
 
 impl AttachCluster {
-    /// Looks at the cluster and changes nothing. `private` is the folder for intents and for the output of hooks, and
-    /// hooks run in `hooks_in`. `recorded` is the cluster's id when the run began, for a process that cleans up after
-    /// that run.
+    /// Looks at the cluster and changes nothing. `private` is the folder for intents and for the output of
+    /// hooks, and hooks run in `hooks_in`. `recorded` is the cluster's id when the run began, for a process
+    /// that cleans up after that run.
     pub async fn attach(
         file: &AttachFile,
         private: &Path,
@@ -193,7 +194,8 @@ impl AttachCluster {
         Ok(Credentials { unseal_keys, threshold, ..Credentials::default() })
     }
 
-    /// Sets the number of voters in the cluster, which may differ from the number of nodes in the attach file.
+    /// Sets the number of voters in the cluster, which may differ from the number of nodes in the attach
+    /// file.
     pub fn found_voters(&self, voters: usize) {
         let _ = self.voters.set(voters);
     }
@@ -230,8 +232,8 @@ impl AttachCluster {
             .ok_or_else(|| ClusterError::NotApplicable(format!("there is no node {id}")))
     }
 
-    /// An attach file may have any subset of the hooks. Here it is enough if one node has them all. A node that lacks
-    /// one is left alone when its turn comes.
+    /// An attach file may have any subset of the hooks. Here it is enough if one node has them all. A node
+    /// that lacks one is left alone when its turn comes.
     fn lacks_hooks(&self, hooks: &[HookName]) -> Option<String> {
         let has_all = |node: &AttachNode| hooks.iter().all(|hook| node.hooks.contains_key(hook));
         let names: Vec<_> = hooks.iter().map(|hook| format!("`{}`", hook.name())).collect();

@@ -27,7 +27,8 @@ pub fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
     file.services.iter().map(service).collect()
 }
 
-/// The proxies of the environment, if the file asks for them. No proxy knows the addresses of nodes that move.
+/// The proxies of the environment, if the file asks for them. No proxy knows the addresses of nodes that
+/// move.
 pub fn proxies_of(file: &AttachFile) -> ProxySettings {
     if file.use_proxy && file.addresses.is_none() {
         ProxySettings::of_this_process()

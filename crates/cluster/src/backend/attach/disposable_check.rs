@@ -1,5 +1,5 @@
-//! The safety guard: compares the cluster ids that the nodes report with the one that the attach file marks as
-//! disposable. It only reads.
+//! The safety guard: compares the cluster ids that the nodes report with the one that the attach file marks
+//! as disposable. It only reads.
 
 use crate::backend::Node;
 use reqwest::Method;

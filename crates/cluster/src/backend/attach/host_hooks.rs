@@ -1,5 +1,5 @@
-//! Runs the hooks that change the host of a node: its network and its clock. The nodes themselves show whether that had an
-//! effect, and whether it was undone.
+//! Runs the hooks that change the host of a node: its network and its clock. The nodes themselves show
+//! whether that had an effect, and whether it was undone.
 //!
 //! A host may undo such a fault by itself after VQ_UNDO_AFTER_S. So it ends even if this machine is gone.
 

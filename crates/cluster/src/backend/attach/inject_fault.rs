@@ -1,5 +1,5 @@
-//! Runs the hooks of an attached cluster: first the guard and the watchdog, then the intent on disk, then the hook, then
-//! the evidence.
+//! Runs the hooks of an attached cluster: first the guard and the watchdog, then the intent on disk, then the
+//! hook, then the evidence.
 //!
 //! The exit status of a hook is never evidence. Only what the node shows afterwards is.
 
@@ -25,8 +25,9 @@ const STOPPED_WITHIN: Duration = Duration::from_secs(30);
 const BACK_WITHIN: Duration = Duration::from_secs(60);
 
 impl AttachCluster {
-    /// Queries the nodes for their cluster id again, right before one of them is disturbed or healed. If the whole
-    /// cluster is down, a heal may rely on the recorded id, because it undoes what was done to that very cluster.
+    /// Queries the nodes for their cluster id again, right before one of them is disturbed or healed. If the
+    /// whole cluster is down, a heal may rely on the recorded id, because it undoes what was done to that
+    /// very cluster.
     pub(super) async fn permit(&self, heals: bool) -> Result<&str, ClusterError> {
         let ids = read_cluster_ids(&self.nodes).await;
         match (judge_of(self.file.source(), self.file.disposable.as_deref(), &ids), &self.cluster_id) {
@@ -85,8 +86,8 @@ impl AttachCluster {
         ran
     }
 
-    /// Runs the hook that upgrades a node, and waits until the old version has gone. Starting the node again is the
-    /// hook's job. The node itself reports its version afterwards.
+    /// Runs the hook that upgrades a node, and waits until the old version has gone. Starting the node again
+    /// is the hook's job. The node itself reports its version afterwards.
     pub(super) async fn upgrade(&self, id: &NodeId, version: &str) -> Result<FaultEvidence, ClusterError> {
         let (node, spec, intent) = self.prepare_harm(id, OpenFault::Stop, HookName::Upgrade).await?;
         let began = Instant::now();
@@ -153,8 +154,8 @@ impl AttachCluster {
             }
             _ => (GONE_WITHIN, ANSWER_WITHIN),
         };
-        // The node is watched while the hook runs, because a supervisor may start it again before the hook ends. A busy
-        // node may be silent for a moment, so this counts only closed ports.
+        // The node is watched while the hook runs, because a supervisor may start it again before the hook
+        // ends. A busy node may be silent for a moment, so this counts only closed ports.
         let is_closed = |reaction: Reaction| harm != OpenFault::Pause && reaction == Reaction::Refuses;
         let watching = react_until(node, HOOK_WITHIN, ANSWER_WITHIN, is_closed);
         let mut acting = pin!(self.act(&self.hooks, hook, spec, intent));
@@ -245,8 +246,8 @@ impl AttachCluster {
     }
 }
 
-/// Waits until a node that was asked to stop has done so, or responds again with `version`. Returns what it does, in
-/// words.
+/// Waits until a node that was asked to stop has done so, or responds again with `version`. Returns what it
+/// does, in words.
 async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> {
     match react(node, ANSWER_WITHIN).await {
         Reaction::Answers => {}

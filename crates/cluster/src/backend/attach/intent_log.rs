@@ -1,5 +1,5 @@
-//! The write-ahead log of faults: what is about to be done to a node that outlives the harness. It is on disk before anything is
-//! done, so that another process can undo it.
+//! The write-ahead log of faults: what is about to be done to a node that outlives the harness. It is on disk
+//! before anything is done, so that another process can undo it.
 
 use jiff::Timestamp;
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -86,8 +86,8 @@ pub struct Intent {
     pub at: Timestamp,
 }
 
-/// The process of a hook, which is also its process group. The start time tells it from a later process with the same
-/// id.
+/// The process of a hook, which is also its process group. The start time tells it from a later process with
+/// the same id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookProcess {
     pub pid: u32,

@@ -53,7 +53,8 @@ pub async fn react(node: &Node, within: Duration) -> Reaction {
     match client.get("sys/seal-status", None, within).await {
         Ok(_) => Reaction::Answers,
         Err(Failure::Exhausted) => Reaction::Unknown,
-        // The node accepted the first connection. What is missing is data on it, which may be the TLS handshake.
+        // The node accepted the first connection. What is missing is data on it, which may be the TLS
+        // handshake.
         Err(Failure::ConnectTimeout | Failure::Timeout) => Reaction::Hangs,
         Err(Failure::ConnectRefused | Failure::Connect | Failure::Tls | Failure::Reset) => Reaction::Refuses,
     }

@@ -1,9 +1,10 @@
-//! Whether a node is in contact with the other nodes, as the nodes themselves show it. Sends no packets between them.
+//! Whether a node is in contact with the other nodes, as the nodes themselves show it. Sends no packets
+//! between them.
 //!
 //! * A leader that is cut off stops leading.
 //! * A follower that is cut off no longer gets what the others write.
-//! * Where nobody writes, the leader's autopilot says how long it has heard nothing from the follower. This takes longer,
-//!   because even a healthy follower reports only every few seconds.
+//! * Where nobody writes, the leader's autopilot says how long it has heard nothing from the follower. This
+//!   takes longer, because even a healthy follower reports only every few seconds.
 
 use crate::backend::{ClusterError, Node};
 use futures_util::future::join_all;
@@ -61,8 +62,8 @@ impl<'a> Contact<'a> {
         Ok(Self { node, client: Client::new(&node.endpoint)?, others, token })
     }
 
-    /// Waits until the node has what the others have now, so that a later lag is the work of the fault. Returns whether
-    /// the node leads.
+    /// Waits until the node has what the others have now, so that a later lag is the work of the fault.
+    /// Returns whether the node leads.
     pub async fn wait_until_caught_up(&self) -> Result<bool> {
         let began = Instant::now();
         let goal = self.look().await.others;
@@ -80,7 +81,8 @@ impl<'a> Contact<'a> {
         }
     }
 
-    /// Waits until the nodes show that the node has been cut off since `cut`. `led` says whether it led before.
+    /// Waits until the nodes show that the node has been cut off since `cut`. `led` says whether it led
+    /// before.
     pub async fn is_lost(&self, led: bool, cut: Instant) -> Result<String> {
         let mut missed = None;
         loop {
@@ -98,8 +100,8 @@ impl<'a> Contact<'a> {
         look.leads.map_or(u64::MAX, |_| look.index)
     }
 
-    /// Waits until the nodes show that the node has been in contact since `healed`. `index` is the newest entry that it
-    /// had before.
+    /// Waits until the nodes show that the node has been in contact since `healed`. `index` is the newest
+    /// entry that it had before.
     pub async fn is_back(&self, index: u64, healed: Instant) -> Result<String> {
         loop {
             match self.look().await.back(index, healed.elapsed()) {
@@ -192,8 +194,8 @@ async fn standing(client: &Client) -> Option<Value> {
     Some(asked.ok()?.ok()?.body)
 }
 
-/// Autopilot's entry for the node. Raft's id of a node can differ from the one in the attach file; then the host
-/// identifies it, if no other member has the same.
+/// Autopilot's entry for the node. Raft's id of a node can differ from the one in the attach file; then the
+/// host identifies it, if no other member has the same.
 fn last_contact(servers: &Value, node: &Node) -> Option<Duration> {
     let servers = servers.as_object()?;
     let ip = node.endpoint.address.ip().to_string();

@@ -1,4 +1,5 @@
-//! Checks whether nodes can be reached and serve requests, and says what is wrong with each one that does not.
+//! Checks whether nodes can be reached and serve requests, and says what is wrong with each one that does
+//! not.
 
 use super::disposable_check::health;
 use crate::backend::Node;

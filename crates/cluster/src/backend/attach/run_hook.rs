@@ -1,5 +1,6 @@
-//! Runs the shell commands of an attach file. Their output may contain secrets, so it is kept in the private folder and
-//! no error quotes it. Only the terminal may show its last lines. Whether a hook may run is decided before.
+//! Runs the shell commands of an attach file. Their output may contain secrets, so it is kept in the private
+//! folder and no error quotes it. Only the terminal may show its last lines. Whether a hook may run is
+//! decided before.
 
 use super::intent_log::HookProcess;
 use crate::machine::own_program;
@@ -30,7 +31,8 @@ pub struct HookRunner {
     folder: PathBuf,
     /// The folder in which all hooks run, because their commands may contain relative paths.
     hooks_in: PathBuf,
-    /// What hooks find in their environment, beside VQ_NODE and VQ_PEERS. The last value of a variable counts.
+    /// What hooks find in their environment, beside VQ_NODE and VQ_PEERS. The last value of a variable
+    /// counts.
     variables: Vec<(&'static str, String)>,
     within: Duration,
 }
@@ -51,8 +53,9 @@ impl HookRunner {
         runner
     }
 
-    /// Runs a hook to its end. The command starts only after `began` has recorded its process, so that it can always
-    /// be found and killed after our death. The error says which hook failed and how, and where its output is.
+    /// Runs a hook to its end. The command starts only after `began` has recorded its process, so that it can
+    /// always be found and killed after our death. The error says which hook failed and how, and where its
+    /// output is.
     pub async fn run(
         &self,
         hook: HookName,
@@ -80,8 +83,8 @@ impl HookRunner {
             .stdin(Stdio::piped())
             .stdout(output.try_clone().explain(cannot)?)
             .stderr(output)
-            // In a process group of its own, the hook is killed with everything it started, and a Ctrl-C at the
-            // terminal does not reach it.
+            // In a process group of its own, the hook is killed with everything it started, and a Ctrl-C at
+            // the terminal does not reach it.
             .process_group(0)
             .spawn()
             .explain(cannot)?;
@@ -125,8 +128,8 @@ impl HookRunner {
         lines[lines.len().saturating_sub(LAST_LINES)..].to_vec()
     }
 
-    /// What the latest such hook of the node wrote into the file VQ_EVIDENCE: one line for the journal, with `; ` before it.
-    /// Empty if it wrote none.
+    /// What the latest such hook of the node wrote into the file VQ_EVIDENCE: one line for the journal, with
+    /// `; ` before it. Empty if it wrote none.
     pub fn evidence(&self, hook: HookName, node: &NodeId) -> String {
         let path = self.latest(hook, node).map(|path| path.with_extension("evidence"));
         let text = path.and_then(|path| fs::read(path).ok()).unwrap_or_default();

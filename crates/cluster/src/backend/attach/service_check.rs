@@ -1,4 +1,5 @@
-//! Checks that a service leads to the cluster of the nodes. It sends no token, so none reaches a wrong address.
+//! Checks that a service leads to the cluster of the nodes. It sends no token, so none reaches a wrong
+//! address.
 
 use crate::backend::Node;
 use std::time::{Duration, Instant};

@@ -1,5 +1,6 @@
-//! Clusters for unit tests, whose hooks are one shell line each. The only node of the first is a thread of this process and
-//! responds unless the file `down` exists. The second has three nodes that can be cut off, and clocks.
+//! Clusters for unit tests, whose hooks are one shell line each. The only node of the first is a thread of
+//! this process and responds unless the file `down` exists. The second has three nodes that can be cut off,
+//! and clocks.
 
 use serde_json::json;
 use std::io::{Read, Write};
@@ -47,8 +48,8 @@ impl FakeCluster {
         Self { folder, file }
     }
 
-    /// Starts three nodes, of which `n1` leads. Somebody writes all the time. The file `ID-cut` cuts a node off, and
-    /// `ID-clock` contains how many seconds its clock is ahead.
+    /// Starts three nodes, of which `n1` leads. Somebody writes all the time. The file `ID-cut` cuts a node
+    /// off, and `ID-clock` contains how many seconds its clock is ahead.
     pub async fn of_three() -> Self {
         let mut fake = Self::start();
         let first = fake.file.nodes.remove(0);

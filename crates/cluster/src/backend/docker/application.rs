@@ -1,4 +1,5 @@
-//! An application that is an image. It shares the network of this process, so its addresses are those of any other.
+//! An application that is an image. It shares the network of this process, so its addresses are those of any
+//! other.
 
 use super::copy_log::LogCopy;
 use super::node_image::open_to_any_user;

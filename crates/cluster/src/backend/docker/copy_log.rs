@@ -36,7 +36,8 @@ impl LogCopy {
         let file = self.file.clone();
         let copied = self.copied.clone();
         let task = tokio::spawn(async move {
-            // The engine may close the connection while the container runs. It keeps all output, so nothing is lost.
+            // The engine may close the connection while the container runs. It keeps all output, so nothing
+            // is lost.
             loop {
                 match copy(&engine, &container, &file, &copied).await {
                     Err(Broken::File) => return,
@@ -79,8 +80,8 @@ enum Broken {
     File,
 }
 
-/// Appends the output that the file does not contain yet. The engine always sends everything since the container was
-/// created.
+/// Appends the output that the file does not contain yet. The engine always sends everything since the
+/// container was created.
 async fn copy(engine: &Engine, container: &str, file: &Path, copied: &AtomicUsize) -> Result<(), Broken> {
     append(file, b"").map_err(|_| Broken::File)?;
     let mut had = copied.load(Ordering::Relaxed);
@@ -97,7 +98,8 @@ async fn copy(engine: &Engine, container: &str, file: &Path, copied: &AtomicUsiz
     Ok(())
 }
 
-/// A team's entrypoint may start a development server or initialise one, and both print their keys. The engine sends single lines.
+/// A team's entrypoint may start a development server or initialise one, and both print their keys. The
+/// engine sends single lines.
 fn without_keys(line: &[u8]) -> &[u8] {
     let is_secret = ["Root Token:", "Initial Root Token:", "Unseal Key", "Recovery Key"]
         .iter()

@@ -9,12 +9,12 @@ use tokio::net::TcpStream;
 
 /// Once the network of a container is gone, nothing refuses connections to its address. They time out.
 pub(super) const CONNECT_WITHIN: Duration = Duration::from_millis(250);
-/// After a failed attempt, the kernel looks for the address on the bridge again only a second later, and may need
-/// several attempts.
+/// After a failed attempt, the kernel looks for the address on the bridge again only a second later, and may
+/// need several attempts.
 pub(super) const FOUND_AGAIN_WITHIN: Duration = Duration::from_secs(5);
 
-/// The server's process id, if it is valid on this machine. It is not if the engine runs elsewhere, or in another process
-/// namespace.
+/// The server's process id, if it is valid on this machine. It is not if the engine runs elsewhere, or in
+/// another process namespace.
 pub(super) fn visible_pid(state: &ContainerState) -> Option<u32> {
     let read =
         |pid: u32, file: &str| std::fs::read_to_string(format!("/proc/{pid}/{file}")).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Starts link agents in the network namespaces of the containers: directly if we are root, otherwise in a sidecar
-//! container for each node.
+//! Starts link agents in the network namespaces of the containers: directly if we are root, otherwise in a
+//! sidecar container for each node.
 
 use crate::backend::{ClusterError, LinkNeeds, Node};
 use crate::docker::{Bind, Engine, MadeList, Owner, RunnerContext, SidecarPlan};
@@ -34,8 +34,9 @@ impl NodeLinks {
         Self { controller, options, engine: engine.clone(), owner: owner.clone(), image: image.to_owned() }
     }
 
-    /// Starts a link agent for a node. Must be called as soon as the node's container runs, because the container has
-    /// a new network namespace then. Returns the moment from which the node's network had the wanted state.
+    /// Starts a link agent for a node. Must be called as soon as the node's container runs, because the
+    /// container has a new network namespace then. Returns the moment from which the node's network had the
+    /// wanted state.
     pub async fn attend(
         &self,
         node: &NodeId,

@@ -52,7 +52,8 @@ impl NodeImage {
         Ok(Self { id: id.to_owned(), program: program.to_owned(), config, trial })
     }
 
-    /// Only root can read the files that another user's server writes. A start that fails does so for anybody.
+    /// Only root can read the files that another user's server writes. A start that fails does so for
+    /// anybody.
     fn followed(&self) -> Option<&ImageConfig> {
         self.config.as_ref().filter(|_| geteuid().is_root() || self.trial == StartTrial::MissesServer)
     }
@@ -140,8 +141,8 @@ pub(super) fn open_to_any_user(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The environment of a server in a container. The file with the licence does not exist in the container, so the text
-/// of the licence is passed instead.
+/// The environment of a server in a container. The file with the licence does not exist in the container, so
+/// the text of the licence is passed instead.
 fn environment(home: &Path) -> io::Result<Vec<String>> {
     let mut all = vec![format!("HOME={}", home.display()), "TZ=UTC".to_owned()];
     all.extend(overrides());
@@ -167,7 +168,8 @@ pub fn licence_variable() -> io::Result<Option<String>> {
 /// The node's folder, and the files and folders that the server may only read.
 fn binds(folder: &NodeFolder) -> Vec<Bind> {
     let read_only = |path: &Path| Bind { path: path.to_owned(), read_only: true };
-    // The folder is mounted, not the files: a file that replaces a mounted file is not visible in the container.
+    // The folder is mounted, not the files: a file that replaces a mounted file is not visible in the
+    // container.
     let tls = folder.certificate.as_ref().and_then(|certificate| certificate.cert_file.parent());
     let mut binds = vec![Bind { path: folder.root.clone(), read_only: false }, read_only(&folder.config())];
     binds.extend(tls.map(read_only));

@@ -34,16 +34,16 @@ pub struct DockerOptions<'a> {
     pub owner: Owner,
     /// The name or id of the image.
     pub image: &'a str,
-    /// The image of the version to which nodes are upgraded, and the name of the server's program in it; `None` if
-    /// there is no upgrade.
+    /// The image of the version to which nodes are upgraded, and the name of the server's program in it;
+    /// `None` if there is no upgrade.
     pub upgrade_to: Option<(&'a str, &'a str)>,
     /// The name of the server's program in the image.
     pub program: &'a str,
     pub blueprint: &'a Blueprint,
     pub tuning: ServerTuning,
     pub deployment: &'a Deployment,
-    /// The run's private folder, as an absolute path. It contains the list of what is created. Its folder `nodes`
-    /// contains the nodes' data, certificates, configuration and audit files.
+    /// The run's private folder, as an absolute path. It contains the list of what is created. Its folder
+    /// `nodes` contains the nodes' data, certificates, configuration and audit files.
     pub private: &'a Path,
     /// The folder for the servers' output, as an absolute path.
     pub logs: &'a Path,
@@ -128,8 +128,8 @@ impl From<DockerError> for ClusterError {
 }
 
 impl DockerCluster {
-    /// Creates the network, folders, certificates, configurations and containers, but starts nothing. If it fails, it
-    /// removes everything again.
+    /// Creates the network, folders, certificates, configurations and containers, but starts nothing. If it
+    /// fails, it removes everything again.
     pub async fn prepare(options: DockerOptions<'_>) -> Result<Self, DockerClusterError> {
         let engine = Engine::connect().await?;
         engine.check()?;
@@ -224,8 +224,8 @@ impl DockerCluster {
         Ok(())
     }
 
-    /// Lets the links between nodes be disturbed. Must be called before the nodes start. Without it, there is nothing
-    /// between the nodes.
+    /// Lets the links between nodes be disturbed. Must be called before the nodes start. Without it, there is
+    /// nothing between the nodes.
     pub fn with_links(mut self, options: LinkOptions) -> Self {
         if options.needs.peers || options.needs.clients {
             self.links =
@@ -315,8 +315,8 @@ impl DockerCluster {
         if let Some(links) = &self.links {
             links.controller.leave().await;
         }
-        // The containers are killed before they are removed, so that their last output reaches the logs: removing a
-        // container deletes its output.
+        // The containers are killed before they are removed, so that their last output reaches the logs:
+        // removing a container deletes its output.
         let kills = self.slots.iter().map(|slot| self.engine.signal_container(&slot.container, "SIGKILL"));
         futures_util::future::join_all(kills).await;
         futures_util::future::join_all(self.slots.iter().map(|slot| slot.log.finish())).await;
@@ -373,8 +373,8 @@ impl Cluster for DockerCluster {
         if matches!(signal, Signal::Kill | Signal::Stop) {
             slot.exit_expected.store(true, Ordering::Relaxed);
         }
-        // The effect lies between this moment and the engine's response. The earlier one is used, so that the whole
-        // outage is counted.
+        // The effect lies between this moment and the engine's response. The earlier one is used, so that the
+        // whole outage is counted.
         let at = Instant::now();
         match signal {
             Signal::Kill => self.engine.signal_container(name, "SIGKILL").await?,

@@ -10,13 +10,15 @@ use std::net::IpAddr;
 use std::time::{Duration, Instant};
 use vaultquake_model::{Disk, ResourceFault};
 
-/// Ten periods of the kernel's scheduler. A container that wants more than its limit is throttled in most of them.
+/// Ten periods of the kernel's scheduler. A container that wants more than its limit is throttled in most of
+/// them.
 const CPU_WATCHED_FOR: Duration = Duration::from_secs(1);
-/// The kernel accounts for processor time in coarse steps, so the measured use may exceed the limit by this factor.
+/// The kernel accounts for processor time in coarse steps, so the measured use may exceed the limit by this
+/// factor.
 const CPU_SLACK: f64 = 1.3;
-/// With control groups of version 2, the kernel kills a container that uses more than its new limit. With version 1,
-/// it reclaims what it can and refuses a limit below the rest. There the limit is lowered in steps of this factor, as
-/// far as the kernel allows, until the container needs more than it has.
+/// With control groups of version 2, the kernel kills a container that uses more than its new limit. With
+/// version 1, it reclaims what it can and refuses a limit below the rest. There the limit is lowered in steps
+/// of this factor, as far as the kernel allows, until the container needs more than it has.
 const MEMORY_STEP: f64 = 1.02;
 const SQUEEZED_FOR: Duration = Duration::from_secs(20);
 const SQUEEZE_EVERY: Duration = Duration::from_millis(50);
@@ -144,7 +146,8 @@ impl DockerCluster {
         ))
     }
 
-    /// Lowers the limit step by step, until the kernel kills the container or the limit is as low as requested.
+    /// Lowers the limit step by step, until the kernel kills the container or the limit is as low as
+    /// requested.
     async fn limit_memory(&self, slot: &Slot, limit: u64) -> Result<String, ClusterError> {
         let name = &slot.container;
         let megabytes = |bytes: u64| bytes as f64 / 1e6;

@@ -22,8 +22,8 @@ pub fn spawn_server_without_network(binary: &Path, config: &Path, log: &Path) ->
     ChildProcess::spawn(command, Signal::KILL)
 }
 
-/// Starts a server that sees the folder `run` as its /run, and the socket `syslog` in that folder as the machine's
-/// syslog. Needs root. No other process sees these mounts.
+/// Starts a server that sees the folder `run` as its /run, and the socket `syslog` in that folder as the
+/// machine's syslog. Needs root. No other process sees these mounts.
 pub fn spawn_server_with_run(
     binary: &Path,
     config: &Path,
@@ -45,8 +45,8 @@ pub(super) fn as_server(mut command: Command, config: &Path, log: &Path) -> io::
         .arg(format!("-config={}", config.display()))
         .stdout(out.try_clone()?)
         .stderr(out)
-        // Names from the user's environment would appear in the server's log, and proxy settings would disturb the
-        // server.
+        // Names from the user's environment would appear in the server's log, and proxy settings would
+        // disturb the server.
         .env_clear()
         .env("HOME", folder)
         .current_dir(folder)

@@ -44,8 +44,8 @@ struct NodeFronts {
 }
 
 impl NodeLinks {
-    /// Starts the proxies. `nodes` are the nodes with the API and cluster ports on which they listen. `None` if no
-    /// link needs a proxy.
+    /// Starts the proxies. `nodes` are the nodes with the API and cluster ports on which they listen. `None`
+    /// if no link needs a proxy.
     pub fn start(
         ports: FrontPorts,
         nodes: &[(NodeId, (u16, u16))],
@@ -85,8 +85,9 @@ impl NodeLinks {
         Ok(())
     }
 
-    /// Must be called when a node has gone down. Its proxies then refuse clients, as the node itself would: a refused
-    /// request is known to have had no effect. To other nodes, a refused and a reset connection are the same.
+    /// Must be called when a node has gone down. Its proxies then refuse clients, as the node itself would: a
+    /// refused request is known to have had no effect. To other nodes, a refused and a reset connection are
+    /// the same.
     pub async fn went_down(&self, id: &NodeId) {
         if let Ok(NodeFronts { clients: Some(front), .. }) = self.node(id) {
             self.proxy.close(front.listen).await;

@@ -3,7 +3,8 @@
 //! Scenarios that disturb the network have a TCP proxy in front of the nodes' ports, and nodes advertise the
 //! ports of the proxies. In all other scenarios there is nothing between the nodes.
 //!
-//! With the files of a user, the processes run on [hosts](crate::hosts), and packet rules disturb their links.
+//! With the files of a user, the processes run on [hosts](crate::hosts), and packet rules disturb their
+//! links.
 
 mod child;
 mod link_proxies;

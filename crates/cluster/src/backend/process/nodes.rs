@@ -1,4 +1,5 @@
-//! The cluster of child processes: creates their folders, reserves ports, sends signals and collects evidence.
+//! The cluster of child processes: creates their folders, reserves ports, sends signals and collects
+//! evidence.
 
 use super::link_proxies::{FrontPorts, NodeLinks};
 use super::on_host::HostedNode;
@@ -204,7 +205,8 @@ impl ProcessCluster {
         })
     }
 
-    /// Sets a node's clock to the machine's plus `by_s` seconds. Like the clock of a host, it stays so when the node restarts.
+    /// Sets a node's clock to the machine's plus `by_s` seconds. Like the clock of a host, it stays so when
+    /// the node restarts.
     #[doc(hidden)]
     pub fn set_clock(&self, node: &NodeId, by_s: i64) -> Result<(), ClusterError> {
         let (_, slot) = self.slot(node)?;

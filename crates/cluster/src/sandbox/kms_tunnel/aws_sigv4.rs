@@ -1,4 +1,5 @@
-//! Signs a request to AWS KMS (Signature Version 4). The SDK of AWS would also look for credentials at metadata addresses.
+//! Signs a request to AWS KMS (Signature Version 4). The SDK of AWS would also look for credentials at
+//! metadata addresses.
 
 use crate::machine::Sha256;
 use jiff::Timestamp;

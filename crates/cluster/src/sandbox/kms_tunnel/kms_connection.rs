@@ -1,4 +1,5 @@
-//! The connection of the relay to the KMS: one for each request, without a proxy, and no redirect is followed.
+//! The connection of the relay to the KMS: one for each request, without a proxy, and no redirect is
+//! followed.
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};

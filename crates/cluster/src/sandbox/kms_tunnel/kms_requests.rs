@@ -110,7 +110,8 @@ impl Kms {
 
     /// Returns the body of the response.
     ///
-    /// `key_of_snapshot` is the key of AWS that the snapshot names. An alias in the stanza may have moved to another one since.
+    /// `key_of_snapshot` is the key of AWS that the snapshot names. An alias in the stanza may have moved to
+    /// another one since.
     pub async fn send(
         &self,
         operation: Operation,
@@ -177,7 +178,8 @@ impl Kms {
         request.body(Full::from(body))
     }
 
-    /// The message of an error response in one line. AWS quotes a request whose signature is wrong, with its session token.
+    /// The message of an error response in one line. AWS quotes a request whose signature is wrong, with its
+    /// session token.
     fn error_of(&self, body: &[u8]) -> String {
         let message = match serde_json::from_slice::<Value>(body) {
             Ok(body) => {

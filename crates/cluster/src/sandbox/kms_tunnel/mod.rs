@@ -1,15 +1,16 @@
-//! The sandbox's only connection to the outside: a tunnel to the KMS that unseals the copy, if the operator gives the `seal`
-//! stanza.
+//! The sandbox's only connection to the outside: a tunnel to the KMS that unseals the copy, if the operator
+//! gives the `seal` stanza.
 //!
 //! ```text
 //! node ─▶ port on lo ─▶ Unix socket │ relay ─▶ KMS
 //!                           sandbox │ outside
 //! ```
 //!
-//! * **No route, and no tunnel.** The relay reads each request, and sends one of its own to the KMS: encrypt or decrypt,
-//!   with the key of the stanza. Seals whose requests it cannot read and make are refused.
-//! * **Credentials stay outside.** The relay adds the token, or signs the request. Nodes have a password instead, which
-//!   is generated for this run. The copy's own engines do not know it, so they cannot use the tunnel.
+//! * **No route, and no tunnel.** The relay reads each request, and sends one of its own to the KMS: encrypt
+//!   or decrypt, with the key of the stanza. Seals whose requests it cannot read and make are refused.
+//! * **Credentials stay outside.** The relay adds the token, or signs the request. Nodes have a password
+//!   instead, which is generated for this run. The copy's own engines do not know it, so they cannot use the
+//!   tunnel.
 //! * **Closed by default.** The first connection to the socket is made before any server runs, and it alone
 //!   opens and closes. When it ends, the tunnel is closed for good.
 

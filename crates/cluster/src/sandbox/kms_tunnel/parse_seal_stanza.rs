@@ -1,8 +1,9 @@
 //! Reads the operator's `seal` stanza, and the variables that servers read with it.
 //!
-//! The environment is that of the operator's machine, not that of a server. So the variables of a seal count as they do on a
-//! server, and those of clients, such as `VAULT_ADDR`, only fill in: they are usually set for another server. What could send
-//! credentials to the wrong server is refused, and options that the relay does not use are named.
+//! The environment is that of the operator's machine, not that of a server. So the variables of a seal count
+//! as they do on a server, and those of clients, such as `VAULT_ADDR`, only fill in: they are usually set for
+//! another server. What could send credentials to the wrong server is refused, and options that the relay
+//! does not use are named.
 
 use super::aws_sigv4::AwsCredentials;
 use super::kms_connection::{Remote, TlsOptions};
@@ -233,8 +234,8 @@ fn missing(source: &Source) -> String {
     format!("its seal has no `{}`; add it, or set {}", source.option, variables.join(" or "))
 }
 
-/// The address of the KMS, and where its token is. A client's token goes only to that client's server, and the seal's own
-/// token only to the seal's own address.
+/// The address of the KMS, and where its token is. A client's token goes only to that client's server, and
+/// the seal's own token only to the seal's own address.
 fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>)> {
     let is_exported = |source: &Source| !stanza.variables(source.rivals).is_empty();
     if is_exported(&ADDRESS) && is_exported(&TOKEN) {

@@ -1,4 +1,5 @@
-//! Decides which requests from the sandbox the seal needs. Paths are compared as they were sent, and never decoded.
+//! Decides which requests from the sandbox the seal needs. Paths are compared as they were sent, and never
+//! decoded.
 
 use super::kms_requests::{Api, Operation, Transit};
 use bytes::Bytes;
@@ -59,7 +60,8 @@ pub(super) fn admit(
     };
     let fields: Map<_, _> = serde_json::from_slice(request.body()).map_err(|_| Refusal::Unreadable)?;
     require(fields.keys().all(|name| known.contains(&name.as_str())), Refusal::OtherParameters)?;
-    // A server may decrypt by another name of the key, its ARN. The relay replaces that with the name in the stanza.
+    // A server may decrypt by another name of the key, its ARN. The relay replaces that with the name in the
+    // stanza.
     if let (Api::Aws { key, .. }, Operation::Encrypt | Operation::DescribeKey) = (api, operation) {
         require(fields.get("KeyId").is_some_and(|id| id == key), Refusal::OtherKey)?;
     }

@@ -19,7 +19,8 @@ use vaultquake_model::record::put_whole;
 /// In the file system of the sandbox, which is in memory.
 const STATIC_KEYS: &str = "/run";
 
-/// The seal settings that are passed into the sandbox. Has no `Debug`, because it may hold the key of a static seal.
+/// The seal settings that are passed into the sandbox. Has no `Debug`, because it may hold the key of a
+/// static seal.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SealPlan(pub(super) Reach);
 
@@ -61,7 +62,8 @@ struct Control {
 pub struct KmsOpen(Option<Arc<Switch>>);
 
 impl CopySeal {
-    /// To be called once the sandbox's root file system is set up, before any server runs. `folder` is where the relay listens.
+    /// To be called once the sandbox's root file system is set up, before any server runs. `folder` is where
+    /// the relay listens.
     pub fn set_up(plan: SealPlan, folder: &Path) -> io::Result<Self> {
         match plan.0 {
             Reach::Local(kms) => Ok(Self { stanza: stanza("transit", &kms.serve()?), switch: None }),

@@ -1,5 +1,5 @@
-//! Downloads the files of one version over HTTP: small files into memory, and the package into a file. Downloads have
-//! a time limit, and block like everything in this module.
+//! Downloads the files of one version over HTTP: small files into memory, and the package into a file.
+//! Downloads have a time limit, and block like everything in this module.
 
 use super::ReleaseError;
 use crate::machine::Sha256;
@@ -34,8 +34,8 @@ pub(super) enum Stopped {
     Writing(io::Error),
 }
 
-/// The certificate authorities that this machine trusts. As for most programs, `SSL_CERT_FILE` and `SSL_CERT_DIR` can
-/// name others.
+/// The certificate authorities that this machine trusts. As for most programs, `SSL_CERT_FILE` and
+/// `SSL_CERT_DIR` can name others.
 pub(super) fn public_roots() -> Result<RootCertStore, ReleaseError> {
     let found = rustls_native_certs::load_native_certs();
     let mut roots = RootCertStore::empty();
@@ -134,7 +134,8 @@ pub(super) struct PendingDownload<'a> {
 }
 
 impl PendingDownload<'_> {
-    /// Writes the file and returns its SHA-256. Calls `tick` every five seconds with the number of bytes so far.
+    /// Writes the file and returns its SHA-256. Calls `tick` every five seconds with the number of bytes so
+    /// far.
     pub fn write_to(mut self, file: &mut File, tick: &mut dyn FnMut(u64)) -> Result<String, Stopped> {
         let Fetcher { runtime, .. } = self.fetcher;
         let mut hasher = Sha256::default();

@@ -1,10 +1,10 @@
 //! HashiCorp's official releases of Vault: a zip file and a signed list of hashes.
 //!
-//! Versions of Vault have no pins here and need no `--allow-unpinned`. OpenBao comes from a package index, which
-//! serves whatever somebody uploaded under a name. So a version of OpenBao with an unknown hash needs the user's
-//! consent. HashiCorp publishes the hash of every file on its own host, and a file with another hash is never
-//! unpacked. Users who do not trust the host, or who use a mirror, can provide HashiCorp's public key. Then the list
-//! must be signed with that key.
+//! Versions of Vault have no pins here and need no `--allow-unpinned`. OpenBao comes from a package index,
+//! which serves whatever somebody uploaded under a name. So a version of OpenBao with an unknown hash needs
+//! the user's consent. HashiCorp publishes the hash of every file on its own host, and a file with another
+//! hash is never unpacked. Users who do not trust the host, or who use a mirror, can provide HashiCorp's
+//! public key. Then the list must be signed with that key.
 
 mod fetch;
 mod sha256sums;
@@ -31,7 +31,8 @@ const PRODUCT: Product = Product::Vault;
 const OFFICIAL: &str = "https://releases.hashicorp.com/vault";
 const MIRROR: &str = "VAULTQUAKE_VAULT_MIRROR";
 const KEY: &str = "VAULTQUAKE_VAULT_KEY";
-/// The endings that the name of the list gets for the name of its signature. The second contains the id of the key.
+/// The endings that the name of the list gets for the name of its signature. The second contains the id of
+/// the key.
 const SIGNATURES: [&str; 2] = [".sig", ".72D7468F.sig"];
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
@@ -71,8 +72,8 @@ impl VaultReleases {
     }
 }
 
-/// Returns the program in a temporary file beside its place. It has been checked but not executed. The caller holds
-/// the lock of the slot.
+/// Returns the program in a temporary file beside its place. It has been checked but not executed. The caller
+/// holds the lock of the slot.
 pub(super) fn unpacked(
     slot: &Slot,
     version: &str,
@@ -165,7 +166,8 @@ fn is_here(slot: &Slot, expected: &str, progress: &mut dyn FnMut(&str)) -> Resul
     Ok(false)
 }
 
-/// The file has a temporary name until its hash has been checked. So a file with the final name is always sound.
+/// The file has a temporary name until its hash has been checked. So a file with the final name is always
+/// sound.
 fn download(
     slot: &Slot,
     version: &str,

@@ -1,5 +1,5 @@
-//! Verifies the signature of a list of hashes with `gpgv`. Almost every machine with Debian packages has it. It needs
-//! no home folder and no agent, and trusts only the key that it is given.
+//! Verifies the signature of a list of hashes with `gpgv`. Almost every machine with Debian packages has it.
+//! It needs no home folder and no agent, and trusts only the key that it is given.
 
 use super::ReleaseError;
 use crate::server::find_in_path::find_in_path;
@@ -16,7 +16,8 @@ const VERIFIED_WITHIN: Duration = Duration::from_secs(30);
 const ARMOUR_BEGINS: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
 const ARMOUR_ENDS: &str = "-----END PGP PUBLIC KEY BLOCK-----";
 
-/// `signature` is the detached signature of `list`. `key` is a file with one or more public keys, armoured or binary.
+/// `signature` is the detached signature of `list`. `key` is a file with one or more public keys, armoured or
+/// binary.
 pub(super) fn check(
     list: &[u8],
     signature: &[u8],
@@ -38,7 +39,8 @@ pub(super) fn check(
         command.arg(path);
     }
     let verified = run(&mut command, VERIFIED_WITHIN, &mut |_| {}).map_err(ReleaseError::Gpgv)?;
-    // Both are needed: the exit code shows whether any signature is bad, and the line shows that there is one at all.
+    // Both are needed: the exit code shows whether any signature is bad, and the line shows that there is one
+    // at all.
     if verified.status.success() && status(&verified.output, "VALIDSIG").is_some() {
         return Ok(());
     }

@@ -1,6 +1,6 @@
-//! The folder of a database. Normally it is in the run's private folder. PostgreSQL refuses to run as root, and no
-//! other user may enter the private folder. So if we are root, the folder is in the temporary folder, and the private
-//! folder contains a link to it.
+//! The folder of a database. Normally it is in the run's private folder. PostgreSQL refuses to run as root,
+//! and no other user may enter the private folder. So if we are root, the folder is in the temporary folder,
+//! and the private folder contains a link to it.
 
 use crate::machine::{MountedDisk, unmount_left};
 use crate::services::PostgresError;

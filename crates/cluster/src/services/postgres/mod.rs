@@ -58,9 +58,9 @@ pub struct Database {
 }
 
 impl Database {
-    /// Creates and starts a database for the server. It contains a role that may create roles, and a database that
-    /// belongs to this role. `gateway` is the address at which containers reach this machine. Without it, the
-    /// database is reached on loopback.
+    /// Creates and starts a database for the server. It contains a role that may create roles, and a database
+    /// that belongs to this role. `gateway` is the address at which containers reach this machine. Without
+    /// it, the database is reached on loopback.
     pub async fn start(
         installation: &Installation,
         private: &Path,

@@ -34,8 +34,8 @@ pub(crate) struct Instance {
 }
 
 impl Instance {
-    /// Creates the data folder, and unpacks the programs if they are in a wheel. Starts nothing that keeps running.
-    /// `gateway` is the address at which containers reach this machine.
+    /// Creates the data folder, and unpacks the programs if they are in a wheel. Starts nothing that keeps
+    /// running. `gateway` is the address at which containers reach this machine.
     pub async fn make(
         installation: &Installation,
         home: DataDir,
@@ -108,8 +108,8 @@ impl Instance {
             }
             None => return Err(PostgresError::failed("create its data", "initdb did not end in time")),
         }
-        // Every connection needs a password, wherever it comes from. With `md5`, a password that is stored for SCRAM is
-        // still checked by SCRAM.
+        // Every connection needs a password, wherever it comes from. With `md5`, a password that is stored
+        // for SCRAM is still checked by SCRAM.
         fs::write(self.home.data().join("pg_hba.conf"), "host all all 0.0.0.0/0 md5\n").map_err(failed)
     }
 
@@ -125,7 +125,8 @@ impl Instance {
             "unix_socket_directories=".to_owned(),
             // The database is not under test, and its data is not needed after a crash of the machine.
             "fsync=off".to_owned(),
-            // The default would keep shared memory in a system folder, where it would outlive a killed database.
+            // The default would keep shared memory in a system folder, where it would outlive a killed
+            // database.
             "dynamic_shared_memory_type=mmap".to_owned(),
             // Statements may contain passwords.
             "log_min_error_statement=panic".to_owned(),
@@ -151,8 +152,8 @@ impl Instance {
         self.process.as_mut()?.how_ended()
     }
 
-    /// Ends the database with SIGKILL, or with a clean shutdown that does not wait for clients. Returns when the
-    /// signal was sent, and how the process ended.
+    /// Ends the database with SIGKILL, or with a clean shutdown that does not wait for clients. Returns when
+    /// the signal was sent, and how the process ended.
     pub async fn end(&mut self, signal: Signal) -> Result<(Instant, String), PostgresError> {
         let process =
             self.process.as_mut().ok_or_else(|| PostgresError::failed("end it", "it was never started"))?;

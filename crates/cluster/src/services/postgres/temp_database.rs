@@ -1,5 +1,5 @@
-//! A separate database for one caller, in an instance that several callers share. It has an owner, whose account the
-//! server under test uses, and a table with one row.
+//! A separate database for one caller, in an instance that several callers share. It has an owner, whose
+//! account the server under test uses, and a table with one row.
 
 use super::session::{Session, connect};
 use super::{Database, ServerAccess, secret};

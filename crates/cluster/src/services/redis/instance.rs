@@ -1,5 +1,5 @@
-//! A Redis instance that we start: on its own loopback port, protected by a password, in a folder that is removed
-//! with it.
+//! A Redis instance that we start: on its own loopback port, protected by a password, in a folder that is
+//! removed with it.
 
 use super::{RedisAddress, RedisError, RedisSession};
 use crate::machine::ports::{self, ReservedPort};

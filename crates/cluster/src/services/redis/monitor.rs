@@ -1,5 +1,5 @@
-//! Records every command that a Redis receives (MONITOR), and every published message. This also shows values that
-//! existed for only a millisecond, which no look into the store can.
+//! Records every command that a Redis receives (MONITOR), and every published message. This also shows values
+//! that existed for only a millisecond, which no look into the store can.
 
 use super::{RedisAddress, RedisError, RedisSession};
 use futures_util::StreamExt;
@@ -65,8 +65,8 @@ impl RedisWatch {
         lock(&self.heard).published.clone()
     }
 
-    /// Ends the watch. To check that nothing was missed, it publishes a message of its own and waits until it has
-    /// received it. Otherwise it returns an error.
+    /// Ends the watch. To check that nothing was missed, it publishes a message of its own and waits until it
+    /// has received it. Otherwise it returns an error.
     pub async fn end(self) -> Result<MonitorLog, RedisError> {
         let random: u64 = rand::rng().random();
         let channel = "vaultquake-watch";

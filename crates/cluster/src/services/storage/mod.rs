@@ -1,10 +1,10 @@
 //! The server in which all nodes keep their data instead of Raft: one PostgreSQL or one Consul.
 //!
-//! * **Nodes dial it directly,** unless the scenario disturbs their way to it. A proxy adds latency, and resets
-//!   connections that a dead server would refuse.
+//! * **Nodes dial it directly,** unless the scenario disturbs their way to it. A proxy adds latency, and
+//!   resets connections that a dead server would refuse.
 //! * **It is healed when it serves a query** at the address of every node. What the nodes then do is judged.
-//! * **A paused PostgreSQL ends with us too.** The kernel continues a stopped process group that has lost its parent,
-//!   and PostgreSQL then kills its children.
+//! * **A paused PostgreSQL ends with us too.** The kernel continues a stopped process group that has lost its
+//!   parent, and PostgreSQL then kills its children.
 
 mod access;
 mod consul;

@@ -32,7 +32,8 @@ pub async fn start(
     let commit = if plan.deployment.asynchronous_commit { "off" } else { "on" };
     let settings = vec![
         "fsync=on".to_owned(),
-        // After an outage the nodes open hundreds of connections. With SCRAM, those logins starve a small machine.
+        // After an outage the nodes open hundreds of connections. With SCRAM, those logins starve a small
+        // machine.
         "password_encryption=md5".to_owned(),
         format!("synchronous_commit={commit}"),
         format!("max_connections={}", plan.nodes * CONNECTIONS_OF_A_NODE + OWN_CONNECTIONS),
@@ -46,8 +47,8 @@ pub async fn start(
     Ok(database)
 }
 
-/// Writes every key with its value to a file. In its own files, PostgreSQL splits keys and compresses values, so a
-/// search of those would miss secrets.
+/// Writes every key with its value to a file. In its own files, PostgreSQL splits keys and compresses values,
+/// so a search of those would miss secrets.
 pub async fn export(database: &Database, used_table: Option<&(String, String)>, file: &Path) -> Result<()> {
     let (session, table) = match used_table {
         Some((name, table)) => (database.session_in(name).await?, &**table),

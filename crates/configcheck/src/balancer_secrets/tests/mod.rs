@@ -1,5 +1,5 @@
-//! A copy has no secret, wherever it stood, and keeps what routes. In the two files beside this one, `§` stands
-//! for a secret, and `«…»` marks the positions of names, addresses and paths.
+//! A copy has no secret, wherever it stood, and keeps what routes. In the two files beside this one, `§`
+//! stands for a secret, and `«…»` marks the positions of names, addresses and paths.
 
 use super::*;
 use proptest::prelude::*;

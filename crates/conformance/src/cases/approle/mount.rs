@@ -28,8 +28,8 @@ impl CaseContext {
         Ok(approle)
     }
 
-    /// A new secret id of the role at this path, as a preparation. Vault's tidying, once a minute, can destroy one
-    /// that is being created (docs/findings.md). A look-up shows that, and the next one is safe.
+    /// A new secret id of the role at this path, as a preparation. Vault's tidying, once a minute, can
+    /// destroy one that is being created (docs/findings.md). A look-up shows that, and the next one is safe.
     pub(crate) async fn usable_secret_id(&self, role: &str) -> Checked<String> {
         let quiet = self.quietly();
         let path = format!("{role}/secret-id");

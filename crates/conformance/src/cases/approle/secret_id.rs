@@ -77,8 +77,8 @@ pub fn register(cases: &mut Cases) {
     let meaning = "with `secret_id_ttl=3s`, a secret id can log in for 3 s and is refused afterwards";
     cases.add("approle/secret-id/expires", SOURCE, meaning, |ctx| async move {
         let approle = ctx.approle(json!({ "secret_id_ttl": "3s" })).await?;
-        // Once a minute, servers delete expired secret ids. One that was deleted does not show that logins check
-        // the time, but the next one cannot be deleted so soon.
+        // Once a minute, servers delete expired secret ids. One that was deleted does not show that logins
+        // check the time, but the next one cannot be deleted so soon.
         for _ in 0..2 {
             let ids = approle.ids().await?;
             approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;

@@ -41,8 +41,8 @@ pub fn register(cases: &mut Cases) {
     cases.add("storage/postgresql/standby-serves", source, meaning, |ctx| async move {
         let stanza = stanza(&ctx, None).await?;
         let (keyed, root) = active(&ctx, &stanza).await?;
-        // The mount comes first, because a standby that has just started may miss a new one. It has version 1,
-        // because a standby that sees a new version 2 mount too early waits for its upgrade forever.
+        // The mount comes first, because a standby that has just started may miss a new one. It has version
+        // 1, because a standby that sees a new version 2 mount too early waits for its upgrade forever.
         let kv = root.mount("plain", "kv", json!({ "options": { "version": "1" } })).await?;
         let second = standby_of(&ctx, &keyed, stanza).await?;
         root.quietly().post(&format!("{kv}/a"), json!({ "color": "red" })).await?.succeeds()?;

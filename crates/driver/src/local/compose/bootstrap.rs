@@ -26,8 +26,8 @@ pub struct Bootstrapped {
     pub attach_file: PathBuf,
 }
 
-/// Initialises, unseals and joins the nodes of the Compose file in `out` and sets up the blueprint. Writes the token,
-/// the unseal keys and the attach file to `out`.
+/// Initialises, unseals and joins the nodes of the Compose file in `out` and sets up the blueprint. Writes
+/// the token, the unseal keys and the attach file to `out`.
 ///
 /// # Errors
 /// The files do not exist, a node does not respond, or a node is already initialised.

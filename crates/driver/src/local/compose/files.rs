@@ -18,7 +18,8 @@ pub fn render(blueprint: &Blueprint, image: &str) -> Result<String, ComposeError
     render_at(blueprint, image, FIRST_PORT)
 }
 
-/// Like [`render`], but publishes the first node on `first_port` and each further node on the port two higher.
+/// Like [`render`], but publishes the first node on `first_port` and each further node on the port two
+/// higher.
 pub fn render_at(blueprint: &Blueprint, image: &str, first_port: u16) -> Result<String, ComposeError> {
     let Blueprint { name, summary, .. } = blueprint;
     let mut file = format!(
@@ -98,7 +99,8 @@ pub fn write_cluster_at(
             create_private(&folder.join(disk.folder()))?;
         }
         if let Some(ca) = &ca {
-            // The certificate names the node by its id. Clients on this machine reach its published port on loopback.
+            // The certificate names the node by its id. Clients on this machine reach its published port on
+            // loopback.
             ca.issue(&node.id, Ipv4Addr::LOCALHOST.into())
                 .map_err(ComposeError::io("cannot write certificates to", &tls))?;
         }

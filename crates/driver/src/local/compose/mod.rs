@@ -1,10 +1,11 @@
-//! Turns a blueprint into a Compose file that users start themselves, with node configurations and certificates. Once the
-//! cluster runs, it also writes the files to attach to it. Starts no container.
+//! Turns a blueprint into a Compose file that users start themselves, with node configurations and
+//! certificates. Once the cluster runs, it also writes the files to attach to it. Starts no container.
 //!
-//! * Nodes have the names of their services, in the file and in the certificates, and are published on loopback.
+//! * Nodes have the names of their services, in the file and in the certificates, and are published on
+//!   loopback.
 //! * Faults on such a cluster are hooks that run `docker`, so it is attached to like any other cluster.
-//! * The committed files contain no secret: `compose --out` writes keys and configurations next to them. A test
-//!   compares the committed copies with the output of the program.
+//! * The committed files contain no secret: `compose --out` writes keys and configurations next to them. A
+//!   test compares the committed copies with the output of the program.
 
 mod attach_file;
 mod bootstrap;

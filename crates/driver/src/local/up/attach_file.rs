@@ -10,8 +10,8 @@ pub fn pid_file(folder: &UpFolder, node: &NodeId) -> PathBuf {
     folder.nodes().join(node.as_str()).join("pid")
 }
 
-/// Creating this file asks the owner to start the node. The owner waits until the old process has ended, removes the
-/// file and starts the node.
+/// Creating this file asks the owner to start the node. The owner waits until the old process has ended,
+/// removes the file and starts the node.
 pub fn start_request_file(folder: &UpFolder, node: &NodeId) -> PathBuf {
     folder.nodes().join(node.as_str()).join("start-please")
 }

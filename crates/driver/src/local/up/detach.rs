@@ -16,12 +16,12 @@ use vaultquake_run::runner::{Stop, StopReason};
 const READY_WITHIN: Duration = Duration::from_secs(90);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Starts `exe up --owner <name>` with the current `$XDG_STATE_HOME` and waits until the cluster is ready, at most 90 s.
-/// Blocks the calling thread.
+/// Starts `exe up --owner <name>` with the current `$XDG_STATE_HOME` and waits until the cluster is ready, at
+/// most 90 s. Blocks the calling thread.
 ///
 /// # Errors
-/// The name is in use, or the owner ends or is not ready in time. The owner is then stopped, and the message names its log.
-/// If `stop` comes first, the owner is stopped and nothing remains.
+/// The name is in use, or the owner ends or is not ready in time. The owner is then stopped, and the message
+/// names its log. If `stop` comes first, the owner is stopped and nothing remains.
 pub fn detach(exe: &Path, folder: &UpFolder, request: &UpRequest, stop: &Stop) -> Result<UpCluster, UpError> {
     {
         let lock = folder.try_lock()?;

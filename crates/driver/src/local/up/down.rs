@@ -68,15 +68,17 @@ fn ask_to_end(folder: &UpFolder) -> Result<(), UpError> {
     let pid = i32::try_from(holder).ok().and_then(Pid::from_raw);
     let pid = pid.ok_or_else(|| failed(format!("{holder} is not a valid process id")))?;
     let process = pidfd_open(pid, PidfdFlags::empty()).map_err(|error| failed(error.to_string()))?;
-    // Checked again: between the first check and `pidfd_open` the process id could have passed to another process.
+    // Checked again: between the first check and `pidfd_open` the process id could have passed to another
+    // process.
     if self::holder(&folder.lock_file()).map_err(|error| failed(error.into()))? != holder {
         return Err(failed("its owner has just changed; try again".to_owned()));
     }
     pidfd_send_signal(process, Signal::TERM).map_err(|error| failed(error.to_string()))
 }
 
-/// The process that holds the lock on a file, from `/proc/locks`. The file is read repeatedly, because the kernel
-/// returns it page by page: if a lock is taken or released meanwhile, a line can be missing or appear twice.
+/// The process that holds the lock on a file, from `/proc/locks`. The file is read repeatedly, because the
+/// kernel returns it page by page: if a lock is taken or released meanwhile, a line can be missing or appear
+/// twice.
 fn holder(path: &Path) -> Result<u32> {
     let file = fs::metadata(path).explain(|error| format!("{}: {error}", path.display()))?;
     let began = Instant::now();
@@ -95,13 +97,14 @@ fn holder(path: &Path) -> Result<u32> {
 /// Lines such as `1: FLOCK  ADVISORY  WRITE 1234 08:01:5678 0 EOF`: device (hexadecimal) and inode.
 fn holder_in(locks: &str, device: u64, inode: u64) -> Option<u32> {
     let holders: Vec<(bool, u32)> = locks.lines().filter_map(|line| holder_of(line, device, inode)).collect();
-    // On a layered file system (overlay), the lock is listed under the device of the layer, so only the inode can be
-    // compared.
+    // On a layered file system (overlay), the lock is listed under the device of the layer, so only the inode
+    // can be compared.
     let on_device = holders.iter().any(|(same_device, _)| *same_device);
     let mut pids: Vec<_> =
         holders.iter().filter(|(same, _)| *same == on_device).map(|(_, pid)| *pid).collect();
     pids.dedup();
-    // Two file systems can have the same inode number. Then no process is signalled, because it could be the wrong one.
+    // Two file systems can have the same inode number. Then no process is signalled, because it could be the
+    // wrong one.
     match pids[..] {
         [pid] => Some(pid),
         _ => None,

@@ -1,4 +1,5 @@
-//! The folder in which `up` keeps its state: `<state>/vaultquake/up/<name>/`, mode 0700, and the lock next to it.
+//! The folder in which `up` keeps its state: `<state>/vaultquake/up/<name>/`, mode 0700, and the lock next to
+//! it.
 
 use super::{UpError, UpRequest, UpState};
 use serde::Serialize;

@@ -1,8 +1,8 @@
-//! Starts a ready-to-use cluster, in the foreground or in the background with an owner process, and stops it. Measures and
-//! judges nothing.
+//! Starts a ready-to-use cluster, in the foreground or in the background with an owner process, and stops it.
+//! Measures and judges nothing.
 //!
-//! The owner restarts a node only after its process has ended. A server closes its port within milliseconds of SIGTERM, but
-//! the process of a leader can live up to a second longer.
+//! The owner restarts a node only after its process has ended. A server closes its port within milliseconds
+//! of SIGTERM, but the process of a leader can live up to a second longer.
 
 mod attach_file;
 mod detach;

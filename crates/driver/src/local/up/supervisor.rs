@@ -16,8 +16,8 @@ use vaultquake_run::runner::{IdleCluster, RunError, Stop};
 /// How often the owner checks for nodes that ended and for requests to start one.
 const TEND_EVERY: Duration = Duration::from_millis(25);
 
-/// Starts the cluster, calls `ready`, waits for `stop` and removes everything. After a failure the folder keeps the servers'
-/// output.
+/// Starts the cluster, calls `ready`, waits for `stop` and removes everything. After a failure the folder
+/// keeps the servers' output.
 ///
 /// # Errors
 /// The name is in use, the cluster cannot be started, or `stop` came before the cluster was up.
@@ -127,7 +127,8 @@ async fn tend(cluster: &Arc<dyn Cluster>, folder: &UpFolder, stop: &Stop) -> Res
     while stop.wait(TEND_EVERY).await {
         write_pids(cluster.as_ref(), folder, &mut known)?;
         for node in cluster.nodes() {
-            // A stopped node closes its port long before its process ends. The request to start it waits for the end.
+            // A stopped node closes its port long before its process ends. The request to start it waits for
+            // the end.
             let runs = cluster.ended_by_itself(&node.id).await.is_none() && cluster.pid(&node.id).is_some();
             if runs || std::fs::remove_file(start_request_file(folder, &node.id)).is_err() {
                 continue;
@@ -145,7 +146,8 @@ async fn tend(cluster: &Arc<dyn Cluster>, folder: &UpFolder, stop: &Stop) -> Res
     Ok(())
 }
 
-/// Removed as soon as the process ends, because another process could get the same id and receive the signals.
+/// Removed as soon as the process ends, because another process could get the same id and receive the
+/// signals.
 fn write_pids(
     cluster: &dyn Cluster,
     folder: &UpFolder,

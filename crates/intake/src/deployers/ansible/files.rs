@@ -53,7 +53,8 @@ impl<'t> Files<'t> {
         self.tree.below(&path).filter(|source| is_read(&normalised(&source.file), &path)).collect()
     }
 
-    /// Ansible reads only the first path that exists. It tries the bare name first, except for a role's `main`.
+    /// Ansible reads only the first path that exists. It tries the bare name first, except for a role's
+    /// `main`.
     fn first_named(&self, folder: &Path, name: &str) -> PathBuf {
         let endings = (!name.ends_with("/main")).then_some("").into_iter().chain(ENDINGS);
         let mut paths = endings.map(|ending| folder.join(format!("{name}{ending}")));

@@ -60,7 +60,8 @@ impl Module {
         })
     }
 
-    /// The module of a task, with its arguments as a mapping. An argument without a name is under `free_form`.
+    /// The module of a task, with its arguments as a mapping. An argument without a name is under
+    /// `free_form`.
     pub fn of(task: &Node) -> Option<(Self, Node)> {
         let (module, given) = task.entries().iter().find_map(|(key, node)| {
             if key == "action" || key == "local_action" {

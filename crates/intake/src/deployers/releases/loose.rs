@@ -168,7 +168,8 @@ fn without_other_charts<'f>(mut all: Vec<Bare<'f>>, servers: &[HelmServer]) -> V
     all
 }
 
-/// Makes two servers of `values.yaml`, `values-dev.yaml` and `values-prod.yaml`: each overlay on top of the shared values.
+/// Makes two servers of `values.yaml`, `values-dev.yaml` and `values-prod.yaml`: each overlay on top of the
+/// shared values.
 fn layered<'f>(
     all: &[Bare<'f>],
     files: &'f Files<'f>,

@@ -1,4 +1,5 @@
-//! What `terraform apply` does to running machines. It follows the providers' sources, and was tried on no cloud.
+//! What `terraform apply` does to running machines. It follows the providers' sources, and was tried on no
+//! cloud.
 
 use crate::terraform::{Resource, Stack, Value};
 use std::ops::Range;
@@ -50,7 +51,8 @@ pub fn user_data_argument(resource: &Resource) -> &'static str {
     if resource.values.get("user_data_base64").is_some() { "user_data_base64" } else { "user_data" }
 }
 
-/// Whether the provider for Azure reimages every machine after a change. `None` if the files do not decide it.
+/// Whether the provider for Azure reimages every machine after a change. `None` if the files do not decide
+/// it.
 pub fn reimages(resource: &Resource, stack: &Stack) -> Option<bool> {
     let Resource { kind, values, module, .. } = resource;
     let is_uniform = matches!(

@@ -1,4 +1,5 @@
-//! Finds groups that replace their machines: by a health check which a standby or a sealed node fails, or under new names.
+//! Finds groups that replace their machines: by a health check which a standby or a sealed node fails, or
+//! under new names.
 
 use super::balancers::Links;
 use super::checks::{self, Backend};
@@ -73,7 +74,8 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
     }
 }
 
-/// A group of one machine is a way to keep its name and its disk. Azure's scale sets keep their names in an upgrade.
+/// A group of one machine is a way to keep its name and its disk. Azure's scale sets keep their names in an
+/// upgrade.
 fn under_new_names(Resource { kind, values, .. }: &Resource) -> Option<Replacing> {
     let is = |path, wanted| values.text_at(path).as_deref() == Some(wanted);
     if is("max_size", "1") || is("min_size", "1") && is("desired_capacity", "1") || is("target_size", "1") {

@@ -1,5 +1,5 @@
-//! Makes of values the objects that hashicorp/vault-helm and openbao/openbao-helm would render, as far as a fact or a rule
-//! depends on them. Each field has the place of the value that decides it.
+//! Makes of values the objects that hashicorp/vault-helm and openbao/openbao-helm would render, as far as a
+//! fact or a rule depends on them. Each field has the place of the value that decides it.
 
 mod servers;
 mod values;

@@ -3,7 +3,8 @@
 use vaultquake_model::Product::{self, OpenBao, Vault};
 use vaultquake_model::Version;
 
-/// Each chart that changed the default tag of the server's image, with that tag. The last is the newest known chart.
+/// Each chart that changed the default tag of the server's image, with that tag. The last is the newest known
+/// chart.
 const TAGS_OF_VAULT: &str = "\
     0.3.0=1.3.1 0.4.0=1.3.2 0.5.0=1.4.0 0.6.0=1.4.2 0.7.0=1.5.2 0.8.0=1.5.4 0.9.0=1.6.1 \
     0.9.1=1.6.2 0.10.0=1.7.0 0.12.0=1.7.2 0.13.0=1.7.3 0.14.0=1.8.0 0.15.0=1.8.1 0.16.0=1.8.2 \
@@ -17,7 +18,8 @@ const TAGS_OF_OPENBAO: &str = "\
     0.26.2=2.5.2 0.27.2=2.5.3 0.28.3=2.5.4 0.28.4=2.5.5 0.28.5=2.6.0 0.28.6=2.6.1 0.29.2=2.6.2";
 
 const NEVER: u64 = u64::MAX;
-/// Keys that not every chart reads, with the first minor version that does: of Vault's chart, and of OpenBao's.
+/// Keys that not every chart reads, with the first minor version that does: of Vault's chart, and of
+/// OpenBao's.
 const KEYS: [(&str, u64, u64); 32] = [
     ("extraObjects", NEVER, 19),
     ("global.externalBaoAddr", NEVER, 0),

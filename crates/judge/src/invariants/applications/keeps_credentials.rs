@@ -1,4 +1,5 @@
-//! `app-keeps-credentials`: from each path that gave it a token or a lease, an application always has a valid one.
+//! `app-keeps-credentials`: from each path that gave it a token or a lease, an application always has a valid
+//! one.
 
 use super::life::{BEGINNING_MS, Credential, End, Life, Process};
 use super::{Checked, Findings, judge};
@@ -30,7 +31,8 @@ impl Lapse<'_> {
         self.ms.end - self.ms.start <= REPLACED_WITHIN_MS && !self.is_surprise(life)
     }
 
-    /// An application that tries to renew a lease whose token has ended did not expect that, however soon it did.
+    /// An application that tries to renew a lease whose token has ended did not expect that, however soon it
+    /// did.
     fn is_surprise(&self, life: &Life) -> bool {
         let mut renewals =
             life.requests_in(&self.ms).filter(|it| it.request.renews == Some(self.lost.issued.number));
@@ -38,7 +40,8 @@ impl Lapse<'_> {
     }
 }
 
-/// An application that begins with several leases and renews them needs as many. A new one replaces the one that ends first.
+/// An application that begins with several leases and renews them needs as many. A new one replaces the one
+/// that ends first.
 fn lapses<'l>(life: &Life, all: &[&'l Credential], process: &Process) -> Vec<Lapse<'l>> {
     let is_of_pool = |held: &&&Credential| {
         held.issued.kind == HeldKind::Lease
@@ -169,16 +172,16 @@ fn disturbed_from_ms(life: &Life, lapse: &Lapse) -> Option<f64> {
     outages.last().map(|outage| outage.start)
 }
 
-/// When renewals and replacements got a server error or no response. The probe of the route misses a server that fails only
-/// those, as it does behind a slow database.
+/// When renewals and replacements got a server error or no response. The probe of the route misses a server
+/// that fails only those, as it does behind a slow database.
 fn failed_upkeep_ms(life: &Life, lapse: &Lapse) -> Vec<f64> {
     let requests = life.requests_in(&(culprit(life, lapse).last_entry().t_ms..lapse.ms.end));
     let failed = requests.filter(|it| it.is_failed_by_server() && life.maintains_any(it.request));
     failed.map(|it| it.sent_ms).collect()
 }
 
-/// The longest time in which the application could have ended the lapse, if each of `failed_ms` starts that time again.
-/// `None` if nothing excuses a lapse of any length.
+/// The longest time in which the application could have ended the lapse, if each of `failed_ms` starts that
+/// time again. `None` if nothing excuses a lapse of any length.
 fn chance_ms(life: &Life, lapse: &Lapse, failed_ms: &[f64]) -> Option<f64> {
     let from_ms = disturbed_from_ms(life, lapse)
         .or(failed_ms.first().copied().filter(|ms| *ms < lapse.ms.start))

@@ -49,7 +49,8 @@ pub struct Requests<'f> {
 }
 
 impl<'f> Requests<'f> {
-    /// The first part of its path, if that is a secrets engine. The rest may depend on the application's own users.
+    /// The first part of its path, if that is a secrets engine. The rest may depend on the application's own
+    /// users.
     pub fn mount(&self) -> Option<&'f str> {
         self.request.path.split('/').next().filter(|first| !["sys", "auth"].contains(first))
     }
@@ -280,7 +281,8 @@ impl<'f> Life<'f> {
         self.outages.iter().filter(move |outage| outage.start < ms.end && ms.start < outage.end)
     }
 
-    /// The longest time that the application had a serving route. An outage in which it tried in vain starts that time again.
+    /// The longest time that the application had a serving route. An outage in which it tried in vain starts
+    /// that time again.
     pub fn chance_ms(&self, ms: Range<f64>) -> f64 {
         let mut longest = 0.0_f64;
         let mut current = 0.0;

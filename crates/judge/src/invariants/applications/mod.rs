@@ -1,8 +1,8 @@
 //! The laws for applications. They know no library, and see only what the recorder wrote.
 //!
 //! * **Only time in which its route served counts** against an application.
-//! * **Short TTLs are ours.** A lease that ends during an outage would have survived it with its real TTL, so the
-//!   application gets its time to recover. A lease that ends on a healthy cluster would end with any TTL.
+//! * **Short TTLs are ours.** A lease that ends during an outage would have survived it with its real TTL, so
+//!   the application gets its time to recover. A lease that ends on a healthy cluster would end with any TTL.
 //! * **A law that was never put to the test is undecided.**
 
 pub mod backs_off;

@@ -1,4 +1,5 @@
-//! `app-no-pile-up`: an application has no more valid tokens or leases than it began with, and their replacements.
+//! `app-no-pile-up`: an application has no more valid tokens or leases than it began with, and their
+//! replacements.
 //!
 //! With a short TTL a pile stays small, so the limit is low.
 

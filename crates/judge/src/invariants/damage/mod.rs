@@ -1,4 +1,5 @@
-//! The checkers of the fault `corrupt`. Each judges every damaged file by itself, and passes only if it has decided all.
+//! The checkers of the fault `corrupt`. Each judges every damaged file by itself, and passes only if it has
+//! decided all.
 
 pub mod contained;
 pub mod not_served;
@@ -21,8 +22,8 @@ pub(super) fn records<'f>(facts: &'f Facts) -> impl Iterator<Item = (&'f Entry, 
     })
 }
 
-/// The fault whose damage is in the node's store. It counts from the request, because a crash at the next start has the
-/// time of the last line that the server logged before.
+/// The fault whose damage is in the node's store. It counts from the request, because a crash at the next
+/// start has the time of the last line that the server logged before.
 pub(super) fn damaged_by(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
     let found = damaged_files(facts).into_iter().find(|file| {
         let is_wiped = file

@@ -1,4 +1,5 @@
-//! `damage-repaired`: a damaged node that is removed from Raft, wiped and joined again has the intact secret on its disk.
+//! `damage-repaired`: a damaged node that is removed from Raft, wiped and joined again has the intact secret
+//! on its disk.
 
 use super::{Checked, DamagedFile, Outcome, check_each, damaged_files};
 use crate::facts::Facts;

@@ -22,8 +22,8 @@ impl<'f> Conflicts<'f> {
         Self(all)
     }
 
-    /// Takes a conflict of the lease's role between its end and `until_ms`, and returns when the retry is due. The
-    /// history has no ids of leases, so each conflict is used only once.
+    /// Takes a conflict of the lease's role between its end and `until_ms`, and returns when the retry is
+    /// due. The history has no ids of leases, so each conflict is used only once.
     pub fn take_retry_ms(&mut self, subject: &str, end_ms: f64, until_ms: f64) -> Option<f64> {
         let path = format!("/creds/{}/", subject.split_once('/')?.0);
         let place = self

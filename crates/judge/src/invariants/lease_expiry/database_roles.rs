@@ -5,8 +5,8 @@ use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{Entry, Event};
 
-/// A change that is seen for the first time. The look that ended at `t_ms` shows it, and the one that began at
-/// `previous_ms` does not.
+/// A change that is seen for the first time. The look that ended at `t_ms` shows it, and the one that began
+/// at `previous_ms` does not.
 pub(super) struct Seen<'f> {
     pub previous_ms: f64,
     pub t_ms: f64,
@@ -65,8 +65,8 @@ impl<'f> Watch<'f> {
         self.was_reached && self.away.iter().all(|(gone_ms, back_ms)| to_ms < *gone_ms || *back_ms < from_ms)
     }
 
-    /// The last moment at which the role certainly existed: the start of the last look that showed it. `None` if its
-    /// end was not seen and it is not known whether it still exists.
+    /// The last moment at which the role certainly existed: the start of the last look that showed it. `None`
+    /// if its end was not seen and it is not known whether it still exists.
     pub fn last_alive_ms(&self, track: &Track) -> Option<f64> {
         if let Some(gone) = &track.gone {
             return Some(gone.previous_ms);

@@ -1,13 +1,14 @@
 //! How much time the server has to end a lease after it expired.
 //!
-//! Normally this is one second. Without a leader no lease can end, so the second starts when a node leads again.
-//! A leader that works off the leases that ended meanwhile gets a tenth of a second more for each one that it has removed by then.
-//! A lease that ends just after the takeover waits behind them, so it gets that time too.
-//! While the database is down, the server cannot drop the role and tries again. Its delay doubles with each attempt
-//! (20 s, 40 s, …) and varies by up to half. After the database is back, the server may finish the current delay.
+//! Normally this is one second. Without a leader no lease can end, so the second starts when a node leads
+//! again. A leader that works off the leases that ended meanwhile gets a tenth of a second more for each one
+//! that it has removed by then. A lease that ends just after the takeover waits behind them, so it gets that
+//! time too. While the database is down, the server cannot drop the role and tries again. Its delay doubles
+//! with each attempt (20 s, 40 s, …) and varies by up to half. After the database is back, the server may
+//! finish the current delay.
 //!
-//! A role can also be late only because other requests kept the database busy, or because the machine was busy. Such
-//! a role is undecided: neither late nor in time. The check tolerates a few that go soon.
+//! A role can also be late only because other requests kept the database busy, or because the machine was
+//! busy. Such a role is undecided: neither late nor in time. The check tolerates a few that go soon.
 
 use super::database_roles::Watch;
 use crate::facts::{Clocks, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts, Spans};
@@ -91,16 +92,17 @@ impl<'f> Grace<'f> {
         until_ms
     }
 
-    /// The same, plus two times that may explain a delay: the duration of other requests at that moment, and the time
-    /// for which the machine held up the control probe between the end and `alive_ms`, when the role was last seen.
-    /// The control probe uses no server.
+    /// The same, plus two times that may explain a delay: the duration of other requests at that moment, and
+    /// the time for which the machine held up the control probe between the end and `alive_ms`, when the role
+    /// was last seen. The control probe uses no server.
     pub fn until_in_doubt_ms(&self, end_ms: f64, alive_ms: f64) -> f64 {
         let busy = Contamination::of(self.control, end_ms, alive_ms, DEFAULT_CONTAMINATION_MS);
         let until_ms = self.until_ms(end_ms);
         until_ms + self.queue_ms(until_ms - GRACE_MS) + busy.bad_ms.min(BUSY_MS_MAX)
     }
 
-    /// How far wrong clocks can delay an end at `end_ms`. A clock that goes wrong when the role is overdue does not count.
+    /// How far wrong clocks can delay an end at `end_ms`. A clock that goes wrong when the role is overdue
+    /// does not count.
     pub fn delay_by_clock_ms(&self, stamped_ms: RangeInclusive<f64>, end_ms: f64) -> f64 {
         let mut delay_ms = 0.0;
         loop {
@@ -138,7 +140,8 @@ impl<'f> Grace<'f> {
     }
 }
 
-/// `removals_ms` count from the takeover. The revocations run side by side, so the first can end almost as late as the last.
+/// `removals_ms` count from the takeover. The revocations run side by side, so the first can end almost as
+/// late as the last.
 fn granted_for_backlog_ms(removals_ms: impl Iterator<Item = f64>) -> f64 {
     let limits_ms = (0..).map(|earlier| GRACE_MS + f64::from(earlier) * BACKLOG_GRACE_MS);
     let until_stall_ms = removals_ms
@@ -153,8 +156,8 @@ fn requests(operations: &[&Operation]) -> Spans<f64> {
     counted.map(|op| (op.sent_ms(), op.done_ms(), op.done_ms() - op.sent_ms())).collect()
 }
 
-/// The longest delay that the server can have reached when the database comes back after this time. The n-th failure
-/// comes after at least the sum of the shortest delays before it.
+/// The longest delay that the server can have reached when the database comes back after this time. The n-th
+/// failure comes after at least the sum of the shortest delays before it.
 fn next_attempt_within_ms(away_ms: f64) -> f64 {
     let mut failed_ms = 0.0;
     let mut delay_ms = 2.0 * RETRY_BASE_MS;
@@ -165,8 +168,8 @@ fn next_attempt_within_ms(away_ms: f64) -> f64 {
     1.5 * delay_ms
 }
 
-/// The times without a leader that other nodes could follow, as polled. A node that a fault had disabled does not
-/// count as a leader.
+/// The times without a leader that other nodes could follow, as polled. A node that a fault had disabled does
+/// not count as a leader.
 fn leaderless(facts: &Facts) -> Vec<(f64, f64)> {
     let mut led: Vec<(f64, f64)> = Vec::new();
     for track in &facts.roles {

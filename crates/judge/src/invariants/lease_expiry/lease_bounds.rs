@@ -56,7 +56,8 @@ impl Lease<'_> {
         self.given.sent_ms()..=renewals.map(|op| op.done_ms()).fold(self.given_ms, f64::max)
     }
 
-    /// Like `certain_with_skew_ms`, but based only on responses that arrived before `op` was sent, and without `op` itself.
+    /// Like `certain_with_skew_ms`, but based only on responses that arrived before `op` was sent, and
+    /// without `op` itself.
     pub fn certain_until_as_of_ms(&self, op: &Operation, early_ms: f64) -> f64 {
         let before = |other: &&&Operation| other.id != op.id && other.done_ms() <= op.sent_ms();
         let renewals = self.touched.iter().filter(before).filter(|other| renews(other));
@@ -146,8 +147,8 @@ fn lease<'f>(given: &'f Operation, by_subject: &HashMap<&str, Vec<&'f Operation>
     for op in touching {
         let about = op.subject.as_deref().unwrap_or_default();
         let concerns = match op.op {
-            // Credentials requested before the revocation by prefix was answered may be covered by it. A revocation
-            // without a response may still be running.
+            // Credentials requested before the revocation by prefix was answered may be covered by it. A
+            // revocation without a response may still be running.
             Workload::DatabaseRevokePrefix => {
                 about.strip_suffix('/') == Some(role)
                     && (op.outcome == Outcome::Unknown || given.sent_ms() <= op.done_ms())

@@ -1,16 +1,17 @@
 //! `lease-expiry`: database credentials work as long as their lease and no longer, according to the database
 //! itself.
 //!
-//! The server begins to count between the request and its response. So a lease ends no sooner than request plus
-//! time to live, and no later than response plus time to live. Renewals move both limits. A revocation can end
-//! the lease as soon as it is sent, and must have ended it by its response.
+//! The server begins to count between the request and its response. So a lease ends no sooner than request
+//! plus time to live, and no later than response plus time to live. Renewals move both limits. A revocation
+//! can end the lease as soon as it is sent, and must have ended it by its response.
 //!
 //! A role that is dropped before the first limit is a violation. So is a role that is still there after the
 //! second limit and the time that the server is granted (`grace`). The note gives the longest delay. A
 //! request without a clear response may have created, extended or ended a lease, now or later: it excuses the
 //! server and proves nothing.
 //!
-//! Wrong clocks move both limits of a time to live by their difference (`facts::clocks`), and the note counts what they moved.
+//! Wrong clocks move both limits of a time to live by their difference (`facts::clocks`), and the note counts
+//! what they moved.
 //!
 //! User names contain a mark of the run, so the roles of others are never counted.
 
@@ -44,7 +45,8 @@ const COMMITS_WITHIN_MS: f64 = 200.0;
 const STORED_WITHIN_MS: f64 = 2_000.0;
 /// Fewer leases with an observed end show little.
 const LEASES_MIN: usize = 10;
-/// One user in so many may be this much overdue, if a busy machine or database explains it. A slow server delays more of them.
+/// One user in so many may be this much overdue, if a busy machine or database explains it. A slow server
+/// delays more of them.
 const LEASES_PER_STRAGGLER: usize = 20;
 const STRAGGLER_MS: f64 = 2_000.0;
 
@@ -196,7 +198,8 @@ fn check_and_tally(facts: &Facts) -> (Checked, Tally) {
     (checked, tally)
 }
 
-/// For each lease, the least and the most that its user can have outlived it. The latter is infinite if the user remained.
+/// For each lease, the least and the most that its user can have outlived it. The latter is infinite if the
+/// user remained.
 pub(crate) fn overstays_ms(facts: &Facts) -> Vec<[f64; 2]> {
     let watch = Watch::from_facts(facts);
     let operations: Vec<_> = facts.read_operations(Workload::is_of_the_database).collect();
@@ -243,7 +246,8 @@ fn removed_early(facts: &Facts, lease: &Lease, gone_ms: f64, entry: &Entry) -> O
     (early_ms > EARLY_MARGIN_MS).then(|| violation(code, summary, lease.evidence([line(entry)])))
 }
 
-/// Whether the lease has ended by then despite a late renewal. That is one violation, however many requests fail for it.
+/// Whether the lease has ended by then despite a late renewal. That is one violation, however many requests
+/// fail for it.
 fn has_run_out(facts: &Facts, lease: &Lease, watch: &Watch, t_ms: f64) -> bool {
     let gone = watch.tracks.get(lease.user).and_then(|track| track.gone.as_ref());
     gone.zip(lease.renewed_at_the_end_of_ms()).is_some_and(|(gone, end_ms)| {
@@ -338,8 +342,8 @@ fn check_lease(
     violations
 }
 
-/// Renewals and revocations that were refused although the lease was certainly alive. Both need the database, so
-/// refusals while it is down do not count.
+/// Renewals and revocations that were refused although the lease was certainly alive. Both need the database,
+/// so refusals while it is down do not count.
 fn check_refusals(
     facts: &Facts,
     operations: &[&Operation],
@@ -426,8 +430,8 @@ fn check_credentials(
     violations
 }
 
-/// Database roles without an acknowledged lease. Each needs a request that may have created it, and must disappear in
-/// time like all others.
+/// Database roles without an acknowledged lease. Each needs a request that may have created it, and must
+/// disappear in time like all others.
 fn check_orphans(
     facts: &Facts,
     operations: &[&Operation],

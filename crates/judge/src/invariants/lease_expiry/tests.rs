@@ -1,5 +1,5 @@
-//! Hand-built runs: twelve credentials with leases of 5 s, requested through each node in turn, and what the database
-//! showed.
+//! Hand-built runs: twelve credentials with leases of 5 s, requested through each node in turn, and what the
+//! database showed.
 
 use super::*;
 use crate::invariants::testing::{operation, run_of};

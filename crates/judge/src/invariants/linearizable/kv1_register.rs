@@ -1,15 +1,16 @@
 //! Decides a key of KV version 1, which holds one value and numbers nothing.
 //!
-//! The load never uses a value twice, so each read identifies its write. All requests that stored or found one value
-//! make up its span: the key held the value from the first of their responses until the last of them was sent. A value
-//! without such a time (one request, or several at once) can have been there for a single moment between the two. The
-//! requests fit one order exactly if
+//! The load never uses a value twice, so each read identifies its write. All requests that stored or found
+//! one value make up its span: the key held the value from the first of their responses until the last of
+//! them was sent. A value without such a time (one request, or several at once) can have been there for a
+//! single moment between the two. The requests fit one order exactly if
 //!
 //! * no value was found before its write was sent,
 //! * no two values were there at the same time, and
 //! * no value that was there for a moment had only times in which another one was there all the while.
 //!
-//! This is the rule of Gibbons and Korach ("Testing shared memories", 1997) for unique values. It needs no search.
+//! This is the rule of Gibbons and Korach ("Testing shared memories", 1997) for unique values. It needs no
+//! search.
 
 use super::step::OPEN;
 use foldhash::HashMap;
@@ -44,8 +45,9 @@ pub enum Clash {
     RefusedButThere { write: usize, read: usize },
     /// A read ended before the write of its value was sent.
     FromTheFuture { write: usize, read: usize },
-    /// Two values were there at the same time. `early` had shown the first one before `asked`, which stored or found
-    /// the second one, was sent. `shown` had shown the second one before `late`, which found the first one, was sent.
+    /// Two values were there at the same time. `early` had shown the first one before `asked`, which stored
+    /// or found the second one, was sent. `shown` had shown the second one before `late`, which found the
+    /// first one, was sent.
     Back { early: Option<usize>, asked: usize, shown: usize, late: usize },
 }
 
@@ -124,11 +126,13 @@ pub fn clash(accesses: &[Access]) -> Option<Clash> {
     spans(accesses).map_or_else(Some, |spans| overlap(&spans))
 }
 
-/// The same for a part of the requests, after which no request ends before one of these was sent. If they fit, it keeps only those
-/// that a later request can clash with. `recurs` says whether a later request has a value.
+/// The same for a part of the requests, after which no request ends before one of these was sent. If they
+/// fit, it keeps only those that a later request can clash with. `recurs` says whether a later request has a
+/// value.
 ///
-/// Two values clash if each was shown before the other was requested. So a value that does not recur can clash only with one
-/// that was shown before and does, and of all such rivals the one that was shown first is enough.
+/// Two values clash if each was shown before the other was requested. So a value that does not recur can
+/// clash only with one that was shown before and does, and of all such rivals the one that was shown first is
+/// enough.
 pub fn settle(accesses: &mut Vec<Access>, recurs: impl Fn(u64) -> bool) -> Option<Clash> {
     let spans = match spans(accesses) {
         Ok(spans) => spans,
@@ -226,7 +230,8 @@ mod tests {
         })
     }
 
-    /// Requests with correct responses. With `lies`, some reads then return another value, and some times are wrong.
+    /// Requests with correct responses. With `lies`, some reads then return another value, and some times are
+    /// wrong.
     fn history(rng: &mut ChaCha12Rng, lies: u32) -> Vec<Access> {
         let spread = [2u64, 6, 15][rng.random_range(0..3)];
         let mut held = None;

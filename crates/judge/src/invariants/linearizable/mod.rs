@@ -1,30 +1,30 @@
 //! `linearizable`: the responses of the leader fit one order of all requests to a key, in which each request
 //! takes effect between its sending and its response.
 //!
-//! **Which responses count.** A read counts when polls saw its node active before it was sent and after it was
-//! answered, and no other node can have been active at any moment between ([`crate::facts::Leadership`]). All
-//! other reads (of standbys, of a leader that is being replaced) are left out, and the note counts them.
-//! `session` judges their age, and `responses-genuine` their values.
-//! A standby's refusal of a check-and-set does not count either, nor does its response
-//! that there is nothing to delete: both come from its own, perhaps old, data. Acknowledged writes count
-//! whichever node took them, because there is one log. A request of unknown outcome may have taken effect at
-//! any time since, or never. A request that was refused for certain had no effect.
+//! **Which responses count.** A read counts when polls saw its node active before it was sent and after it
+//! was answered, and no other node can have been active at any moment between ([`crate::facts::Leadership`]).
+//! All other reads (of standbys, of a leader that is being replaced) are left out, and the note counts them.
+//! `session` judges their age, and `responses-genuine` their values. A standby's refusal of a check-and-set
+//! does not count either, nor does its response that there is nothing to delete: both come from its own,
+//! perhaps old, data. Acknowledged writes count whichever node took them, because there is one log. A request
+//! of unknown outcome may have taken effect at any time since, or never. A request that was refused for
+//! certain had no effect.
 //!
 //! **How a key is decided.** The server hands out version numbers and the load never uses a value twice, so
-//! the order of writes is known. Each key is decided by bounds on the moments of its versions (`version_chain`). That
-//! is exact and near-linear: `cargo bench --bench linearizable` prints time and memory for up to ten million
-//! operations. Only two cases need a search (`search`): deletions, which may hit one version or the next, and
-//! unknown check-and-sets that compete with unknown writes. The search is bounded. A key for which it gives
-//! up is inconclusive.
+//! the order of writes is known. Each key is decided by bounds on the moments of its versions
+//! (`version_chain`). That is exact and near-linear: `cargo bench --bench linearizable` prints time and
+//! memory for up to ten million operations. Only two cases need a search (`search`): deletions, which may hit
+//! one version or the next, and unknown check-and-sets that compete with unknown writes. The search is
+//! bounded. A key for which it gives up is inconclusive.
 //!
 //! **KV version 1** numbers nothing, but its values are unique, too. That decides every key without a search
 //! (`kv1_register`). Writes that were lost and replaced before anybody read them leave no trace there.
 //!
-//! **A key with very many requests** is decided in pieces that are independent of each other (`pieces`), so the memory does not
-//! grow with the run.
+//! **A key with very many requests** is decided in pieces that are independent of each other (`pieces`), so
+//! the memory does not grow with the run.
 //!
-//! **A retry** by an Agent or a balancer can make two versions of one write. A key that only retries keep from being
-//! linearizable is undecided, and the note names the write (`repeated_writes`).
+//! **A retry** by an Agent or a balancer can make two versions of one write. A key that only retries keep
+//! from being linearizable is undecided, and the note names the write (`repeated_writes`).
 //!
 //! **What a violation shows.** It comes with the smallest part of the key's history that still cannot be
 //! ordered (`shrink`). The history is shrunk by allowing more, never by leaving an effect out.

@@ -1,15 +1,17 @@
-//! Decides a key with very many requests piece by piece, with the result that all of them together would give.
+//! Decides a key with very many requests piece by piece, with the result that all of them together would
+//! give.
 //!
-//! A piece ends with an acknowledged write, the *anchor*. It has the steps about older versions, and the next piece begins with
-//! the anchor and has those about its version and newer ones. The two are independent if there is a moment by which every
-//! step of the first was sent, and before which no step of the second ended: the anchor can take effect then, whatever else
-//! happens. Where there is no such moment, the piece grows.
+//! A piece ends with an acknowledged write, the *anchor*. It has the steps about older versions, and the next
+//! piece begins with the anchor and has those about its version and newer ones. The two are independent if
+//! there is a moment by which every step of the first was sent, and before which no step of the second ended:
+//! the anchor can take effect then, whatever else happens. Where there is no such moment, the piece grows.
 //!
 //! What the later pieces need to know of the earlier ones is little:
 //!
-//! * A step that shows a version before the anchor was sent after the anchor was acknowledged, so it is a violation.
-//! * A write with an unknown outcome may take effect hours later. It is kept if a later read finds its value. All others are
-//!   alike, so only their number is kept, less those that a piece cannot do without.
+//! * A step that shows a version before the anchor was sent after the anchor was acknowledged, so it is a
+//!   violation.
+//! * A write with an unknown outcome may take effect hours later. It is kept if a later read finds its value.
+//!   All others are alike, so only their number is kept, less those that a piece cannot do without.
 //!
 //! A deletion may hit one version or the next, so a key is not cut after its first one.
 
@@ -69,7 +71,8 @@ impl Piece {
         }
     }
 
-    /// The decision, and if `wants_fewest`, the least number of unseen plain writes with which the piece is linearizable.
+    /// The decision, and if `wants_fewest`, the least number of unseen plain writes with which the piece is
+    /// linearizable.
     fn decide(&self, wants_fewest: bool) -> (Decision, usize) {
         let steps = self.renumbered();
         let mut key = match Key::from_steps(&steps) {
@@ -120,8 +123,8 @@ pub struct Pieces {
 }
 
 impl Pieces {
-    /// The remaining steps may come in any order. Grouped by kind, they are decided faster, because the processor
-    /// can predict the branches.
+    /// The remaining steps may come in any order. Grouped by kind, they are decided faster, because the
+    /// processor can predict the branches.
     pub fn expect_last(&mut self, count: usize) {
         self.piece.steps.reserve(count);
         self.unordered_from = Some(self.piece.steps.len());
@@ -135,7 +138,8 @@ impl Pieces {
         }
     }
 
-    /// Decides as much as possible. No later step is sent before `future_us`, and `recurs` says whether one has a value.
+    /// Decides as much as possible. No later step is sent before `future_us`, and `recurs` says whether one
+    /// has a value.
     pub fn settle(&mut self, future_us: u64, recurs: impl Fn(u64) -> bool) {
         if self.is_uncut || self.broken.is_some() {
             return;
@@ -280,8 +284,8 @@ impl Cut<'_> {
     }
 }
 
-/// Of the reads that are over and found the same, only the first response and the last request set a bound. Without this, a key
-/// that nobody writes would keep all its reads.
+/// Of the reads that are over and found the same, only the first response and the last request set a bound.
+/// Without this, a key that nobody writes would keep all its reads.
 fn keep_extreme_reads(steps: &mut Vec<Step>, future_us: u64) {
     let found = |step: &Step| match step.kind {
         Kind::Read { .. } | Kind::ReadNone if step.done_us < future_us => {
@@ -301,7 +305,8 @@ fn keep_extreme_reads(steps: &mut Vec<Step>, future_us: u64) {
     });
 }
 
-/// A piece lacks the write of a value that one of its reads found. `others` are all steps of the key with this value.
+/// A piece lacks the write of a value that one of its reads found. `others` are all steps of the key with
+/// this value.
 pub fn explain_foreign_value(piece: &mut Piece, read: usize, others: &[Step]) -> Option<Counterexample> {
     let found = piece.steps[read];
     let sender = others.iter().rfind(|step| !matches!(step.kind, Kind::Read { .. }))?;

@@ -1,7 +1,8 @@
-//! Decides a key that is not linearizable once more, with the attempts that an Agent or a balancer may have made.
+//! Decides a key that is not linearizable once more, with the attempts that an Agent or a balancer may have
+//! made.
 //!
-//! An attempt takes effect between the sending of its request and the response. So a retry explains no version outside of that
-//! time, no stale read and no value that nobody sent, and those remain violations.
+//! An attempt takes effect between the sending of its request and the response. So a retry explains no
+//! version outside of that time, no stale read and no value that nobody sent, and those remain violations.
 
 use super::history_to_steps::History;
 use super::kv1_register::{Access, AccessKind, Clash, clash};
@@ -42,7 +43,8 @@ fn may_have_made(op: &KeyOp, version: u64) -> bool {
         }
 }
 
-/// The steps of a key of KV version 2 with the earlier attempts, and the retry with the best evidence. `None` without any.
+/// The steps of a key of KV version 2 with the earlier attempts, and the retry with the best evidence. `None`
+/// without any.
 pub fn with_attempts(facts: &Facts, secret: &KeyHistory) -> Option<(Pieces, Retry)> {
     let suspects = suspects(facts, secret);
     suspects.first()?;
@@ -100,8 +102,8 @@ fn seen_attempts<'s>(suspects: &'s [KeyOp], steps: &mut [Step]) -> Vec<(u64, &'s
     attempts.into_iter().map(|((version, _), op)| (version, op)).collect()
 }
 
-/// The versions that nobody read or was told of, and that appeared while a suspect was under way. Those come first that no write
-/// with an unknown outcome can have made instead.
+/// The versions that nobody read or was told of, and that appeared while a suspect was under way. Those come
+/// first that no write with an unknown outcome can have made instead.
 fn unseen_attempts<'s>(
     suspects: &'s [KeyOp],
     steps: &[Step],
@@ -148,7 +150,8 @@ fn unseen_attempts<'s>(
     attempts.into_iter().map(|(_, version, op)| (version, op)).collect()
 }
 
-/// For a key of KV version 1: its accesses without what earlier attempts explain, the clash that remains, and the first retry.
+/// For a key of KV version 1: its accesses without what earlier attempts explain, the clash that remains, and
+/// the first retry.
 pub fn without_attempts(facts: &Facts, secret: &KeyHistory) -> Option<(Vec<Access>, Option<Clash>, Retry)> {
     let mut suspects = suspects(facts, secret);
     suspects.first()?;

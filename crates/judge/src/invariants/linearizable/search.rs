@@ -1,10 +1,10 @@
-//! Searches for an order of the steps of one key. It is needed if the key has deletions, which may hit one version or
-//! the next, so that the bounds in `version_chain` cannot decide. The search gives up after a number of configurations that
-//! grows with the history. This also limits its memory.
+//! Searches for an order of the steps of one key. It is needed if the key has deletions, which may hit one
+//! version or the next, so that the bounds in `version_chain` cannot decide. The search gives up after a
+//! number of configurations that grows with the history. This also limits its memory.
 //!
-//! A configuration says which steps are done, what the newest version is, and whether it is deleted. The search never
-//! visits one twice. A step can come next if no other remaining step ended before it was sent. Two rules save most of
-//! the work, and neither can miss an order that exists:
+//! A configuration says which steps are done, what the newest version is, and whether it is deleted. The
+//! search never visits one twice. A step can come next if no other remaining step ended before it was sent.
+//! Two rules save most of the work, and neither can miss an order that exists:
 //!
 //! * A step that only observes is taken as soon as it fits.
 //! * A deletion with an unknown outcome is taken only right before the read that shows it.
@@ -157,7 +157,8 @@ impl<'k, 's> Order<'k, 's> {
                     }
                     next.push(after);
                 }
-                // Deletions and undeletes with an unknown outcome, taken right before the read that shows them.
+                // Deletions and undeletes with an unknown outcome, taken right before the read that shows
+                // them.
                 Kind::ReadDeleted { version }
                     if version as usize == newest && from.status == Status::Live =>
                 {
@@ -181,7 +182,8 @@ impl<'k, 's> Order<'k, 's> {
         self.next_version(from, horizon_us, next);
     }
 
-    /// The closed steps that can come next, the most urgent first, and the moment by which one of them must come.
+    /// The closed steps that can come next, the most urgent first, and the moment by which one of them must
+    /// come.
     fn candidates(&self, from: &Configuration) -> (Vec<u32>, u64) {
         let mut horizon_us = u64::MAX;
         let mut candidates = Vec::new();

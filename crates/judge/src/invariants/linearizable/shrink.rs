@@ -1,19 +1,20 @@
 //! Finds the smallest part of a history that still cannot be ordered.
 //!
-//! A step is removed by allowing more, never less. Steps that only observe are dropped. Steps with an effect stay,
-//! but may take effect at any time. So the remaining part breaks for the same reason as the whole history.
+//! A step is removed by allowing more, never less. Steps that only observe are dropped. Steps with an effect
+//! stay, but may take effect at any time. So the remaining part breaks for the same reason as the whole
+//! history.
 
 use super::decide::{Decision, decide_within};
 use super::step::{OPEN, Step};
 
 /// The total number of steps to look at. A longer history is not shrunk.
 const WORK: usize = 20_000_000;
-/// Steps that may take effect at any time make a search long. If it gives up after so few configurations, the part
-/// that it examined is kept.
+/// Steps that may take effect at any time make a search long. If it gives up after so few configurations, the
+/// part that it examined is kept.
 const CONFIGURATIONS: usize = 4_000;
 
-/// The steps that cannot be removed, as places in `steps`, by the time at which they were sent. `None` if it would
-/// take too long to find them.
+/// The steps that cannot be removed, as places in `steps`, by the time at which they were sent. `None` if it
+/// would take too long to find them.
 pub fn shrink(steps: &[Step]) -> Option<Vec<usize>> {
     let mut work = 0;
     let mut kept: Vec<usize> = (0..steps.len()).collect();

@@ -24,8 +24,8 @@ pub enum Kind {
         version: Option<u64>,
         expected: Option<u64>,
     },
-    /// A refused write, which certainly had no effect. `conflict` is the expected version, if the leader refused the
-    /// write because another version was the newest.
+    /// A refused write, which certainly had no effect. `conflict` is the expected version, if the leader
+    /// refused the write because another version was the newest.
     Refused {
         value: u64,
         conflict: Option<u64>,

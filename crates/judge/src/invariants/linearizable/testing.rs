@@ -1,13 +1,13 @@
-//! The reference for the tests of the decision. It tries every order of a few steps on a simple model of the store:
-//! slow, obvious, and without any code of the checker. It also makes small random histories of one key with correct
-//! responses, and then perhaps falsifies one.
+//! The reference for the tests of the decision. It tries every order of a few steps on a simple model of the
+//! store: slow, obvious, and without any code of the checker. It also makes small random histories of one key
+//! with correct responses, and then perhaps falsifies one.
 
 use super::step::{Kind, OPEN, Step};
 use rand::RngExt;
 use rand::rngs::ChaCha12Rng;
 
-/// How many random histories a test compares with the exhaustive search: `all` of them if `VQ_LONG_SEARCH` is set, as
-/// in `.ci/weekly`. Otherwise a tenth.
+/// How many random histories a test compares with the exhaustive search: `all` of them if `VQ_LONG_SEARCH` is
+/// set, as in `.ci/weekly`. Otherwise a tenth.
 pub fn history_count(all: u64) -> u64 {
     if option_env!("VQ_LONG_SEARCH").is_some() { all } else { all / 10 }
 }

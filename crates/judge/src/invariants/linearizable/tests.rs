@@ -1,5 +1,5 @@
-//! Hand-made histories that break the order in each possible way, and a comparison of the decision with trying every
-//! order.
+//! Hand-made histories that break the order in each possible way, and a comparison of the decision with
+//! trying every order.
 
 use super::decide::{Decision, decide};
 use super::step::{Kind, OPEN, Step};
@@ -125,8 +125,8 @@ fn a_refusal_of_what_was_the_newest_all_the_while_fails() {
     ]);
     assert!(summary.contains("fit no order"), "{summary}");
     assert_eq!(evidence.len(), 3, "{evidence:?}");
-    // A write with an unknown outcome may have come in between. A refusal from the old data of a standby proves
-    // nothing.
+    // A write with an unknown outcome may have come in between. A refusal from the old data of a standby
+    // proves nothing.
     passes(vec![write(1, 10, 20), unanswered(write(2, 25, 26)), conflict(1, 9, 30, 40), read(1, 22, 24)]);
     passes(vec![write(1, 10, 20), via("n2", conflict(1, 9, 30, 40)), read(1, 45, 46)]);
 }

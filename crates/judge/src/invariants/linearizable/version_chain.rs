@@ -1,20 +1,21 @@
-//! Decides a key without deletions. The order of its versions is known, so the question is only whether each version
-//! can have become the newest at a time that fits all responses.
+//! Decides a key without deletions. The order of its versions is known, so the question is only whether each
+//! version can have become the newest at a time that fits all responses.
 //!
 //! Let `t(n)` be the moment at which version n became the newest. These moments grow with n.
 //!
 //! * An acknowledged write of n says `sent ≤ t(n) ≤ done`.
 //! * A read of n says `t(n) ≤ done` and `t(n+1) ≥ sent`.
-//! * A refused check-and-set on e says that e was not the newest at some moment of the request: `t(e+1) > done`
-//!   implies `t(e) ≥ sent`.
+//! * A refused check-and-set on e says that e was not the newest at some moment of the request:
+//!   `t(e+1) > done` implies `t(e) ≥ sent`.
 //!
-//! All of these are lower bounds, upper bounds, or implications between lower bounds. So there is a least solution,
-//! and the key is linearizable exactly if that solution keeps the upper bounds. This is exact and takes near-linear
-//! time.
+//! All of these are lower bounds, upper bounds, or implications between lower bounds. So there is a least
+//! solution, and the key is linearizable exactly if that solution keeps the upper bounds. This is exact and
+//! takes near-linear time.
 //!
-//! If no response names the request that created a version, one of the writes with an unknown outcome did. Taking the
-//! earliest one gives the least solution again. The search has to decide only one case: unknown check-and-sets and
-//! unknown writes compete for a version, and a refusal makes it matter which one created it.
+//! If no response names the request that created a version, one of the writes with an unknown outcome did.
+//! Taking the earliest one gives the least solution again. The search has to decide only one case: unknown
+//! check-and-sets and unknown writes compete for a version, and a refusal makes it matter which one created
+//! it.
 
 use super::step::{Kind, OPEN};
 use super::version_origins::Key;
@@ -65,8 +66,8 @@ pub fn solve(key: &Key) -> Chain {
     }
     let mut moments: Vec<u64> = (0..=newest + 1).map(|n| earliest[n].as_ref().map_or(0, |b| b.us)).collect();
     let competing = pool.competing;
-    // The remaining writes may have created more versions that no response names. They need not exist for any response,
-    // so the least solution uses all of them.
+    // The remaining writes may have created more versions that no response names. They need not exist for any
+    // response, so the least solution uses all of them.
     let highest = conflicts.iter().map(|conflict| conflict.expected).max().unwrap_or(0);
     while moments.len() <= highest + 2 {
         let Some(maker) = pool.take(key, moments.len() - 1, OPEN) else { break };
@@ -84,7 +85,8 @@ pub fn solve(key: &Key) -> Chain {
     }
 }
 
-/// The least number of plain writes with an unknown outcome that must have created a version. `None` if there are too few.
+/// The least number of plain writes with an unknown outcome that must have created a version. `None` if there
+/// are too few.
 pub fn unseen_writes_needed(key: &Key) -> Option<usize> {
     let mut pool = Pool::from_key(key);
     let all = pool.plain.len();
@@ -107,7 +109,8 @@ fn until(newest: usize, latest: &Bounds) -> Vec<u64> {
 /// One bound for each version.
 type Bounds = Vec<Option<Bound>>;
 
-/// The earliest and latest moment of each version, as the responses show them, and the rejected check-and-sets.
+/// The earliest and latest moment of each version, as the responses show them, and the rejected
+/// check-and-sets.
 fn bounds(key: &Key) -> (Bounds, Bounds, Vec<Conflict>) {
     let newest = key.newest();
     let mut earliest: Bounds = (0..=newest + 1).map(|_| None).collect();

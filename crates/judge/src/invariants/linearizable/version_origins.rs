@@ -1,5 +1,5 @@
-//! Finds out which request created which version, without looking at times. The server numbers the versions, and the
-//! load never uses a value twice, so a read identifies the write that it saw.
+//! Finds out which request created which version, without looking at times. The server numbers the versions,
+//! and the load never uses a value twice, so a read identifies the write that it saw.
 
 use super::step::{Kind, Step};
 use foldhash::{HashMap, HashMapExt};

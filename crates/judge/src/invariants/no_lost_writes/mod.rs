@@ -9,12 +9,12 @@
 //!
 //! An acknowledged destruction is lost if its version can still be read.
 //!
-//! KV v2 deletes the oldest versions of a key. These are only checked for the last point. A write with an unknown
-//! outcome may exist or not.
+//! KV v2 deletes the oldest versions of a key. These are only checked for the last point. A write with an
+//! unknown outcome may exist or not.
 //!
-//! KV version 1 keeps only the newest value of a key. So an acknowledged write is lost if its key is gone, or if the key
-//! holds a value that was already there before the write was sent. Writes that another one may have replaced prove
-//! nothing.
+//! KV version 1 keeps only the newest value of a key. So an acknowledged write is lost if its key is gone, or
+//! if the key holds a value that was already there before the write was sent. Writes that another one may
+//! have replaced prove nothing.
 
 use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
 use super::{Checked, line, line_at, listed, sentences, violation, when, why_incomplete};
@@ -50,7 +50,8 @@ struct Versions<'a> {
 }
 
 impl Versions<'_> {
-    /// Older versions may be missing. The server must keep the newest versions, and it deletes the oldest ones first.
+    /// Older versions may be missing. The server must keep the newest versions, and it deletes the oldest
+    /// ones first.
     fn first_required(&self) -> u64 {
         let retained = self.current.map_or(0, |current| current.saturating_sub(RETAINED_VERSIONS - 1));
         self.kept.keys().next().map_or(retained, |oldest| retained.min(*oldest))
@@ -96,8 +97,8 @@ type Losses<'a> = First<(u64, u64), Loss<'a>>;
 /// What became of all acknowledged writes.
 pub(super) struct Found<'a> {
     pub lost: Losses<'a>,
-    /// Versions that no write was acknowledged for, and for which the server returned another one. In KV version 1:
-    /// values that the load cannot have stored.
+    /// Versions that no write was acknowledged for, and for which the server returned another one. In KV
+    /// version 1: values that the load cannot have stored.
     misread: Vec<Violation>,
     /// Writes that every node returned as acknowledged. Empty unless all losses are listed.
     pub kept: Vec<KeyOp>,
@@ -134,7 +135,8 @@ pub(super) struct Compared<'a> {
     answered_instead: BTreeSet<(u32, u64)>,
     /// The write of each value that a key of KV version 1 holds.
     senders: BTreeMap<(u32, &'a str), KeyOp>,
-    /// The versions that were read back although they had been destroyed: key, version, destruction and read-back.
+    /// The versions that were read back although they had been destroyed: key, version, destruction and
+    /// read-back.
     undestroyed: Vec<(u32, u64, KeyOp, &'a Entry)>,
 }
 
@@ -430,8 +432,8 @@ pub(super) fn is_emptied(facts: &Facts, secret: &KeyHistory) -> bool {
         && secret.any(|op| op.op.removes_a_version() && op.outcome != Outcome::Failed)
 }
 
-/// Whether another node also claimed to lead when this one was read. It may then be an old leader that has not
-/// noticed its successor, and missing versions prove nothing.
+/// Whether another node also claimed to lead when this one was read. It may then be an old leader that has
+/// not noticed its successor, and missing versions prove nothing.
 fn is_disputed(facts: &Facts, read: &Read) -> bool {
     let t_ms = read.entry.t_ms;
     let claims =

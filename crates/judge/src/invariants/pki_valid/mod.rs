@@ -1,11 +1,12 @@
 //! `pki-valid`: every certificate matches its role, and every node knows every revocation.
 //!
-//! The harness verifies each certificate against the authority that it read before the load. Serial numbers must be
-//! unique, and names and lifetimes must be those that the role allows. At the end each node must serve a revocation
-//! list that the authority signed. The list must contain every acknowledged revocation, and none that nobody
-//! requested. A revocation with an unknown outcome may be on it or not.
+//! The harness verifies each certificate against the authority that it read before the load. Serial numbers
+//! must be unique, and names and lifetimes must be those that the role allows. At the end each node must
+//! serve a revocation list that the authority signed. The list must contain every acknowledged revocation,
+//! and none that nobody requested. A revocation with an unknown outcome may be on it or not.
 //!
-//! A certificate is judged by the clock of the leader that issued it. The note says what that means for clients.
+//! A certificate is judged by the clock of the leader that issued it. The note says what that means for
+//! clients.
 
 use super::{Checked, line, sentences, through, violation, when};
 use crate::facts::Facts;
@@ -90,7 +91,8 @@ pub fn check(facts: &Facts) -> Checked {
         };
         checked += 1;
         let offsets_s = facts.clocks.offsets_s(None, op.sent_ms()..=op.done_ms());
-        // The server reads its clock for the end, creates the key, and reads it again for the start. It may jump in between.
+        // The server reads its clock for the end, creates the key, and reads it again for the start. It may
+        // jump in between.
         let pairs_s = offsets_s.iter().flat_map(|end_s| offsets_s.iter().map(|start_s| [*start_s, *end_s]));
         let judged =
             pairs_s.map(|by_s| (by_s[1], faults_of(issued_s(facts, op), by_s, serial, der, authority, role)));
@@ -169,7 +171,8 @@ fn issued_s(facts: &Facts, op: &Operation) -> [i64; 2] {
     [second_of(op.sent_us), second_of(op.done_us) + WHOLE_SECOND_S]
 }
 
-/// Everything that is wrong with a certificate. Each text continues a sentence that begins with the certificate.
+/// Everything that is wrong with a certificate. Each text continues a sentence that begins with the
+/// certificate.
 fn faults_of(
     [sent_s, done_s]: [i64; 2],
     [start_offset_s, end_offset_s]: [i64; 2],

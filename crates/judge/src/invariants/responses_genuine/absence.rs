@@ -1,8 +1,9 @@
 //! Judges the responses that say that a secret does not exist.
 //!
-//! The load never removes a secret as a whole, so such a response shows the state before the first write. A node
-//! that is behind may still have that state. It cannot have it if it leads and the write was acknowledged, or if it
-//! has returned the secret before and has kept running since. A service may ask any node, so all must have had it.
+//! The load never removes a secret as a whole, so such a response shows the state before the first write. A
+//! node that is behind may still have that state. It cannot have it if it leads and the write was
+//! acknowledged, or if it has returned the secret before and has kept running since. A service may ask any
+//! node, so all must have had it.
 
 use super::flaw::{Flaw, Judgement};
 use crate::facts::{Facts, KeyOp, RoleTrack};

@@ -1,14 +1,15 @@
-//! `responses-genuine`: a response from any node may be old, but it contains only what was written to its secret.
+//! `responses-genuine`: a response from any node may be old, but it contains only what was written to its
+//! secret.
 //!
-//! Nothing here depends on which node led or on the order of the writes, so the check also holds for standbys,
-//! balancers, Agents and remote runners, and after a restore or the loss of a majority.
+//! Nothing here depends on which node led or on the order of the writes, so the check also holds for
+//! standbys, balancers, Agents and remote runners, and after a restore or the loss of a majority.
 //!
 //! * `values`: a value must come from a write to the same key that was not rejected, and have its version.
 //! * `versions`: a version or a deletion must have been requested before it was returned.
 //! * `absence`: a secret must not be missing on a node that is known to have it.
 //!
-//! The history has no values of logins, client programs and running clients. The load compares those itself, and
-//! writes each mismatch to the journal.
+//! The history has no values of logins, client programs and running clients. The load compares those itself,
+//! and writes each mismatch to the journal.
 
 mod absence;
 mod describe;

@@ -1,5 +1,5 @@
-//! Judges the responses whose version no value proves: metadata, deleted versions, and the first read of a write
-//! that had no response. Each is compared with the requests that had been sent when it arrived.
+//! Judges the responses whose version no value proves: metadata, deleted versions, and the first read of a
+//! write that had no response. Each is compared with the requests that had been sent when it arrived.
 
 use super::flaw::{Flaw, Judgement};
 use crate::facts::{Facts, KeyOp};

@@ -1,5 +1,5 @@
-//! Credentials that end at a certain time: at the end of their time to live, at their maximum lifetime, or with a
-//! revocation.
+//! Credentials that end at a certain time: at the end of their time to live, at their maximum lifetime, or
+//! with a revocation.
 
 use super::{Acted, Subject, names, was_down};
 use crate::facts::{Facts, seconds};
@@ -13,8 +13,8 @@ use vaultquake_model::{
 const ALIVE_GRACE_MS: f64 = 1_000.0;
 /// Allows for the request that created the token, and for a server that counts in whole seconds.
 const DEAD_MARGIN_MS: f64 = 1_000.0;
-/// A standby that has not received a new token yet rejects it. Right after the creation this is old data and no end,
-/// if the same node accepts the token later.
+/// A standby that has not received a new token yet rejects it. Right after the creation this is old data and
+/// no end, if the same node accepts the token later.
 const REPLICATION_MS: f64 = 1_000.0;
 /// A revocation that fails this soon after a fault proves nothing.
 const SETTLED_AFTER_MS: f64 = 20_000.0;
@@ -259,8 +259,8 @@ fn sightings<'a>(
                         keep_longest(&mut moved.late_ms, node, over_ms);
                         continue;
                     }
-                    // The violation counts all the same, but a node that could not hear of the end is another case
-                    // than one that did.
+                    // The violation counts all the same, but a node that could not hear of the end is another
+                    // case than one that did.
                     let end_ms = sighting.sent_ms - over_ms;
                     let was_away = was_down(facts, node, end_ms, sighting.sent_ms)
                         && caught_up_ms
@@ -355,8 +355,8 @@ fn unrevoked(facts: &Facts, subject: &Subject) -> Option<Violation> {
     Some(violation(Code::RevocationFailed, summary, vec![line(subject.minted), line(last.entry)]))
 }
 
-/// The nodes that were up at the end of the token, and did not clearly accept it before and reject it after. If the
-/// token must have ended, a node that clearly still accepts it is evidence too.
+/// The nodes that were up at the end of the token, and did not clearly accept it before and reject it after.
+/// If the token must have ended, a node that clearly still accepts it is evidence too.
 fn without_evidence<'f>(
     facts: &'f Facts,
     subject: &Subject,

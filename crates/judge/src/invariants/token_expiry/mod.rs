@@ -1,14 +1,15 @@
 //! `token-expiry`: tokens expire neither early nor late. The same holds for leases and secret ids, whatever
 //! ends them: their time to live, the limit of their renewals, the number of their uses, or a revocation.
 //!
-//! The server starts to count at an unknown moment before its response arrives. So a token works too long only if a
-//! request well after "response plus time to live" is accepted. It ends too early only if it is rejected well before
-//! that moment.
+//! The server starts to count at an unknown moment before its response arrives. So a token works too long
+//! only if a request well after "response plus time to live" is accepted. It ends too early only if it is
+//! rejected well before that moment.
 //!
-//! Only granted requests move these limits. A request without a response moves neither. A node that was cut off since
-//! the last renewal may not know of it, but no node may accept an expired token.
+//! Only granted requests move these limits. A request without a response moves neither. A node that was cut
+//! off since the last renewal may not know of it, but no node may accept an expired token.
 //!
-//! Wrong clocks move the end of a time to live by their difference (`facts::clocks`). They never delay a revocation.
+//! Wrong clocks move the end of a time to live by their difference (`facts::clocks`). They never delay a
+//! revocation.
 
 mod lifetime;
 mod uses;

@@ -1,5 +1,5 @@
-//! Hand-built runs for each way in which a credential ends. Each passes, fails for the expected reason, and is
-//! inconclusive.
+//! Hand-built runs for each way in which a credential ends. Each passes, fails for the expected reason, and
+//! is inconclusive.
 
 use super::*;
 use crate::facts::with_clock;
@@ -97,8 +97,9 @@ fn a_node_that_is_down_at_the_end_of_the_token_need_not_answer() {
     assert_eq!(verdict(&run).0, Verdict::Pass);
 }
 
-/// A credential created at 2 s with a time to live of 5 s. Each node is queried for it every 250 ms from 2.25 s to
-/// 29.75 s. The acts say what was done with it: when, through which node, and whether it was granted.
+/// A credential created at 2 s with a time to live of 5 s. Each node is queried for it every 250 ms from
+/// 2.25 s to 29.75 s. The acts say what was done with it: when, through which node, and whether it was
+/// granted.
 fn subject(
     name: &str,
     end: EndRule,

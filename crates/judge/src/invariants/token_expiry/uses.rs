@@ -1,7 +1,7 @@
 //! Credentials that end with their last use, whichever nodes the uses go through.
 //!
-//! One use too many is proof. A use without a clear response may have counted or not. So it can explain a refusal, but
-//! it never proves a use too many.
+//! One use too many is proof. A use without a clear response may have counted or not. So it can explain a
+//! refusal, but it never proves a use too many.
 
 use super::{Subject, names, was_down};
 use crate::facts::Facts;

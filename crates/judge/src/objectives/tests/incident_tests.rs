@@ -1,4 +1,5 @@
-//! Alerts against what happened. The warm-up ends at 5 s, the first fault is at 20 s, and the run ends at 120 s.
+//! Alerts against what happened. The warm-up ends at 5 s, the first fault is at 20 s, and the run ends at 120
+//! s.
 
 use super::*;
 use vaultquake_model::{

@@ -1,5 +1,5 @@
-//! Requests that go on failing after the first success. The leader is killed at 12 s, another writes from 23 s on, and the
-//! heal comes at 62 s.
+//! Requests that go on failing after the first success. The leader is killed at 12 s, another writes from
+//! 23 s on, and the heal comes at 62 s.
 
 use super::*;
 use rand::rngs::ChaCha12Rng;

@@ -45,8 +45,8 @@ fn read_p99() {
     check(steady_run(), "read.p99", Pass, Some(1.5), "");
     let every_20th = |slow: f64| move |t_ms: f64| Response::ok(if t_ms % 200.0 == 0.0 { slow } else { 1.0 });
     check(reads(100.0, 30.0, every_20th(9.0)), "read.p99", Fail, Some(9.0), "");
-    // Slightly more than 1 % of the requests are slow. The 99th percentile is above the bound, but its interval
-    // contains the bound.
+    // Slightly more than 1 % of the requests are slow. The 99th percentile is above the bound, but its
+    // interval contains the bound.
     let near = |t_ms: f64| Response::ok(if t_ms % 900.0 == 0.0 { 9.0 } else { 1.0 });
     check(reads(100.0, 9.0, near), "read.p99", Inconclusive, Some(9.0), "samples are too few");
     check(
@@ -184,8 +184,8 @@ fn a_busy_machine_or_a_late_harness_makes_a_missed_latency_inconclusive() {
         },
     });
     assert!(row(&gaps, "read.p99").note.contains("in 4 of 30 seconds"), "{}", row(&gaps, "read.p99").note);
-    // Latency counts from the planned send time. A bound that was kept although requests were sent late is kept. A
-    // bound that was missed for this reason is undecided.
+    // Latency counts from the planned send time. A bound that was kept although requests were sent late is
+    // kept. A bound that was missed for this reason is undecided.
     let late = |_| Response::ok(2.0).sent_late(1.5);
     check(reads(100.0, 30.0, late), "read.p99", Pass, Some(2.0), "");
     let too_late = |_| Response::ok(7.0).sent_late(4.0);
@@ -282,8 +282,8 @@ fn failover_mttr() {
     let mttr = row(&run, "failover.mttr");
     assert_eq!((mttr.verdict, mttr.samples), (Pass, 1));
     assert!((mttr.measured.unwrap() - 11.001).abs() < 1e-9, "{mttr:?}");
-    // Writes through the leader's route go to the dead node. Without the probe, the first write through n2 is also
-    // the first attempt there, so the service may have been back long before.
+    // Writes through the leader's route go to the dead node. Without the probe, the first write through n2 is
+    // also the first attempt there, so the service may have been back long before.
     let promised = |bound: &str| kill_run().promise("failover.mttr", bound);
     check(promised("< 15 s"), "failover.mttr", Inconclusive, Some(11.001), "f1: known only to ± 10999 ms");
     let probed = |bound: &str| promised(bound).probe(22_900.0, "n2", Response::refused(1.0));

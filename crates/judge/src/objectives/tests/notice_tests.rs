@@ -1,4 +1,5 @@
-//! `failover.mttr` when the leader is evicted at 10 s and serves until 40 s. Another node writes from 42.4 s on.
+//! `failover.mttr` when the leader is evicted at 10 s and serves until 40 s. Another node writes from 42.4 s
+//! on.
 
 use super::*;
 use vaultquake_model::{FaultKind, Role};

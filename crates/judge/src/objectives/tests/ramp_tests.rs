@@ -69,7 +69,8 @@ fn a_stage_whose_samples_do_not_decide_is_doubtful() {
         }
         row(&run, "throughput.knee")
     };
-    // At most one in a hundred requests may be slow. 67 of 6000 are slightly more, and 120 are certainly too many.
+    // At most one in a hundred requests may be slow. 67 of 6000 are slightly more, and 120 are certainly too
+    // many.
     let little = one_slow_in(90);
     let many = one_slow_in(50);
     assert_eq!((little.verdict, little.interval), (Pass, Some([800.0, 1_600.0])));

@@ -1,4 +1,5 @@
-//! Objectives that are measured on several routes. The leader is killed at 12 s, and the cluster writes again at 23 s.
+//! Objectives that are measured on several routes. The leader is killed at 12 s, and the cluster writes again
+//! at 23 s.
 
 use super::*;
 

@@ -1,5 +1,5 @@
-//! The process of a server: its environment, and the configuration that it reads once its start command has copied and
-//! edited the files. Nothing is run; what a command does that is not understood is unknown.
+//! The process of a server: its environment, and the configuration that it reads once its start command has
+//! copied and edited the files. Nothing is run; what a command does that is not understood is unknown.
 
 pub mod environment;
 pub mod mounts;
@@ -246,7 +246,8 @@ impl<'r> Process<'r> {
         self.written.insert(absolute(&self.installation, path), content);
     }
 
-    /// Given `server` as its first word, the entry point of the official images adds a folder and a file of its own.
+    /// Given `server` as its first word, the entry point of the official images adds a folder and a file of
+    /// its own.
     fn start(&mut self, arguments: &[String], by_entry_point: bool) {
         self.is_started = true;
         self.arguments = arguments.to_vec();

@@ -16,7 +16,8 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
     if server.has_read::<Service>("what clients of the services get", checked) && published.is_empty() {
         checked.cannot_see("how clients reach the servers, because no service selects them");
     }
-    // Servers find each other through the headless service, before they are ready. A client of one pod has no other.
+    // Servers find each other through the headless service, before they are ready. A client of one pod has no
+    // other.
     published.retain(|service| {
         service.spec.as_ref().is_some_and(|spec| spec.publish_not_ready_addresses == Some(true))
             && !is_headless(service)

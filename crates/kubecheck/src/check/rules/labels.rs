@@ -9,7 +9,8 @@ use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, Subject};
 use vaultquake_configcheck::Stanza;
 
-/// The label of a server that a service selects, and its value, unless the template of the pods already has it.
+/// The label of a server that a service selects, and its value, unless the template of the pods already has
+/// it.
 fn needed_label<'s>(server: &Server, service: &'s Service) -> Option<(&'s str, &'s str)> {
     let mut selected = selector_of(service).iter().filter(|(label, _)| is_written_by_server(label));
     selected.find(|(label, value)| server.pod_labels().get(*label) != Some(value)).map(|(a, b)| (&**a, &**b))

@@ -112,7 +112,8 @@ pub fn identity(server: &Server, checked: &mut Checked) {
     }
 }
 
-/// Whether an address names a pod or a service of the charts that does not exist. `None` for one in another namespace.
+/// Whether an address names a pod or a service of the charts that does not exist. `None` for one in another
+/// namespace.
 fn is_stray(server: &Server, address: &Address) -> Option<bool> {
     let labels: Vec<&str> = address.host.split('.').collect();
     let is_of_chart = |name: &str| name == server.headless_service() || name.ends_with("-internal");
@@ -170,7 +171,8 @@ pub fn joins(server: &Server, checked: &mut Checked) {
         .fix(server.edit_at(first.at, text));
 }
 
-/// Whether a listener is at the address that each server tells the others. Any other host than its pod may map ports.
+/// Whether a listener is at the address that each server tells the others. Any other host than its pod may
+/// map ports.
 pub fn cluster_listener(server: &Server, checked: &mut Checked) {
     let is_own_pod = |it: &Address| {
         server.process.environment.get("POD_IP") == Some(&it.host)

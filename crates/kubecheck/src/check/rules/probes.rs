@@ -21,7 +21,8 @@ enum State {
 }
 
 impl State {
-    /// The parameter of `sys/health` that sets its status code, the default, and the one that makes it count as active.
+    /// The parameter of `sys/health` that sets its status code, the default, and the one that makes it count
+    /// as active.
     fn parameters(self) -> (&'static str, u16, Option<&'static str>) {
         match self {
             Self::Active => ("activecode", 200, None),
@@ -139,7 +140,8 @@ fn without_leader(server: &Server) -> Option<State> {
     has_state.then_some(State::WithoutLeader)
 }
 
-/// The path of a request that gets a status from 200 to 399 whenever the probe passes. `None` if it is not understood.
+/// The path of a request that gets a status from 200 to 399 whenever the probe passes. `None` if it is not
+/// understood.
 pub fn equivalent_request(server: &Server, probe: &Probe) -> Option<String> {
     Some(match Test::from_probe(server, probe)? {
         Test::Health(query) => health_path(&query),
@@ -337,7 +339,8 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
     let Some(test) = understood(server, NAME, probe, checked) else { return };
     let standbys = standby_states(server);
     let unusable = [State::Sealed, State::Uninitialised];
-    // Where pods start in order, a first one that is not ready without a leader would wait for the others for ever.
+    // Where pods start in order, a first one that is not ready without a leader would wait for the others for
+    // ever.
     let usable = [&standbys, without_leader(server).as_slice()].concat();
     let fix = with_names_kept(server, Fix::set("server.readinessProbe.path", test.fixed(&usable, &unusable)));
     if let Some(state) = unusable.into_iter().find(|state| test.passes(*state)) {

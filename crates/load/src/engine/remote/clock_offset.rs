@@ -1,5 +1,5 @@
-//! Translates the times of a remote runner to the clock of the run, as NTP does it: the quickest recent response counts, and
-//! is wrong by half of its round trip at most.
+//! Translates the times of a remote runner to the clock of the run, as NTP does it: the quickest recent
+//! response counts, and is wrong by half of its round trip at most.
 
 use std::collections::VecDeque;
 

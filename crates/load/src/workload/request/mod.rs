@@ -1,5 +1,5 @@
-//! `request`: any request that a scenario or a preset describes. Its operations have no key, version or digest, so no
-//! checker takes them for reads or writes of the load's secrets.
+//! `request`: any request that a scenario or a preset describes. Its operations have no key, version or
+//! digest, so no checker takes them for reads or writes of the load's secrets.
 
 mod presets;
 mod recorded;
@@ -74,7 +74,8 @@ impl RequestWork {
         }
     }
 
-    /// Sends one request that is not recorded. The error says why it was no success, in words of the server too.
+    /// Sends one request that is not recorded. The error says why it was no success, in words of the server
+    /// too.
     pub async fn try_once(&self, client: &LoadClient, deadline: Duration) -> Result<()> {
         // Connections belong to the runtime that opened them, so the load must not inherit these.
         let shown = self.certificate.as_ref().map(|certificate| certificate.apart_from(client));

@@ -1,5 +1,5 @@
-//! The workloads that are a request with a setup: logins by four auth methods, and the renewal of a token. Each auth
-//! method gets a mount of its own with one user or role, whose credential is new in every run.
+//! The workloads that are a request with a setup: logins by four auth methods, and the renewal of a token.
+//! Each auth method gets a mount of its own with one user or role, whose credential is new in every run.
 
 use serde_json::{Value, json};
 use std::time::{SystemTime, UNIX_EPOCH};

@@ -42,7 +42,8 @@ impl Template {
         target
     }
 
-    /// JSON has a word in braces only inside of strings, and no placeholder gives a character that needs an escape.
+    /// JSON has a word in braces only inside of strings, and no placeholder gives a character that needs an
+    /// escape.
     pub fn of_body(spec: &RequestSpec) -> Self {
         let mut body = Self::default();
         if spec.method.has_body() && !spec.body.is_null() {

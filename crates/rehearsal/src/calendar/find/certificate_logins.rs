@@ -1,6 +1,7 @@
 //! The dates of logins with certificates: those that roles trust, and those of the clients.
 //!
-//! The log has only the serial number of a client's certificate. So its date is known if a PKI mount has stored it.
+//! The log has only the serial number of a client's certificate. So its date is known if a PKI mount has
+//! stored it.
 
 use super::search::{Search, usage_in_bundle};
 use crate::calendar::certificate::Certificate;

@@ -1,5 +1,5 @@
-//! The dates at which the keys of identity tokens rotate. From then on, a verifier with a copy of the public key refuses new
-//! tokens. The only verifiers that a snapshot shows are its own JWT auth methods.
+//! The dates at which the keys of identity tokens rotate. From then on, a verifier with a copy of the public
+//! key refuses new tokens. The only verifiers that a snapshot shows are its own JWT auth methods.
 
 use super::search::Search;
 use crate::calendar::raw_store;

@@ -1,4 +1,5 @@
-//! The dates of PKI mounts: when each role stops issuing, and when issuers, their chains and their CRLs expire.
+//! The dates of PKI mounts: when each role stops issuing, and when issuers, their chains and their CRLs
+//! expire.
 
 use super::search::Search;
 use crate::calendar::certificate::Certificate;

@@ -1,4 +1,5 @@
-//! The dates at which the server replaces a transit key or a password. That harms only those who keep the old one.
+//! The dates at which the server replaces a transit key or a password. That harms only those who keep the old
+//! one.
 
 use super::search::Search;
 use crate::calendar::habits::has_stopped;

@@ -1,7 +1,7 @@
 //! The dates of AppRole secret ids.
 //!
-//! The store and the log hash a secret id with different keys. So they can be matched only if the log has its creation.
-//! Otherwise the numbers decide: if clients log in with as many as the role has, all are in use.
+//! The store and the log hash a secret id with different keys. So they can be matched only if the log has its
+//! creation. Otherwise the numbers decide: if clients log in with as many as the role has, all are in use.
 
 use super::search::Search;
 use crate::calendar::habits::{Habits, Supply, has_stopped, last_use};

@@ -31,7 +31,8 @@ pub async fn find(search: &Search<'_>) {
     }
 }
 
-/// That of the current version. It is routine if the last two were replaced in time, and not within a day as by one person.
+/// That of the current version. It is routine if the last two were replaced in time, and not within a day as
+/// by one person.
 fn deletion(metadata: &Value) -> Option<(Timestamp, EndingUsage)> {
     let current = metadata["current_version"].as_i64()?;
     let time = |back: i64, key: &str| timestamp(&metadata["versions"][(current - back).to_string()][key]);

@@ -1,4 +1,5 @@
-//! Reads all tokens and leases from the store. The API would not name the parent of a token, or the token of a lease.
+//! Reads all tokens and leases from the store. The API would not name the parent of a token, or the token of
+//! a lease.
 
 use super::search::Search;
 use crate::calendar::habits::Coverage;
@@ -19,7 +20,8 @@ use vaultquake_auditlog::{Fingerprint, Identity};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::{EndingKind, TtlLimit};
 
-/// Those that were valid when the snapshot was taken, and that expire. Also gives the search the names of the clients.
+/// Those that were valid when the snapshot was taken, and that expire. Also gives the search the names of the
+/// clients.
 pub async fn read(search: &mut Search<'_>, progress: &dyn Progress) -> Vec<Lease> {
     let tokens =
         read_entries(search, "sys/token/id/", "tokens", progress, |_, _, entry| token(search, entry)).await;
@@ -44,7 +46,8 @@ pub async fn read(search: &mut Search<'_>, progress: &dyn Progress) -> Vec<Lease
     read_entries(search, "sys/expire/id/", "leases", progress, lease).await.into_iter().flatten().collect()
 }
 
-/// Reads a folder of every namespace. `parse` gets the namespace, the key and the entry, and returns `None` for an unknown form.
+/// Reads a folder of every namespace. `parse` gets the namespace, the key and the entry, and returns `None`
+/// for an unknown form.
 async fn read_entries<T>(
     search: &Search<'_>,
     folder: &str,

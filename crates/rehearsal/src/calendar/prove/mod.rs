@@ -1,6 +1,8 @@
-//! Proves dates: the same request has to work within the day before, and to fail for the right reason within the day after.
+//! Proves dates: the same request has to work within the day before, and to fail for the right reason within
+//! the day after.
 //!
-//! The clock only moves forward, on one store. So no trial may end what another needs, and all are prepared at the start.
+//! The clock only moves forward, on one store. So no trial may end what another needs, and all are prepared
+//! at the start.
 
 mod prepare;
 mod schedule;

@@ -1,7 +1,7 @@
 //! Makes the trial for each kind of date, and changes the copy so that it can be sent.
 //!
-//! The store has the tokens themselves. It has only the hashes of secret ids, and no keys of client certificates. So those get
-//! stand-ins with the same dates.
+//! The store has the tokens themselves. It has only the hashes of secret ids, and no keys of client
+//! certificates. So those get stand-ins with the same dates.
 
 use super::trial::{Sender, Trial, extend_lease};
 use crate::calendar::lease::{Lease, Life};

@@ -41,7 +41,8 @@ pub enum Sender {
         policies: BTreeSet<String>,
         suffice: Cell<bool>,
     },
-    /// A login with a new identity token. The request makes a token with an entity, which then reads the path.
+    /// A login with a new identity token. The request makes a token with an entity, which then reads the
+    /// path.
     IdentityToken(Box<Request>, String),
     /// A login, with its credential in words.
     Login(&'static str),
@@ -154,7 +155,8 @@ impl Trial {
     }
 }
 
-/// Stands in for the renewals of a client, which would need one move of the clock each. Takes effect at the next unseal.
+/// Stands in for the renewals of a client, which would need one move of the clock each. Takes effect at the
+/// next unseal.
 pub async fn extend_lease(server: &Server, store_key: &str, until: Option<Timestamp>) -> Option<()> {
     let mut entry = raw_store::read(server, store_key).await?;
     *entry.get_mut("expire_time")? = until.map_or(json!("2200-01-01T00:00:00Z"), |until| json!(until));

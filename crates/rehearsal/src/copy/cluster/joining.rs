@@ -17,7 +17,8 @@ pub type Joins = Vec<(NodeId, Instant, Instant)>;
 pub enum Joining<'j> {
     /// As with `operator raft join`.
     ByApi { ca_file: Option<&'j Path> },
-    /// The nodes run the user's files, and the first has got a restored store. The future is polled once that node leads.
+    /// The nodes run the user's files, and the first has got a restored store. The future is polled once that
+    /// node leads.
     ByOwnFiles(Pin<Box<dyn Future<Output = Result<Joins, BootstrapError>> + Send + 'j>>),
 }
 

@@ -37,8 +37,8 @@ use vaultquake_model::{
     LogLevel, NodeId, RollbackResult, ServerTuning, SnapshotFacts, StageLogs,
 };
 
-/// Enough for a busy machine, because the cluster had time to recover before. A rehearsal that was broken off may never have a
-/// leader again.
+/// Enough for a busy machine, because the cluster had time to recover before. A rehearsal that was broken off
+/// may never have a leader again.
 const LEADER_WITHIN: Duration = Duration::from_secs(60);
 /// Tens of thousands of secrets take more than the usual time on a busy machine.
 const INVENTORY_WITHIN: Duration = Duration::from_secs(2 * 60 * 60);
@@ -71,7 +71,8 @@ pub struct CopiedCluster {
     is_rehearsal: bool,
     more_keys: OnceLock<MoreKeys>,
     options: Options,
-    /// What the copy has observed of itself. A run returns nothing of its backend, so this is read after the run.
+    /// What the copy has observed of itself. A run returns nothing of its backend, so this is read after the
+    /// run.
     facts: Mutex<CopyFacts>,
     logs: Mutex<StagedLogs>,
     memory: Mutex<Option<MemoryWatch>>,
@@ -152,8 +153,8 @@ impl CopiedCluster {
         self.seal.as_ref().map(CopySeal::open).unwrap_or_default()
     }
 
-    /// Lets nodes reach the KMS during `work`. A failure of the KMS ends it soon with [`ClusterError::Failed`], which is
-    /// never the server's.
+    /// Lets nodes reach the KMS during `work`. A failure of the KMS ends it soon with
+    /// [`ClusterError::Failed`], which is never the server's.
     pub async fn with_kms<T>(
         &self,
         work: impl Future<Output = Result<T, BootstrapError>>,
@@ -204,7 +205,8 @@ impl CopiedCluster {
         self.record().clone()
     }
 
-    /// Asks the kernel whether there is a way out, and records the response. With one, nothing may be restored or started.
+    /// Asks the kernel whether there is a way out, and records the response. With one, nothing may be
+    /// restored or started.
     pub fn prove_isolation(&self, ahead_of: &str) -> Result<(), String> {
         let interfaces = sealed_off()?;
         let proof = IsolationProof { at: Timestamp::now(), ahead_of: ahead_of.to_owned(), interfaces };
@@ -238,8 +240,8 @@ impl CopiedCluster {
         self.record().broken_off.get_or_insert(Aborted { stage, by, why });
     }
 
-    /// Forms a cluster of the old version from the snapshot, which its first node may have restored already. Takes its
-    /// inventory before and after a restart of every node. Returns its keys and a root token.
+    /// Forms a cluster of the old version from the snapshot, which its first node may have restored already.
+    /// Takes its inventory before and after a restart of every node. Returns its keys and a root token.
     pub async fn bring_up(
         &self,
         cluster: &Arc<dyn Cluster>,
@@ -325,8 +327,8 @@ impl CopiedCluster {
         self.reading.lock().unwrap().as_ref().map(Reading::stop)
     }
 
-    /// Takes the inventory after the upgrade, without what the load created: its names begin with `prefix`. Does nothing if the
-    /// new version does not lead.
+    /// Takes the inventory after the upgrade, without what the load created: its names begin with `prefix`.
+    /// Does nothing if the new version does not lead.
     pub async fn look_again(
         &self,
         cluster: &dyn Cluster,
@@ -422,7 +424,8 @@ async fn take(
     Ok(taken)
 }
 
-/// The gravest error on the way back that the old version did not log before the upgrade. Of equal ones, the most frequent.
+/// The gravest error on the way back that the old version did not log before the upgrade. Of equal ones, the
+/// most frequent.
 fn new_on_the_way_back(logs: &[StageLogs]) -> Option<String> {
     let of = |stages: &'static [CopyStage]| {
         logs.iter().filter(|logs| stages.contains(&logs.stage)).flat_map(|logs| &logs.groups)

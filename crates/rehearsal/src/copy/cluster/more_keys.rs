@@ -24,7 +24,8 @@ impl CopiedCluster {
         &self.snapshot
     }
 
-    /// The snapshot in a form that the seal of the copy opens. A rewritten file is removed when the result is dropped.
+    /// The snapshot in a form that the seal of the copy opens. A rewritten file is removed when the result is
+    /// dropped.
     pub fn restorable(&self, snapshot: &Path) -> Result<Box<dyn AsRef<Path> + Send + Sync>, BootstrapError> {
         let Some(MoreKeys { rewrapped: Some(rewrapped), private, .. }) = self.more_keys.get() else {
             return Ok(Box::new(snapshot.to_owned()));

@@ -40,7 +40,8 @@ pub struct SingleNode {
 }
 
 impl SingleNode {
-    /// Writes its files into `place`, and does not start it. Of the scenario only the settings of the servers are used.
+    /// Writes its files into `place`, and does not start it. Of the scenario only the settings of the servers
+    /// are used.
     pub fn prepare(
         copied: &Arc<CopiedCluster>,
         program: (&Path, &Server),
@@ -64,7 +65,8 @@ impl SingleNode {
     }
 }
 
-/// Writes the files of the scenario's nodes into `place`, and does not start them. Keep the ports as long as they may run.
+/// Writes the files of the scenario's nodes into `place`, and does not start them. Keep the ports as long as
+/// they may run.
 pub(crate) fn prepare_nodes(
     copied: &Arc<CopiedCluster>,
     (binary, server): (&Path, &Server),
@@ -107,8 +109,8 @@ impl CopiedCluster {
         Ok(operator)
     }
 
-    /// Restores the snapshot into `seed`, and gives its store to another node. The upload and the root token need options
-    /// that a user's files do not have.
+    /// Restores the snapshot into `seed`, and gives its store to another node. The upload and the root token
+    /// need options that a user's files do not have.
     pub async fn restore_for(
         &self,
         target: DataDir,
@@ -165,8 +167,8 @@ impl CopiedCluster {
         restored.await
     }
 
-    /// Restores the snapshot into a cluster of one empty node, and lifts its quotas. Returns a client with a root token, and
-    /// the settings of each quota by its path.
+    /// Restores the snapshot into a cluster of one empty node, and lifts its quotas. Returns a client with a
+    /// root token, and the settings of each quota by its path.
     pub(crate) async fn restore_alone(
         &self,
         cluster: &dyn Cluster,
@@ -182,8 +184,8 @@ impl CopiedCluster {
         unless_ended(cluster, pin!(restored)).await
     }
 
-    /// Starts the first node on a store that another node has left in its folder, as a cluster of its own. Returns a client
-    /// with the root token once it is active.
+    /// Starts the first node on a store that another node has left in its folder, as a cluster of its own.
+    /// Returns a client with the root token once it is active.
     pub(crate) async fn start_alone(
         &self,
         cluster: &dyn Cluster,
@@ -207,7 +209,8 @@ impl CopiedCluster {
         });
         started.await?;
         let operator = Client::new(&node.endpoint)?.with_token(&access.root_token);
-        // The keys have opened them after the restore. A namespace that stays sealed now shows in the comparison.
+        // The keys have opened them after the restore. A namespace that stays sealed now shows in the
+        // comparison.
         let _ = self.unseal_namespaces(&operator).await;
         Ok(operator)
     }

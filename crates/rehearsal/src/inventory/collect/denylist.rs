@@ -1,7 +1,7 @@
 //! Paths that an inventory skips: those with side effects, with secrets, or with data that is read elsewhere.
 //!
-//! Built-in plugins are known, so all their other paths are read. The effect of a GET in any other plugin is unknown, so
-//! only its configuration and its roles are read.
+//! Built-in plugins are known, so all their other paths are read. The effect of a GET in any other plugin is
+//! unknown, so only its configuration and its roles are read.
 
 use vaultquake_model::{Resource, ResourceKind};
 

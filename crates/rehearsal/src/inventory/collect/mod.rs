@@ -30,8 +30,8 @@ pub struct Options {
     pub key: DigestKey,
     /// The number of concurrent requests.
     pub at_once: usize,
-    /// The maximum number of secrets of each mount that are read. Further ones are not compared. With 0, mounts are not
-    /// searched for secrets.
+    /// The maximum number of secrets of each mount that are read. Further ones are not compared. With 0,
+    /// mounts are not searched for secrets.
     pub secrets_max: usize,
     /// When this time is over, the rest is skipped and the inventory says so.
     pub within: Duration,
@@ -47,8 +47,8 @@ impl Default for Options {
 /// Namespaces in namespaces, and so on.
 const DEPTH_MAX: usize = 8;
 
-/// Reads what the cluster holds, through its active node. The token of `client` must be allowed to read everything;
-/// what it may not read is listed as not known.
+/// Reads what the cluster holds, through its active node. The token of `client` must be allowed to read
+/// everything; what it may not read is listed as not known.
 ///
 /// # Errors
 /// The node does not respond, is sealed, or does not list its mounts.

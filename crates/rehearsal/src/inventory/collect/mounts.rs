@@ -1,8 +1,8 @@
 //! The mounts, auth methods, audit devices and plugins of a namespace, and whether they respond.
 //!
-//! A mount is probed by reading its help text: every plugin has one, and reading it changes nothing. For an external
-//! plugin the server has to start its program for that. An audit device is probed by hashing a string, because the
-//! list also contains devices that could not be opened.
+//! A mount is probed by reading its help text: every plugin has one, and reading it changes nothing. For an
+//! external plugin the server has to start its program for that. An audit device is probed by hashing a
+//! string, because the list also contains devices that could not be opened.
 
 use super::namespace_reader::{NamespaceReader, refused, resource, state};
 use crate::json::string;

@@ -1,4 +1,5 @@
-//! Every secret of a key-value mount as a keyed digest. Secrets are read in batches, and only their digests are kept.
+//! Every secret of a key-value mount as a keyed digest. Secrets are read in batches, and only their digests
+//! are kept.
 
 use super::Options;
 use super::namespace_reader::NamespaceReader;
@@ -18,8 +19,8 @@ struct Walk {
 }
 
 impl Walk {
-    /// The next secrets, at most a batch. Folders are listed when their turn comes, so that no more than the names of
-    /// the open folders are in memory.
+    /// The next secrets, at most a batch. Folders are listed when their turn comes, so that no more than the
+    /// names of the open folders are in memory.
     async fn next(&mut self, reader: &NamespaceReader<'_>, lists: &str) -> Vec<String> {
         let mut batch = Vec::new();
         while batch.len() < BATCH {
@@ -74,8 +75,8 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, mount: &Resource) -> Moun
     MountSecrets { mount, digests, unread: walk.unread, is_cut }
 }
 
-/// Reads one secret again, as for an inventory. `path` is that of the request, with the namespace. `None` without a clear
-/// response; `Some(None)` if there is no current version.
+/// Reads one secret again, as for an inventory. `path` is that of the request, with the namespace. `None`
+/// without a clear response; `Some(None)` if there is no current version.
 pub async fn digest_at(client: &Client, options: &Options, path: &str) -> Option<Option<u64>> {
     let until = Instant::now() + options.within;
     digest(&NamespaceReader { client, options, until, namespace: String::new() }, path).await

@@ -1,5 +1,5 @@
-//! The settings of a namespace: every response as digests of its fields, and the roles, keys, policies and connections
-//! in it as resources.
+//! The settings of a namespace: every response as digests of its fields, and the roles, keys, policies and
+//! connections in it as resources.
 
 use super::allowlist::kept;
 use super::denylist::{below, names_max, skip_reason};
@@ -72,8 +72,8 @@ pub(super) async fn read(
     Ok(things)
 }
 
-/// Keeps every field, which takes about as much memory as the response did. With a limit, each field that a version adds would
-/// push another one out, and that one would seem to be gone.
+/// Keeps every field, which takes about as much memory as the response did. With a limit, each field that a
+/// version adds would push another one out, and that one would seem to be gone.
 fn digests(reader: &NamespaceReader<'_>, value: &Value, at: &str, found: &mut BTreeMap<String, u32>) {
     match value {
         Value::Object(fields) if !fields.is_empty() => {

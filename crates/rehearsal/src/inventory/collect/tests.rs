@@ -9,8 +9,8 @@ fn list(keys: &[&str]) -> Value {
     json!({ "data": { "keys": keys } })
 }
 
-/// A cluster with secrets in folders, a mount without its plugin, and an external plugin. `value` is that of one
-/// secret.
+/// A cluster with secrets in folders, a mount without its plugin, and an external plugin. `value` is that of
+/// one secret.
 async fn server(value: &'static str) -> Scripted {
     Scripted::start(move |what, _| {
         let named = |name: &str| json!({ "name": name, "in": "path" });

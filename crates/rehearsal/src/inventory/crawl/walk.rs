@@ -95,7 +95,8 @@ pub async fn walk(client: &Client, wanted: fn(&str) -> bool) -> Result<Walked, C
     Ok(walked)
 }
 
-/// Only the mounts with the most paths lose some, so that many secrets do not crowd out the policies below `sys/`.
+/// Only the mounts with the most paths lose some, so that many secrets do not crowd out the policies below
+/// `sys/`.
 fn fair_share(paths: Vec<String>, count: usize) -> Vec<String> {
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let with_rank = |path: String| {
@@ -165,8 +166,8 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    /// The paths that the template stands for, with the existing names in place of its parameters, and how many
-    /// names were left out.
+    /// The paths that the template stands for, with the existing names in place of its parameters, and how
+    /// many names were left out.
     async fn expand(&mut self, template: &str, names_max: usize) -> (Vec<String>, usize) {
         let mut begun = vec![String::new()];
         let mut left_out = 0;
@@ -226,7 +227,8 @@ impl Walk<'_> {
         let path = format!("{}{prefix}/{folder}", self.namespace);
         let path = format!("{}?list=true", path.trim_end_matches('/'));
         let mut response = self.client.get(&path).await;
-        // With 404 there is no such list, or it is empty. Any other error would make everything in it look missing.
+        // With 404 there is no such list, or it is empty. Any other error would make everything in it look
+        // missing.
         if !matches!(response, Ok(_) | Err(ClientError::Refused { status: 400..500, .. })) {
             tokio::time::sleep(AGAIN_AFTER).await;
             response = self.client.get(&path).await;

@@ -41,7 +41,8 @@ pub fn group(text: &str) -> Vec<LogGroup> {
     groups
 }
 
-/// What a server tried to reach outside the sandbox, according to its log. Calls between the nodes do not count.
+/// What a server tried to reach outside the sandbox, according to its log. Calls between the nodes do not
+/// count.
 pub fn attempts(stage: CopyStage, text: &str) -> Vec<EgressAttempt> {
     let mut found: BTreeMap<(&str, String), u64> = BTreeMap::new();
     for entry in entries(text) {

@@ -45,8 +45,8 @@ pub fn from_json(line: &str) -> Option<String> {
     Some(format!("{time} [{level}] {logger}{message}:{}", own.collect::<String>()))
 }
 
-/// Replaces what varies between two messages that say the same: numbers, names in quotation marks, paths, addresses
-/// and ids.
+/// Replaces what varies between two messages that say the same: numbers, names in quotation marks, paths,
+/// addresses and ids.
 pub fn general(message: &str) -> String {
     let words =
         message.split(' ').map(|word| match word.split_once('=').filter(|(field, _)| is_field(field)) {
@@ -78,7 +78,8 @@ fn varies(value: &str) -> bool {
     bare.contains(['/', '@', '\\']) || bare.contains(|c: char| c.is_ascii_digit()) || is_quoted
 }
 
-/// The logger without the accessor of its mount: `secrets.database.database_5d2a1b3c` becomes `secrets.database`.
+/// The logger without the accessor of its mount: `secrets.database.database_5d2a1b3c` becomes
+/// `secrets.database`.
 pub fn general_logger(logger: &str) -> String {
     let parts = logger.split('.').filter(|part| {
         let id = part.rsplit_once('_').map_or("", |(_, id)| id);

@@ -61,7 +61,8 @@ impl Evidence<'_> {
         self.rules.old.mounts.values().all(|old| old.uuid != mount.uuid)
     }
 
-    /// Whether a new mount, key or role gives nothing that existed. Most give policies, or access to another system.
+    /// Whether a new mount, key or role gives nothing that existed. Most give policies, or access to another
+    /// system.
     pub(super) fn is_self_contained(&self, object: &Object) -> bool {
         let Subject::InEngine(mount, _) = &object.subject else {
             let plugin = object.stored[1]["type"].as_str();
@@ -140,8 +141,8 @@ impl Evidence<'_> {
         Some(Impact::new(Gained, reason))
     }
 
-    /// A login with a certificate and without `name` gets any role that fits. Its replay has the authority and the common
-    /// name of the real certificate, and shows nothing about the rest of it.
+    /// A login with a certificate and without `name` gets any role that fits. Its replay has the authority
+    /// and the common name of the real certificate, and shows nothing about the rest of it.
     pub(super) fn taken_logins(&self, path: &str) -> Option<Impact> {
         let [old, new] = &self.change.surveys;
         let role =

@@ -138,7 +138,8 @@ impl<'c> Causes<'c> {
         }
     }
 
-    /// A rule for the path that the client has on one side only leads to the policy, or to what gave or took the policy.
+    /// A rule for the path that the client has on one side only leads to the policy, or to what gave or took
+    /// the policy.
     fn by_permission(&self, client: &Client, path: &str) -> Option<usize> {
         let sides = [self.rules.old, self.rules.new];
         let held = sides.map(|side| client.policies_in(side));

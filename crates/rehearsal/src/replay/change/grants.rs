@@ -12,8 +12,8 @@ use vaultquake_model::ImpactKind::{Gained, MayGain};
 use vaultquake_model::{Described, Difference, Edit, Effect, Phrase, SettingChange};
 
 impl Evidence<'_> {
-    /// Access to what the change creates is no gain. Neither is that of a newcomer to an empty folder, and a new role has
-    /// nothing to lose.
+    /// Access to what the change creates is no gain. Neither is that of a newcomer to an empty folder, and a
+    /// new role has nothing to lose.
     pub(super) fn drop_access_to_new(&self, differences: &mut Vec<Difference>) {
         let old = self.rules.old;
         differences.retain(|found| found.effect != Effect::Gained || !self.reaches_only_new(found));

@@ -1,5 +1,5 @@
-//! What the audit logs say about an edit: who uses something and from where, how long tokens are used, and how fast
-//! requests come.
+//! What the audit logs say about an edit: who uses something and from where, how long tokens are used, and
+//! how fast requests come.
 
 use crate::replay::audit_replay::{Logged, Sender, hash};
 use crate::replay::client_identity::Client;
@@ -230,7 +230,8 @@ impl LoggedUse {
         }
     }
 
-    /// `networks` are those that the role is bound to now: its logins, and with `binds_tokens` all its requests.
+    /// `networks` are those that the role is bound to now: its logins, and with `binds_tokens` all its
+    /// requests.
     pub fn narrower_networks(&self, role: &str, networks: &Networks, binds_tokens: bool) -> Impact {
         let request = |sighting: &Sighting| &self.requests[sighting.request as usize];
         let own = self.sightings.all.iter().filter(|it| request(it).succeeded > 0);
@@ -317,7 +318,8 @@ mod tests {
     const READ: u32 = 1;
     const DAY: Lifetime = Lifetime { ttl: 86_400, max: 86_400, uses: u64::MAX };
 
-    /// The requests of one token of the role `app`: the second, the kind, and whether it comes from 10.0.0.1 or 10.9.0.1.
+    /// The requests of one token of the role `app`: the second, the kind, and whether it comes from 10.0.0.1
+    /// or 10.9.0.1.
     fn log(seen: &[(i64, u32, u32)]) -> LoggedUse {
         let used = |path: &str, is_login| Use {
             path: path.to_owned(),

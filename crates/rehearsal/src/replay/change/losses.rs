@@ -1,7 +1,7 @@
 //! Whether the audit logs show a use of what an edit takes away.
 //!
-//! A logged request that is refused afterwards shows one. That none is refused counts only if all were replayed as their
-//! clients would send them after the change.
+//! A logged request that is refused afterwards shows one. That none is refused counts only if all were
+//! replayed as their clients would send them after the change.
 
 use super::evidence::Evidence;
 use super::logged_use::{LoggedUse, Use, Users};
@@ -60,7 +60,8 @@ impl Evidence<'_> {
                 self.is_never(|used| {
                     (covers(&pattern, &used.path) || covers(&pattern, used.path.trim_end_matches('/')))
                         && used.sender.is_none_or(|sender| {
-                            // What a request has created exists in the copy, so its replay needs only `update`.
+                            // What a request has created exists in the copy, so its replay needs only
+                            // `update`.
                             let is_otherwise =
                                 is_write && used.creates || unproven.contains(&(sender, used.path.clone()));
                             // The log hashes values, so a replay has those that a rule allows.
@@ -107,7 +108,8 @@ impl Evidence<'_> {
             })
     }
 
-    /// Some auth methods renew a token only while its role gives the same policies. The replay has tokens of the token store.
+    /// Some auth methods renew a token only while its role gives the same policies. The replay has tokens of
+    /// the token store.
     pub(super) fn refused_renewals(&self, role: &String) -> Option<Impact> {
         let plugin = self.rules.old.roles.get(role)?.mount.plugin.as_str();
         let users =

@@ -1,8 +1,9 @@
 //! Accounts for a change, entry by entry.
 //!
-//! `store` sorts the touched entries into the objects that operators know, and reads both sides of each. `impacts` makes
-//! an edit of each object: it is undecided unless a rule or `logged_use` shows more. `causes` finds the edit behind a
-//! response that differs. Then `grants` and `losses` tell which of those responses matter.
+//! `store` sorts the touched entries into the objects that operators know, and reads both sides of each.
+//! `impacts` makes an edit of each object: it is undecided unless a rule or `logged_use` shows more. `causes`
+//! finds the edit behind a response that differs. Then `grants` and `losses` tell which of those responses
+//! matter.
 
 mod additions;
 mod causes;

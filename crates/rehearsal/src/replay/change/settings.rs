@@ -13,7 +13,8 @@ const WORD_CHARS_MAX: usize = 200;
 /// The settings that end like this are code for another system.
 const CODE: [&str; 4] = ["statements", "_sql", "ldif", "_document"];
 const CODE_CHARS_MAX: usize = 1_000;
-/// What precedes a secret without quotes in SQL, LDIF, the rules of Redis and cloud policies, and what begins free text.
+/// What precedes a secret without quotes in SQL, LDIF, the rules of Redis and cloud policies, and what begins
+/// free text.
 const BEFORE_SECRETS: [&str; 10] =
     ["identified", "pwd", "secret ", "credential", "condition", ">", "#", "$$", "--", " /*"];
 const PUBLIC_KEYS: [&str; 3] = ["certificate", "jwt_validation_pubkeys", "kubernetes_ca_cert"];

@@ -19,7 +19,8 @@ const OF_A_VERSION: [&str; 5] = ["data", "subkeys", "delete", "undelete", "destr
 /// What most tools read.
 const OF_THE_SERVER: [&str; 4] =
     ["sys/mounts", "sys/auth", "auth/token/lookup-self", "identity/oidc/.well-known/keys"];
-/// A rule is tried on one path of each kind that it covers, such as `kv/data` and `transit/encrypt`, up to this number.
+/// A rule is tried on one path of each kind that it covers, such as `kv/data` and `transit/encrypt`, up to
+/// this number.
 const KINDS_MAX: usize = 24;
 /// The number of names that are tried in place of a `+`.
 const SEGMENTS_MAX: usize = 200;
@@ -172,7 +173,8 @@ fn after_all(path: &str, is_prefix: bool) -> String {
     format!("{path}{}", if is_prefix { char::MAX } else { '\0' })
 }
 
-/// The mount of a path with the folder that follows, such as `kv/data/`. In an unversioned store all paths are alike.
+/// The mount of a path with the folder that follows, such as `kv/data/`. In an unversioned store all paths
+/// are alike.
 pub(super) fn kind_of<'p>(path: &'p str, survey: &Survey) -> &'p str {
     let Some((mount, rest)) = survey.mount_of(path) else { return path };
     match rest.find('/') {
@@ -211,7 +213,8 @@ impl Engine<'_> {
         found
     }
 
-    /// Roles whose credentials are read. Most need another machine, so the role itself has to show that they can be.
+    /// Roles whose credentials are read. Most need another machine, so the role itself has to show that they
+    /// can be.
     async fn credentials(&mut self, roles: &str, at: &str) {
         for (name, _) in self.settings(roles).await {
             let read = Request::bare(Operation::Read, self.path(&format!("{at}/{name}")));

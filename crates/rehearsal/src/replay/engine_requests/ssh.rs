@@ -1,4 +1,5 @@
-//! Signs a key or makes a one-time password with each SSH role, for a principal that it allows and for others.
+//! Signs a key or makes a one-time password with each SSH role, for a principal that it allows and for
+//! others.
 
 use super::Engine;
 use crate::replay::request::{MADE_UP, Operation, Request, filled, strings};

@@ -1,4 +1,5 @@
-//! Logins with certificates that we sign: one that a role allows, and one for each of its restrictions that is not met.
+//! Logins with certificates that we sign: one that a role allows, and one for each of its restrictions that
+//! is not met.
 
 use super::{login, renewal};
 use crate::replay::read_access_config::{Role, Survey};

@@ -1,4 +1,5 @@
-//! Logins with tokens that we sign: one with the claims that a role demands, and one for each demand that is not met.
+//! Logins with tokens that we sign: one with the claims that a role demands, and one for each demand that is
+//! not met.
 
 use super::{VALID_S, login};
 use crate::replay::read_access_config::Role;

@@ -1,7 +1,9 @@
-//! Makes a credential for each role that can have one in the copy, and the logins that must pass and must not.
+//! Makes a credential for each role that can have one in the copy, and the logins that must pass and must
+//! not.
 //!
-//! Nobody has the clients' own credentials. So the copy gets new secret ids and passwords, and trusts a signing key, a
-//! certificate authority and a Kubernetes API of ours. The roles and their restrictions stay as they are.
+//! Nobody has the clients' own credentials. So the copy gets new secret ids and passwords, and trusts a
+//! signing key, a certificate authority and a Kubernetes API of ours. The roles and their restrictions stay
+//! as they are.
 
 mod certificate;
 mod jwt;
@@ -115,7 +117,8 @@ impl Logins {
         Some(Request { purpose: Purpose::Logged, ..login })
     }
 
-    /// A new certificate role competes with the old ones of the same authority, so it has to trust the same stand-in.
+    /// A new certificate role competes with the old ones of the same authority, so it has to trust the same
+    /// stand-in.
     pub async fn trust_new_roles(&self, server: &Server, old: &Survey, new: &Survey) {
         for role in new.roles.values().filter(|role| !old.roles.contains_key(&role.path)) {
             if let Some(ours) = self.authority.stand_in(role) {
@@ -126,8 +129,8 @@ impl Logins {
         }
     }
 
-    /// A change that writes a role or a configuration puts the cluster's own keys back. The inventories show whether it
-    /// replaced them.
+    /// A change that writes a role or a configuration puts the cluster's own keys back. The inventories show
+    /// whether it replaced them.
     pub async fn trust_again(&self, server: &Server) {
         for_each(&self.trust, async |(path, ours)| {
             let now = server.read(path).await.filter(|now| !now.is_null())?;
@@ -144,8 +147,8 @@ impl Logins {
         .await;
     }
 
-    /// The logins of a role whose networks a change alters come from an address that both sides admit. The audit log
-    /// decides about all other addresses.
+    /// The logins of a role whose networks a change alters come from an address that both sides admit. The
+    /// audit log decides about all other addresses.
     pub fn follow_networks(&mut self, old: &Survey, new: &Survey) {
         for (path, logins) in &mut self.of_role {
             let [mut before, after] =

@@ -1,9 +1,11 @@
 //! Changes, reads and removes every setting of the catalogue. The journal gets what each node returned.
 //!
-//! * **Every node is asked the same.** A standby may respond from its own memory, so it must know each change.
+//! * **Every node is asked the same.** A standby may respond from its own memory, so it must know each
+//!   change.
 //! * **Nothing is changed while a node is missing.** Each step waits until all nodes serve. A node that stays
 //!   away is recorded as silent, not as wrong.
-//! * **All values are test data** of the catalogue. Of a response, only fields that were written are recorded.
+//! * **All values are test data** of the catalogue. Of a response, only fields that were written are
+//!   recorded.
 
 mod catalogue;
 mod uncovered;
@@ -191,7 +193,8 @@ impl ActionContext {
                         let reason = self.unsecret.clean(&error.to_string());
                         let silent = wrong_setting(Difference::default(), Some(reason));
                         if began.elapsed() >= within {
-                            // Each further request could take as long, and the others were not queried for long enough.
+                            // Each further request could take as long, and the others were not queried for
+                            // long enough.
                             return vec![silent];
                         }
                         wrong.push(silent);

@@ -4,7 +4,8 @@ use super::catalogue::Catalogue;
 use crate::observe::writable;
 use vaultquake_client::Client;
 
-/// Where settings are. Other mounts belong to the load. The catalogue has mounts of its own for their engines.
+/// Where settings are. Other mounts belong to the load. The catalogue has mounts of its own for their
+/// engines.
 const PLACES: [&str; 5] = ["sys/", "identity/", "auth/token/", "auth/settings-", "settings-"];
 
 pub async fn left_out(client: &Client, catalogue: &Catalogue) -> Vec<String> {

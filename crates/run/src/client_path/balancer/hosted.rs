@@ -43,7 +43,8 @@ struct Hosting<'h> {
     backend: Backend,
 }
 
-/// Gives the hosts the names by which the balancer knows them. The nodes must not have read their certificates yet.
+/// Gives the hosts the names by which the balancer knows them. The nodes must not have read their
+/// certificates yet.
 pub(crate) fn name_balanced_hosts(nodes: &HostedNodes, scenario: &Scenario) -> Result<()> {
     let balancers = scenario.deployment.client_path.balancers.iter();
     match balancers.filter(|balancer| users_file(&balancer.kind).is_some()).collect::<Vec<_>>()[..] {

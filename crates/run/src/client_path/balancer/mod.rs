@@ -1,7 +1,7 @@
 //! Starts HAProxy or nginx in front of the nodes, and waits until it routes as it would after a long time.
 //!
-//! If the nodes are on hosts, a user's file runs as it is on the host `front`. Every other configuration is rewritten,
-//! and runs on this machine.
+//! If the nodes are on hosts, a user's file runs as it is on the host `front`. Every other configuration is
+//! rewritten, and runs on this machine.
 
 mod dns;
 mod entrance;

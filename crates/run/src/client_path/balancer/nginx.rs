@@ -181,7 +181,8 @@ impl Build {
         Ok(Some(module))
     }
 
-    /// Adds what this build needs on a host. It runs as one process, because a worker would outlive its master.
+    /// Adds what this build needs on a host. It runs as one process, because a worker would outlive its
+    /// master.
     pub fn provide(&self, host: &Host, file: &mut EditedFile, needs: &mut Needs) -> Result<()> {
         let paths = self.0.split_whitespace().filter_map(|option| Some(option.split_once("-path=")?.1));
         needs.created.extend(paths.chain(["logs/error.log"]).map(path_on_host));

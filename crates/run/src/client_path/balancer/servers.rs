@@ -1,7 +1,7 @@
 //! Decides which node each server of a balancer is.
 //!
-//! A server leads to the node that has its name. Where the nodes' files show no such names, servers are matched by their
-//! labels and then in order. A name that the nodes' files contradict leads to no node.
+//! A server leads to the node that has its name. Where the nodes' files show no such names, servers are
+//! matched by their labels and then in order. A name that the nodes' files contradict leads to no node.
 
 use super::needs::{Server, is_local};
 use crate::site::{first_label, is_address};

@@ -192,7 +192,8 @@ fn known_names(hosted: &HostedNodes) -> Vec<String> {
     hosted.nodes.iter().flat_map(|node| node.process.host.names()).chain(advertised).collect()
 }
 
-/// `vault` beside `vault1` is the name of a cluster, but `vault4` or another spelling of the domain may be a mistake.
+/// `vault` beside `vault1` is the name of a cluster, but `vault4` or another spelling of the domain may be a
+/// mistake.
 fn doubt_about_name(name: &str, known: &[String]) -> Option<FileDifference> {
     let is_new = name.parse::<IpAddr>().is_err() && !known.iter().any(|own| own == name);
     let (label, domain) = name.split_once('.').unwrap_or((name, ""));

@@ -1,9 +1,10 @@
 //! Runs an Agent or a Proxy with the user's file, on a host of its own.
 //!
-//! * **The watched secret takes the way of the user's own.** It gets a template only beside other templates. Otherwise it
-//!   is read through the listener, or with the token of the sink.
+//! * **The watched secret takes the way of the user's own.** It gets a template only beside other templates.
+//!   Otherwise it is read through the listener, or with the token of the sink.
 //! * **An addition never completes a file.** A sink is added only where the token has another use.
-//! * **Without its policies, it may read what its templates name.** A trial first shows what one refusal would do.
+//! * **Without its policies, it may read what its templates name.** A trial first shows what one refusal
+//!   would do.
 
 mod file;
 mod furnish;

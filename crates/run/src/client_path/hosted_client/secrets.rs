@@ -96,7 +96,8 @@ impl Target {
         Ok(operator.post(&format!("{folder}{role}"), options).await.map(drop)?)
     }
 
-    /// Returns whether the path gives real credentials now. PostgreSQL stands in for whatever the engine manages.
+    /// Returns whether the path gives real credentials now. PostgreSQL stands in for whatever the engine
+    /// manages.
     async fn create_role(&self, operator: &Client, setting: &Setting<'_>) -> Result<bool> {
         let role = self.path[self.mount.len()..]
             .strip_prefix("/creds/")

@@ -1,9 +1,11 @@
 //! Stands between an application and its address, and writes to the journal what the application does.
 //!
-//! * **It forgives nothing.** Each connection has one of its own to the server, which is opened first. Nothing is repeated,
-//!   and no time is limited. A port is closed while its node refuses connections.
-//! * **Each node has a port,** and a redirect is rewritten to it, so that the application has to follow it itself.
-//! * **A token of ours is renewed on the same route,** which shows when the application could have been served.
+//! * **It forgives nothing.** Each connection has one of its own to the server, which is opened first.
+//!   Nothing is repeated, and no time is limited. A port is closed while its node refuses connections.
+//! * **Each node has a port,** and a redirect is rewritten to it, so that the application has to follow it
+//!   itself.
+//! * **A token of ours is renewed on the same route,** which shows when the application could have been
+//!   served.
 
 mod relay;
 #[cfg(test)]

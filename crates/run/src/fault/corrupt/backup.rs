@@ -1,4 +1,5 @@
-//! Snapshots as backups: whether that of a damaged leader has the damage, and whether a damaged one is restored.
+//! Snapshots as backups: whether that of a damaged leader has the damage, and whether a damaged one is
+//! restored.
 
 use super::injection::Injection;
 use crate::fault::leadership::is_leader;

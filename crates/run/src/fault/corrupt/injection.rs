@@ -25,7 +25,8 @@ pub(super) struct Injection {
 }
 
 impl Injection {
-    /// Damages the file at a byte of `within`, or cuts it before its block. Returns the offset, and the evidence.
+    /// Damages the file at a byte of `within`, or cuts it before its block. Returns the offset, and the
+    /// evidence.
     pub fn damage(&self, file: &File, within: Range<u64>) -> io::Result<(u64, String)> {
         let mut offset = within.start + self.seed / 8 % (within.end - within.start).max(1);
         let bit = self.seed % 8;

@@ -1,11 +1,12 @@
 //! `corrupt`: a flipped bit or a truncation, in a node's store or in a snapshot.
 //!
-//! * **The damage hits a secret of the fault's own.** Most bytes of a store are free pages or old copies, where damage
-//!   proves nothing. The secret is found through the tree of the file, so it is live. The load never writes or reads it, so
-//!   nothing overwrites the damage, and the other checkers keep their meaning.
-//! * **Symptoms come first.** Until the heal nobody asks for the secret, so they show what monitoring alone would find.
-//! * **Other nodes are disturbed only on request.** The damaged node is made the leader, and a follower is replaced, only if
-//!   the scenario expects a row that needs it.
+//! * **The damage hits a secret of the fault's own.** Most bytes of a store are free pages or old copies,
+//!   where damage proves nothing. The secret is found through the tree of the file, so it is live. The load
+//!   never writes or reads it, so nothing overwrites the damage, and the other checkers keep their meaning.
+//! * **Symptoms come first.** Until the heal nobody asks for the secret, so they show what monitoring alone
+//!   would find.
+//! * **Other nodes are disturbed only on request.** The damaged node is made the leader, and a follower is
+//!   replaced, only if the scenario expects a row that needs it.
 
 mod backup;
 mod injection;

@@ -1,5 +1,5 @@
-//! Replaces nodes as an operator does: stop, remove from Raft, wipe, join. Under an intact leader that repairs a node. Under
-//! a damaged one it shows whether the damage spreads.
+//! Replaces nodes as an operator does: stop, remove from Raft, wipe, join. Under an intact leader that
+//! repairs a node. Under a damaged one it shows whether the damage spreads.
 
 use super::injection::Injection;
 use crate::fault::leadership::{is_leader, transfer};
@@ -39,7 +39,8 @@ pub(super) async fn repair(
     Ok(evidence.join("; "))
 }
 
-/// Replaces an intact follower while the damaged node leads. An intact secret counts only if it came from the damaged file.
+/// Replaces an intact follower while the damaged node leads. An intact secret counts only if it came from the
+/// damaged file.
 pub(super) async fn replicate(
     context: &FaultContext,
     injection: &Injection,

@@ -66,7 +66,8 @@ impl TestSecret {
         Ok(Self { ciphertext: stored.value, ..secret })
     }
 
-    /// Runs `work` while the secret has another value. A restore of what `work` saved then shows in [`Self::read`].
+    /// Runs `work` while the secret has another value. A restore of what `work` saved then shows in
+    /// [`Self::read`].
     pub async fn with_other_value<T>(
         &self,
         leader: &Client,
@@ -91,8 +92,8 @@ impl TestSecret {
         Ok(self.in_data(context, node).await?.is_some_and(|stored| stored.value == self.ciphertext))
     }
 
-    /// Returns whether the node leads, and its response. That counts only if the node has the same role and serves the
-    /// control secret, both before and after it.
+    /// Returns whether the node leads, and its response. That counts only if the node has the same role and
+    /// serves the control secret, both before and after it.
     pub async fn read(&self, context: &FaultContext, node: &NodeId) -> Result<(bool, SecretRead)> {
         let client = context.operator(node)?;
         let role = || async { client.get(&self.control).await.and(is_leader(&client).await) };

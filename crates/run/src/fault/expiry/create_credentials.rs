@@ -20,8 +20,8 @@ const ASK_EVERY: Duration = Duration::from_millis(100);
 const LOG_IN_EVERY: Duration = Duration::from_millis(500);
 /// The watch goes on for this long after the expected end, so that it covers a failover at that moment.
 const WATCH_AFTER: Duration = Duration::from_secs(20);
-/// Some servers end a secret id only when they tidy up, once a minute. The watch must outlast that and a failover, or it
-/// could not tell such a secret id from one that never ends.
+/// Some servers end a secret id only when they tidy up, once a minute. The watch must outlast that and a
+/// failover, or it could not tell such a secret id from one that never ends.
 const SECRET_ID_OVERTIME: Duration = Duration::from_secs(75);
 /// The maximum life of a renewed token, as a multiple of its time to live. A periodic token is renewed
 /// for the same time.

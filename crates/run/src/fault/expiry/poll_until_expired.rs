@@ -1,5 +1,5 @@
-//! Queries every node about one credential until it has clearly ended. Each node is queried on a connection of its
-//! own.
+//! Queries every node about one credential until it has clearly ended. Each node is queried on a connection
+//! of its own.
 
 use super::probe::ProbeRequest;
 use crate::fault::{FaultContext, FaultError};
@@ -10,8 +10,8 @@ use tokio::time::Instant;
 use vaultquake_client::Client;
 use vaultquake_model::Event;
 
-/// After a node has clearly rejected the credential, it is queried for this much longer, because the credential
-/// must not become valid again.
+/// After a node has clearly rejected the credential, it is queried for this much longer, because the
+/// credential must not become valid again.
 const DEAD_FOR: Duration = Duration::from_secs(2);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// Responses may be unclear for this long, although the credential is still valid.
@@ -36,8 +36,8 @@ pub struct Watch<'a> {
 
 #[derive(Default)]
 pub struct WatchControl {
-    /// While it is set, rejections do not end the watch. A revocation that got an error may have taken effect, but only
-    /// rejections after an acknowledged one are evidence.
+    /// While it is set, rejections do not end the watch. A revocation that got an error may have taken
+    /// effect, but only rejections after an acknowledged one are evidence.
     pub awaits_revocation: AtomicBool,
     /// Ends the watch when it is set.
     pub over: AtomicBool,

@@ -141,7 +141,8 @@ impl Revoke {
     }
 }
 
-/// A parent, its child and its orphan. Only a token with root rights can create an orphan. They live for a few seconds.
+/// A parent, its child and its orphan. Only a token with root rights can create an orphan. They live for a
+/// few seconds.
 async fn token_family(mint: &Issuer<'_>) -> Result<[Token; 3], FaultError> {
     let parent = token(&mint.operator, false).await?;
     let of_parent = mint.client.with_token(&parent.value);

@@ -3,7 +3,8 @@
 //!
 //! * What can be read is found in the server's own description of its API (OpenAPI) and in its lists. There
 //!   is no list of known problems.
-//! * `vaultquake_rehearsal::inventory::crawl` decides what may differ, and what is skipped because the request would change something.
+//! * `vaultquake_rehearsal::inventory::crawl` decides what may differ, and what is skipped because the
+//!   request would change something.
 //! * Responses are compared here. Only the names of fields and digests are written down.
 //! * An upgrade uses the same walk to compare the configuration before the load with the one at the end,
 //!   without what a load creates by itself. A path that only the new version describes is reported as new and
@@ -28,8 +29,8 @@ use vaultquake_rehearsal::inventory::crawl::{Walked, walk, without};
 
 /// The number of concurrent requests to one node.
 const AT_ONCE: usize = 8;
-/// A standby learns of changes a little later. Paths with different responses are queried again this many times,
-/// with this pause.
+/// A standby learns of changes a little later. Paths with different responses are queried again this many
+/// times, with this pause.
 const AGAIN: u32 = 6;
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
 /// The maximum number of late agreements in the journal.

@@ -19,7 +19,8 @@ use vaultquake_model::{AuditFileRead, AuditRead, LackingField, Operation, Unaudi
 
 /// The maximum number of missing operations in the journal.
 const MISSING_MAX: usize = 50;
-/// The same when the files are read once. The judge needs all that a power loss took, to tell them from any others.
+/// The same when the files are read once. The judge needs all that a power loss took, to tell them from any
+/// others.
 const MISSING_AT_THE_END_MAX: usize = 50_000;
 const OPERATIONS_MAX: usize = 5;
 /// No entry is as long as this. The limit keeps such a line from filling the memory.
@@ -211,7 +212,8 @@ impl Join {
         let entry = match serde_json::from_slice::<AuditEntry>(line) {
             Ok(entry) => entry,
             Err(_) => {
-                // After an entry that a full disk or a power loss cut off, the next entry follows on the same line.
+                // After an entry that a full disk or a power loss cut off, the next entry follows on the same
+                // line.
                 counted.broken += 1;
                 let Some(entry) = entry_after_incomplete_one(line) else { return };
                 entry
@@ -264,7 +266,8 @@ impl Join {
         self.read.complete_entries += u64::from(is_complete);
     }
 
-    /// Decides on the operations that had ended by this time, and forgets them. Their entries must have been taken.
+    /// Decides on the operations that had ended by this time, and forgets them. Their entries must have been
+    /// taken.
     pub fn settle(&mut self, until_us: u64) {
         let read = &mut self.read;
         for (_, known) in self.by_request.extract_if(|_, known| known.done_us <= until_us) {

@@ -1,8 +1,8 @@
-//! Checks the files of the nodes during a long run, so that they can be removed. Nothing is removed before it was joined
-//! with the history, and searched for secrets and defects.
+//! Checks the files of the nodes during a long run, so that they can be removed. Nothing is removed before it
+//! was joined with the history, and searched for secrets and defects.
 //!
-//! What is found goes to the journal at once, because the harness may be killed before the end. Each such event contains
-//! all earlier ones.
+//! What is found goes to the journal at once, because the harness may be killed before the end. Each such
+//! event contains all earlier ones.
 
 use super::RunFiles;
 use super::find_files::name;
@@ -63,8 +63,8 @@ impl Digest {
         self.audit.has_read_files() || !self.audit.too_large(limit).is_empty()
     }
 
-    /// Removes the audit files that were read, and renames those of more than `limit` bytes on the nodes that are ready
-    /// for it. Returns the nodes that must reopen their files.
+    /// Removes the audit files that were read, and renames those of more than `limit` bytes on the nodes that
+    /// are ready for it. Returns the nodes that must reopen their files.
     pub fn rotate_audit_files(
         &mut self,
         limit: u64,
@@ -108,8 +108,8 @@ impl Digest {
         Ok(())
     }
 
-    /// After the last operation: completes the join. Returns the search of the removed files, which that of the remaining
-    /// ones continues.
+    /// After the last operation: completes the join. Returns the search of the removed files, which that of
+    /// the remaining ones continues.
     pub fn finish(self, now_us: u64) -> PlaintextSearch {
         self.journal.write(Event::AuditRead(Box::new(self.audit.finish(now_us))));
         self.searching.found

@@ -1,8 +1,9 @@
-//! Reads the audit files while the servers write them, and joins them with the operations of the last seconds.
+//! Reads the audit files while the servers write them, and joins them with the operations of the last
+//! seconds.
 //!
-//! A server writes its entries before it responds. So an operation that ended at some moment has its entries within the
-//! lengths that the files had then. Each look notes these lengths, and reads up to those of `LAG` looks before. By then
-//! every operation with an entry in that part has ended, so no entry has to be kept.
+//! A server writes its entries before it responds. So an operation that ended at some moment has its entries
+//! within the lengths that the files had then. Each look notes these lengths, and reads up to those of `LAG`
+//! looks before. By then every operation with an entry in that part has ended, so no entry has to be kept.
 
 use super::RunFiles;
 use super::audit::{Join, LINE_MAX};

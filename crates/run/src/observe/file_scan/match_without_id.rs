@@ -52,8 +52,8 @@ impl AuditMatchKey {
         Some(Self::Removal(removal, key))
     }
 
-    /// The same for a mount of KV version 1. The loads of such a run send no other requests without a response's body
-    /// to it.
+    /// The same for a mount of KV version 1. The loads of such a run send no other requests without a
+    /// response's body to it.
     pub fn of_entry_of_values(mount: &str, path: &str, operation: &str) -> Option<Self> {
         let key = key_of_value_path(mount, path).filter(|_| matches!(operation, "create" | "update"));
         key.map_or_else(|| Self::of_entry(mount, path, operation), |key| Some(Self::Write(key)))

@@ -1,11 +1,11 @@
 //! After everything has ended: what the remaining files show. The servers no longer write and the history is
 //! complete, so what is joined is what is there.
 //!
-//! * **Audit entries are joined by request id.** A response carries the id of its entries, also when a standby
-//!   forwarded the request (then it is the leader's id). Responses without a body have no id and are counted by
-//!   path or by kind. A standby's own attempt at a write leaves a pair of entries whose response is an error,
-//!   which does not count. What cannot be parsed is skipped up to the next entry, because a full disk leaves
-//!   half lines.
+//! * **Audit entries are joined by request id.** A response carries the id of its entries, also when a
+//!   standby forwarded the request (then it is the leader's id). Responses without a body have no id and are
+//!   counted by path or by kind. A standby's own attempt at a write leaves a pair of entries whose response
+//!   is an error, which does not count. What cannot be parsed is skipped up to the next entry, because a full
+//!   disk leaves half lines.
 //! * **A search must find something.** Together with the secrets, it looks for words that must be there: a
 //!   tenant's id in audit files, the name of a policy in stored data, the address or the mount in a server's
 //!   log. A kind of file without its word was not searched. A secret in the harness's own files is a failure
@@ -74,7 +74,8 @@ pub async fn look_at_rest(
     look_at_what_is_left(folder, remains, asked, None, journal, is_cancelled).await
 }
 
-/// The same after a long run, which has joined its audit files already. `removed` is its search of the files that are gone.
+/// The same after a long run, which has joined its audit files already. `removed` is its search of the files
+/// that are gone.
 pub async fn look_at_what_is_left(
     folder: &RunFolder,
     remains: RunFiles,

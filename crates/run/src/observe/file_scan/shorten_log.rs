@@ -1,5 +1,6 @@
-//! Shortens the log of a node in a long run. Of the older part, only the lines about leadership stay in the file, because
-//! they are judged. The whole part goes into a compressed file, of which the newest ones are kept.
+//! Shortens the log of a node in a long run. Of the older part, only the lines about leadership stay in the
+//! file, because they are judged. The whole part goes into a compressed file, of which the newest ones are
+//! kept.
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -23,8 +24,8 @@ impl NodeLog {
         Self { path, kept: 0, parts: 0 }
     }
 
-    /// Where the older part ends, if the log has grown by more than `limit`. A message begins there, so no panic is cut in
-    /// two. The newest lines stay, because they say why a server ended.
+    /// Where the older part ends, if the log has grown by more than `limit`. A message begins there, so no
+    /// panic is cut in two. The newest lines stay, because they say why a server ended.
     pub fn end_of_older_part(&self, limit: u64) -> io::Result<Option<u64>> {
         let length = fs::metadata(&self.path).map_or(0, |about| about.len());
         if length <= self.kept + limit {

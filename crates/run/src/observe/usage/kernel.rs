@@ -1,4 +1,5 @@
-//! What the kernel says about a server on this machine: its memory, its open files, its store, and their limits.
+//! What the kernel says about a server on this machine: its memory, its open files, its store, and their
+//! limits.
 
 use std::collections::BTreeMap;
 use std::fs;

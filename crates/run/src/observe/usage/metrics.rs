@@ -1,4 +1,5 @@
-//! Reads the few metrics that say what a server uses from Prometheus' text format, or from the JSON of a server without `telemetry`.
+//! Reads the few metrics that say what a server uses from Prometheus' text format, or from the JSON of a
+//! server without `telemetry`.
 
 use std::collections::BTreeMap;
 use vaultquake_model::{Gauge, GaugeLimit, NodeUsage, Role};

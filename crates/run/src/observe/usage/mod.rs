@@ -1,7 +1,8 @@
-//! Samples what each server uses: from the kernel where the process is on this machine, and from `sys/metrics`.
+//! Samples what each server uses: from the kernel where the process is on this machine, and from
+//! `sys/metrics`.
 //!
-//! A scrape takes some milliseconds of the server's CPU time and writes an audit entry. So samples are seconds apart, the
-//! nodes take turns, and a node that refuses is left alone until its role changes.
+//! A scrape takes some milliseconds of the server's CPU time and writes an audit entry. So samples are
+//! seconds apart, the nodes take turns, and a node that refuses is left alone until its role changes.
 
 mod kernel;
 mod metrics;

@@ -1,7 +1,7 @@
 //! Creates what `fill` names, and counts it by the server's own lists.
 //!
-//! Secrets and leases are spread over folders, so that no list is longer than a server returns in time. The leases are those of tokens,
-//! which a server creates fastest. Each folder of them belongs to a token role.
+//! Secrets and leases are spread over folders, so that no list is longer than a server returns in time. The
+//! leases are those of tokens, which a server creates fastest. Each folder of them belongs to a token role.
 
 use crate::runner::{Progress, RunError};
 use futures_util::{StreamExt, TryStreamExt, stream};

@@ -1,10 +1,13 @@
-//! `fill`: puts secrets, leases, entities and mounts into the store before the load, and keeps the store for later runs.
+//! `fill`: puts secrets, leases, entities and mounts into the store before the load, and keeps the store for
+//! later runs.
 //!
-//! * **A node of its own is filled:** alone, without TLS and audit devices, which is the fastest way. Its store is saved, and
-//!   the first node of every run starts with it. So the first run has the same cluster as later ones.
-//! * **Where no store can be saved, the cluster itself is filled,** in every run: with auto-unseal, whose key is new each
-//!   time, on storage other than Raft, on hosts, and when the start from nothing is measured.
-//! * **The cluster under test counts what it holds,** however it got it. With less than the scenario says, no load begins.
+//! * **A node of its own is filled:** alone, without TLS and audit devices, which is the fastest way. Its
+//!   store is saved, and the first node of every run starts with it. So the first run has the same cluster as
+//!   later ones.
+//! * **Where no store can be saved, the cluster itself is filled,** in every run: with auto-unseal, whose key
+//!   is new each time, on storage other than Raft, on hosts, and when the start from nothing is measured.
+//! * **The cluster under test counts what it holds,** however it got it. With less than the scenario says, no
+//!   load begins.
 
 mod contents;
 
@@ -27,7 +30,8 @@ const LEADER_WITHIN: Duration = Duration::from_secs(60);
 /// For the start of the cluster, in which the leases of a saved store must not expire either.
 const SPARE_LIFE: Duration = Duration::from_secs(30 * 60);
 
-/// Where the filled store of this run is saved, or will be. `None` without `fill`, or if no store can be saved.
+/// Where the filled store of this run is saved, or will be. `None` without `fill`, or if no store can be
+/// saved.
 pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<SavedState> {
     let scenario = &request.scenario;
     let fill = scenario.deployment.fill.as_ref()?;
@@ -77,7 +81,8 @@ fn check_life(scenario: &Scenario, expires: Option<Timestamp>) -> Result<(), Run
     }
 }
 
-/// Makes sure that the store with which the first node will start exists. Returns early if the run is stopped.
+/// Makes sure that the store with which the first node will start exists. Returns early if the run is
+/// stopped.
 pub(super) async fn save_store(run: &Run<'_>) -> Result<(), RunError> {
     let Run { request, folder, testbed, stop, .. } = *run;
     let saved = testbed.saved.as_ref().filter(|saved| saved.is_filled());

@@ -98,7 +98,8 @@ impl Timeline {
         self.join(&mut running).await;
     }
 
-    /// Random faults, one after the other. A long run keeps to its length, and outlasts a cluster that recovers late.
+    /// Random faults, one after the other. A long run keeps to its length, and outlasts a cluster that
+    /// recovers late.
     async fn run_long(self: &Arc<Self>, all: Vec<Occurrence>, long_run: &LongRun, length: Duration) {
         let began = Instant::now();
         // `None` once the time is over, or the run is stopped.
@@ -257,7 +258,8 @@ impl Timeline {
         }
     }
 
-    /// Asks the last leader with more patience than a poll has. On a starved machine it may miss every poll, and still lead.
+    /// Asks the last leader with more patience than a poll has. On a starved machine it may miss every poll,
+    /// and still lead.
     async fn confirm_leader(&self) -> Option<()> {
         let view = &self.faults.view;
         let index = self.faults.view.followed();
@@ -375,7 +377,8 @@ impl Timeline {
         whole
     }
 
-    /// One hanging server must not end the faults of a long run. The failed heal stays in the journal, so the run cannot pass.
+    /// One hanging server must not end the faults of a long run. The failed heal stays in the journal, so the
+    /// run cannot pass.
     async fn heal_by_restart(&self, step: &Step, id: &str, nodes: &[NodeId]) -> bool {
         if self.long_run.is_none() || self.stop.is_asked() || !self.faults.restart_heals(step.fault, nodes) {
             return false;

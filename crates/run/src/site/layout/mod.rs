@@ -1,8 +1,9 @@
 //! Decides which of the names and addresses in the files belong to which host.
 //!
-//! A node has the names on which it listens and that it advertises. A name that two nodes claim goes to the one with the
-//! better claim, so the other fails as it would in production. No file can show that a name or a path exists. So one that breaks
-//! the pattern of the other nodes is created, and keeps the verdict undecided.
+//! A node has the names on which it listens and that it advertises. A name that two nodes claim goes to the
+//! one with the better claim, so the other fails as it would in production. No file can show that a name or a
+//! path exists. So one that breaks the pattern of the other nodes is created, and keeps the verdict
+//! undecided.
 
 #[cfg(test)]
 mod tests;

@@ -1,4 +1,5 @@
-//! Gives a node what the data of a snapshot needs beside the user's files: the seal that opens it, and its plugins.
+//! Gives a node what the data of a snapshot needs beside the user's files: the seal that opens it, and its
+//! plugins.
 
 use super::stand_in_seal::{is_kms_plugin, without};
 use crate::site::config::{NodeConfig, address};
