@@ -2,6 +2,7 @@
 //! no access to live systems in code that judges runs, and a few rules for every file.
 
 mod import_cycles;
+mod plain_rust;
 mod redirects;
 
 use std::collections::BTreeMap;

@@ -1,0 +1,80 @@
+//! The rules of style for which Clippy and rustfmt have no check.
+
+use super::{crates, root, sources};
+use std::fs;
+use std::path::PathBuf;
+
+/// The `max_width` of rustfmt, which leaves comments alone.
+const COLUMNS_MAX: usize = 110;
+/// The tests of what is released are never edited.
+const RELEASED: [&str; 2] = ["tests/quick/released", "src/cli/args/tests.rs"];
+
+fn editable_files() -> Vec<(PathBuf, String)> {
+    let others = ["tests", "benches", "examples"].map(|folder| root().join(folder));
+    let mut files = Vec::new();
+    for path in others.into_iter().chain(crates().into_values()).flat_map(|folder| sources(&folder)) {
+        if !RELEASED.iter().any(|released| path.starts_with(root().join(released))) {
+            let text = fs::read_to_string(&path).unwrap();
+            files.push((path, text));
+        }
+    }
+    files
+}
+
+/// What follows the parentheses with which the text begins.
+fn after_parentheses(text: &str) -> Option<&str> {
+    let inside = text.trim_start().strip_prefix('(')?;
+    let mut depth = 1;
+    for (at, character) in inside.char_indices() {
+        match character {
+            '(' => depth += 1,
+            ')' => depth -= 1,
+            _ => continue,
+        }
+        if depth == 0 {
+            return Some(inside[at + 1..].trim_start());
+        }
+    }
+    None
+}
+
+/// Whether the text after a `let` takes apart a tuple that it has just built.
+fn binds_several_values(statement: &str) -> bool {
+    let value = after_parentheses(statement).and_then(|rest| rest.strip_prefix('='));
+    value.and_then(after_parentheses).is_some_and(|rest| rest.starts_with(';'))
+}
+
+#[test]
+fn a_tuple_that_is_built_to_be_taken_apart_is_recognised() {
+    assert!(binds_several_values("(a, mut b) =\n    (first(), 2);"));
+    assert!(!binds_several_values("(even, odd) = (0..9).partition(is_even);"));
+    assert!(!binds_several_values("(Some(a), Some(b)) = (a, b) else { return };"));
+}
+
+#[test]
+fn a_let_binds_one_value() {
+    let mut wrong = Vec::new();
+    for (path, text) in editable_files() {
+        for statement in text.split("let ").skip(1).filter(|statement| binds_several_values(statement)) {
+            wrong.push(format!("{}: {}", path.display(), statement.lines().next().unwrap_or_default()));
+        }
+    }
+    assert!(wrong.is_empty(), "use one `let` for each value:\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn comments_fit_the_line() {
+    let mut wrong = Vec::new();
+    for (path, text) in editable_files() {
+        // A JSON Schema would show the breaks of these lines.
+        let has_schema = text.contains("JsonSchema");
+        for (number, line) in (1..).zip(text.lines()) {
+            let comment = line.trim_start();
+            let is_exempt = has_schema && comment.starts_with("///");
+            if comment.starts_with("//") && !is_exempt && line.chars().count() > COLUMNS_MAX {
+                wrong.push(format!("{}:{number}", path.display()));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "wrap these at {COLUMNS_MAX} columns:\n{}", wrong.join("\n"));
+}
