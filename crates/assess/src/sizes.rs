@@ -17,7 +17,7 @@ const FILLED_PER_CORE_SECOND: f64 = 250.0;
 /// Other storage does not write concurrent requests together.
 const RAFT_SPEED_UP: f64 = 4.0;
 const LOADED_PER_SECOND_MIN: f64 = 5_000.0;
-/// Of memory or disk, for three nodes and a saved store.
+/// The leases that fit into a MiB of memory or disk, for three nodes and a saved store.
 const LEASES_PER_MIB: u64 = 25;
 
 #[derive(Clone, Copy, Debug)]

@@ -220,7 +220,7 @@ impl Entry<'_> {
         self.response.as_ref()?.auth.as_ref().filter(|auth| !auth.name().is_empty())
     }
 
-    /// Of the lease that was made or renewed.
+    /// The id of the lease that was made or renewed.
     pub fn lease_id(&self) -> Option<&str> {
         Some(text(&self.response.as_ref()?.secret.as_ref()?.lease_id)).filter(|id| !id.is_empty())
     }

@@ -20,7 +20,7 @@ pub(crate) struct Keeper<'a> {
     names: HashSet<&'a str>,
     pub hashes: u64,
     pub hashes_recognised: u64,
-    /// Of the data that was kept last.
+    /// The length of the longest array in the data that was kept last.
     pub longest_array: usize,
     size: usize,
 }

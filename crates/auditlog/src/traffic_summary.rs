@@ -70,7 +70,7 @@ pub struct Request {
 }
 
 impl Request {
-    /// Of any auth method.
+    /// Whether it is a login with any auth method.
     pub fn is_login(&self) -> bool {
         is_login(&self.path) || (self.path.starts_with("auth/") && self.path.ends_with("/oidc/callback"))
     }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use vaultquake_model::record::RunFolder;
 
-/// Of the container's own control group, in version 2 and in version 1.
+/// The CPU statistics of the container's own control group, in version 2 and in version 1.
 const STATISTICS: [&str; 2] = ["/sys/fs/cgroup/cpu.stat", "/sys/fs/cgroup/cpu/cpu.stat"];
 
 /// Counted in the kernel's periods of 100 ms, since the start of the container.

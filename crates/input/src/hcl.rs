@@ -98,7 +98,7 @@ impl Hcl {
 type Parsed<T> = Result<T, &'static str>;
 
 struct Parser<'t> {
-    /// Of the whole text, in bytes.
+    /// The length of the whole text, in bytes.
     length: usize,
     rest: &'t str,
     is_json: bool,

@@ -173,7 +173,7 @@ impl Page {
 pub struct Entry<'c> {
     pub key: &'c [u8],
     pub value: &'c [u8],
-    /// Of the value, in the file.
+    /// Where the value begins in the file.
     pub offset: u64,
     /// The server finds no value under such a key.
     pub is_bucket: bool,

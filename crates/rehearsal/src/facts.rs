@@ -275,7 +275,7 @@ fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
     CopyLoad { verdict: decide(&observations).verdict, said: summary }
 }
 
-/// Of the safety violations that nothing excuses.
+/// The gravest of the safety violations that nothing excuses.
 fn gravest_violation(result: &RunResult) -> Option<SafetyViolation> {
     let open =
         safety_violations(result).into_iter().filter(|seen| seen.observation.verdict() != Verdict::Pass);

@@ -42,7 +42,7 @@ pub struct SealSeen {
     /// `shamir`, or the name of the seal with which nodes unseal themselves.
     #[serde(rename = "type")]
     pub kind: String,
-    /// Of the unseal keys, or of the recovery keys if nodes unseal themselves.
+    /// The threshold of the unseal keys, or of the recovery keys if nodes unseal themselves.
     #[serde(rename = "secret_threshold", default)]
     pub threshold: usize,
 }

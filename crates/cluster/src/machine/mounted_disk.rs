@@ -15,7 +15,7 @@ use vaultquake_model::error::{Context, Error};
 
 /// Enough for some minutes of audit entries at a hundred requests per second.
 const SIZE_BYTES: u64 = 128 << 20;
-/// Of a disk that is never filled.
+/// The size of a disk that is never filled.
 const LARGE_SIZE_BYTES: u64 = 64 << 30;
 /// The name in the system's list of mounts, by which our disks are found again.
 const SOURCE: &str = "vaultquake";

@@ -35,7 +35,7 @@ struct Today {
     cluster_id: Value,
     /// The response of `sys/leader`.
     leader: Value,
-    /// Of secrets engines and of auth methods; `Null` if the token may not read it.
+    /// The tables of secrets engines and of auth methods; `Null` if the token may not read it.
     mount_tables: [Value; 2],
 }
 

@@ -12,7 +12,7 @@ pub const OUTPUT: &str = "${unknown_output}";
 pub const DATE: &str = "${unknown_date}";
 /// A longer text is no configuration or script, and becomes a gap.
 pub const TEXT_MAX: usize = 128 << 10;
-/// Of an expression in braces. It bounds their nesting.
+/// The greatest length of an expression in braces. It bounds their nesting.
 const EXPRESSION_MAX: usize = 400;
 /// Stands between the arguments that one word becomes.
 const SEPARATOR: &str = "\0";

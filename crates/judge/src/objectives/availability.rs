@@ -83,7 +83,7 @@ fn over_the_run(facts: &Facts, share: Share, parts: Vec<&Part>, none: &str) -> J
 }
 
 impl Share<'_> {
-    /// Of the requests that were due in `[start_ms, end_ms)`.
+    /// Measures the share among the requests that were due in `[start_ms, end_ms)`.
     fn measure(self, facts: &Facts, part: &Part, start_ms: f64, end_ms: f64) -> Measurement {
         let ops = facts.of_part(part).counts_within(start_ms, end_ms);
         // A promise that names a node is about that node, even while it is down.

@@ -49,7 +49,7 @@ pub struct EntryDifference {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct StoredValue {
-    /// Of the bytes on disk, which are encrypted.
+    /// The digest of the bytes on disk, which are encrypted.
     pub digest: String,
     /// Where they begin in the file. The key is right before them.
     pub offset: u64,

@@ -49,7 +49,7 @@ pub struct TrafficShare {
     pub begins_s: f64,
     /// Only so many of the earliest requests could be put in order. 0 if all were.
     pub cut_at: u64,
-    /// Of those considered.
+    /// How many of the considered requests were left out, by the reason.
     pub left_out: BTreeMap<Omission, u64>,
     /// The number of clients and roles that send.
     pub clients: u64,

@@ -66,7 +66,7 @@ pub struct CalendarEntry {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Ending {
     pub kind: EndingKind,
-    /// Of the API, with the namespace. For a listener, its file.
+    /// The path of the API, with the namespace. For a listener, its file.
     pub path: String,
     pub clients: BTreeSet<String>,
     pub count: u64,
@@ -242,7 +242,7 @@ pub enum EndingProof {
 pub struct CalendarGap {
     /// A pass if no calendar could cover it, or if it is accepted.
     pub verdict: Verdict,
-    /// Of the API or of a file, or an option.
+    /// A path of the API or of a file, or an option.
     pub path: String,
     pub why: String,
     pub accepted: Option<String>,

@@ -163,7 +163,7 @@ pub fn lifetime_words(seconds: u64) -> String {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ChangeReport {
     pub entries: u64,
-    /// Of the edits. An accepted one counts as harmless.
+    /// The account of the edits. An accepted one counts as harmless.
     pub account: Account,
     /// The harmful ones first, then the undecided.
     pub edits: Vec<EditRow>,
@@ -204,7 +204,7 @@ impl ChangeLists {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Consequence {
-    /// Of the edit; `None` if no single edit explains it.
+    /// The path of the edit; `None` if no single edit explains it.
     pub path: Option<String>,
     /// The text of its finding.
     pub what: String,

@@ -18,7 +18,7 @@ impl ErrorBudget {
         (cost_s > 0.0).then(|| self.month_s() / cost_s)
     }
 
-    /// Of a month that loses so many seconds.
+    /// The availability of a month that loses so many seconds.
     pub fn availability_percent(lost_s: f64) -> f64 {
         (100.0 * (1.0 - lost_s / Self::MONTH_S)).max(0.0)
     }

@@ -8,7 +8,7 @@ pub struct Fill {
     pub secrets: u32,
     /// Service tokens, each with one lease.
     pub leases: u32,
-    /// Of the leases.
+    /// The time to live of the leases.
     pub ttl: Span,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub entities: u32,

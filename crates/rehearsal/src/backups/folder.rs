@@ -26,7 +26,7 @@ pub struct SnapshotFile {
     pub bytes: u64,
     pub taken_at: Timestamp,
     pub taken_at_source: SnapshotTimeSource,
-    /// Of the last entry of the Raft log that it includes.
+    /// The index of the last entry of the Raft log that it includes.
     pub index: Option<u64>,
 }
 

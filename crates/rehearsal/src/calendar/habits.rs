@@ -157,7 +157,8 @@ mod tests {
         Timestamp::UNIX_EPOCH + WEEK + HOUR * number
     }
 
-    /// Of one holder's credentials, each used hourly from its first hour to its last, in a log of 48 hours.
+    /// The usages of one holder's credentials, each used hourly from its first hour to its last, in a log of
+    /// 48 hours.
     fn usages(spans: &[(i32, i32)], supply: Supply) -> Vec<EndingUsage> {
         let all: Vec<_> = spans
             .iter()

@@ -16,7 +16,7 @@ pub struct Lease {
     pub store_key: String,
     pub namespace: String,
     pub id: String,
-    /// Of its role, or else of the request that made it.
+    /// The path of its role, or else of the request that made it.
     pub path: String,
     /// `None` for a secret.
     pub token: Option<Rc<Token>>,

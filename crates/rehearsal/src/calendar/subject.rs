@@ -65,7 +65,7 @@ pub struct PinnedKey {
     /// One that signs with it.
     pub role: String,
     pub audience: String,
-    /// Of the auth method.
+    /// The mount of the auth method.
     pub mount: String,
 }
 

@@ -8,7 +8,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Credentials;
 use vaultquake_cluster::bootstrap::{BootstrapError, unseal};
 
-/// Of these there are at most 924 sets.
+/// So many shares give at most 924 sets.
 const SEARCHED_MAX: usize = 12;
 
 /// What the given shares are worth.

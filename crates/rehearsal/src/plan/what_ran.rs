@@ -6,7 +6,7 @@ use vaultquake_model::{
     RouteOutage, RunResult, TurnKind, UpgradePlan, Workload,
 };
 
-/// Of all cores.
+/// A share of all cores.
 const BUSY_SHARE: f64 = 0.25;
 
 /// The faults that upgraded the first node and took it back, and those of the upgrade itself.

@@ -33,15 +33,15 @@ const HARMLESS: [&str; 7] =
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
     Reads,
-    /// Of secrets, and the use of keys and roles.
+    /// Writes of secrets, and the use of keys and roles.
     Writes,
-    /// Of secrets.
+    /// Deletions of secrets.
     Deletes,
     Logins,
     /// Writes of policies, roles and mounts, which can change the response to any other request.
     Administration,
     Removals,
-    /// Of the clients' own tokens.
+    /// Revocations of the clients' own tokens.
     Revocations,
 }
 

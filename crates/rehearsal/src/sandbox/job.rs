@@ -76,7 +76,7 @@ impl RunPlan {
 pub enum Task {
     /// Write a blueprint that is like the cluster into the private folder.
     Blueprint {
-        /// Of the cluster. The copy has only one node.
+        /// The number of voters of the cluster. The copy has only one node.
         voters: Option<u8>,
     },
     Rehearse(Box<Rehearsal>),

@@ -15,7 +15,7 @@ use vaultquake_model::{
 };
 
 const ENTRIES_MAX: usize = 1_000;
-/// Of the settings, parts or logins in one entry of a list.
+/// The greatest number of settings, parts or logins in one entry of a list.
 const ITEMS_MAX: usize = 12;
 const VALUE_CHARS_MAX: usize = 400;
 const MONTH_DAYS: u64 = 30;

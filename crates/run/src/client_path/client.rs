@@ -122,7 +122,7 @@ fn own_program(command: &mut Command, client: &RunningClient, mount: &str, path:
     command.envs(files.map(|(variable, name)| (variable, folder.join(name))));
 }
 
-/// Of a command that inherits no variables.
+/// Copies a command that inherits no variables.
 pub(super) fn copy(command: &Command) -> Command {
     let mut copy = Command::new(command.get_program());
     copy.args(command.get_args()).current_dir(command.get_current_dir().unwrap_or(".".as_ref()));

@@ -41,7 +41,7 @@ pub struct ClusterSpec {
     pub data: ClusterData,
     /// The longest outage that one event may cause.
     pub promised_failover: Option<Span>,
-    /// Of availability and latency.
+    /// The promises of availability and latency.
     pub promises: Vec<Objective>,
     /// How often the leader is lost.
     pub failures_per_month: Option<f64>,

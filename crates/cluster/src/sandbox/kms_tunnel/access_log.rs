@@ -24,7 +24,7 @@ pub(super) struct Report {
     pub stays_open: bool,
     pub open_ms: f64,
     pub requests: Vec<KmsRequests>,
-    /// Of an operation that has not succeeded since.
+    /// The failure of an operation that has not succeeded since.
     pub failure: Option<KmsFailure>,
 }
 

@@ -39,7 +39,7 @@ impl Authority {
         Self { der, issuer: Issuer::new(params, key), started_s }
     }
 
-    /// Of the run.
+    /// The time of this second of the run.
     fn second(&self, s: u64) -> SystemTime {
         UNIX_EPOCH + Duration::from_secs(self.started_s + s)
     }

@@ -23,7 +23,7 @@ pub enum Subject {
     Mount([Option<String>; 2]),
     /// With its namespace.
     Policy(String),
-    /// Of an auth method.
+    /// A role of an auth method.
     Role,
     Entity(String),
     Group(String),

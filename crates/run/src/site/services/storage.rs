@@ -136,7 +136,7 @@ async fn provide_postgresql(
     })
 }
 
-/// Of a URL, or of a text such as `host=db user=vault`.
+/// The parameters of a URL, or of a text such as `host=db user=vault`.
 pub fn connection_parameters(text: &str) -> Option<BTreeMap<String, String>> {
     if !text.contains("://") {
         let pairs = text.split_whitespace().map(|pair| pair.split_once('='));
